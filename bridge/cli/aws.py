@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import closing, suppress
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 from click.core import ParameterSource
@@ -34,9 +34,7 @@ from bridge.server import home_lock, stop_and_wait
 from bridge.store import default_home
 from bridge.store.home_layout import SERVICE
 from bridge.store.use_counts import Uses
-
-if TYPE_CHECKING:
-    pass
+from bridge.text import absolute_path, strip_bom_and_newline
 
 NOT_RUNNING = 3  # systemctl's exit code
 _SILENT_SECONDS = 8  # longer than a container takes to start
@@ -55,6 +53,13 @@ def _parse_services(text: str) -> Sequence[str]:
     if not names or set(names) - SERVICES.keys():
         raise ValueError(f"{text!r} is not a list of services: choose from {','.join(SERVICES)}.")
     return names
+
+
+def _parse_cluster_id(text: str) -> str:
+    identifier = strip_bom_and_newline(text)
+    if not re.fullmatch(r"cluster-[2-7a-z]{11,16}", identifier):
+        raise ValueError(f"{text!r} is not `cluster-` and 11 to 16 of a-z and 2-7, such as cluster-abcdefghijk.")
+    return identifier
 
 
 _services_option = click.option(
@@ -107,6 +112,8 @@ def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
 @_shape_option("--mode", "MODE", "NON_FIPS or FIPS")
 @_shape_option("--hsms", "N", "the number of HSMs; 1, or 2 in strict mode", type=click.IntRange(1))
 @_shape_option("--twin", "FILE", "a file or folder that describes production", type=click.Path(), multiple=True)
+@_shape_option("--cluster-id", "ID", "the cluster's identifier; by default a random one", type=_parse_cluster_id)
+@_shape_option("--client", "DIR", "keep AWS's client there, configured, to be mounted at /opt/cloudhsm")
 @_services_option
 @click.option("--foreground", is_flag=True, help="Stay in the foreground and log to standard error.")
 @click.option("--stop", is_flag=True, help="Stop the server.")
@@ -127,7 +134,8 @@ def aws(
       hsmbridge aws --stop
     """
     require_extra()
-    shape = {name: options.pop(name) for name in ("hsm_type", "mode", "hsms", "twin")}
+    shape = {name: options.pop(name) for name in ("hsm_type", "mode", "hsms", "twin", "cluster_id")}
+    client = options.pop("client")
     any_principal = options.pop("any_principal") or allows_any_principal()
     if context.invoked_subcommand and set(services) != SERVICES.keys():
         raise click.UsageError("Put --services after `login`, or use it without a command.")
@@ -135,11 +143,17 @@ def aws(
         return
     if options["hsm_ports"] and not options["listen"]:
         raise click.UsageError("--hsm-ports requires --listen.")
-    if not ready and any(context.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in shape):
-        raise click.UsageError("--hsm-type, --mode, --hsms and --twin require --ready.")
+    if not ready and any(
+        context.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in (*shape, "client")
+    ):
+        raise click.UsageError("--hsm-type, --mode, --hsms, --twin, --cluster-id and --client require --ready.")
     as_aws = Strictness.OFF if stop or status else strictness_from_env()
     if ready and not (stop or status):
         _make_ready(default_home(), as_aws, shape)
+        if client:
+            from bridge.cli.client.install import hand_out
+
+            hand_out(absolute_path(strip_bom_and_newline(client)), options["hsm_ports"])
     folder = aws_folder(default_home())
     if stop:
         if not stop_and_wait.stop(folder):

@@ -15,6 +15,8 @@ from bridge.server.listeners import Address
 from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
 from bridge.store.home_layout import CLUSTERS, SERVICE, default_home
 
+_LAST_REGION = "us-east-1"  # user guide, "configure-tool-params5"
+
 
 def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -> list[str]:
     """Ask DescribeClusters at the endpoint, by default that of the environment; empty if there is no endpoint.
@@ -34,9 +36,10 @@ def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -
             "the addresses with -a.",
         ) from None
     try:
+        session = botocore.session.get_session()
         # AWS's SDK for Java reads this variable; botocore reads another one, and the profile.
-        region = region or os.environ.get("AWS_REGION") or None
-        client = botocore.session.get_session().create_client("cloudhsmv2", region, endpoint_url=endpoint)
+        region = region or os.environ.get("AWS_REGION") or session.get_config_variable("region") or _LAST_REGION
+        client = session.create_client("cloudhsmv2", region, endpoint_url=endpoint)
         answer = client.describe_clusters(Filters={"clusterIds": [cluster]})
     except (BotoCoreError, ClientError, ValueError) as error:
         raise HsmError(ReturnCode.FUNCTION_FAILED, f"{endpoint} does not describe {cluster}: {error}") from None
@@ -57,12 +60,13 @@ def local_addresses(cluster: str) -> list[str]:
 
 def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
     """Return the local AWS API's records of a kind, ``cluster`` or ``hsm``, by identifier."""
-    if (file := default_home() / SERVICE / "state.db").exists():
-        from bridge.aws.resource_database import Records  # few commands need it
+    # A user may have no home, or one that cannot be opened.
+    with suppress(HsmError):
+        if os.path.exists(file := default_home() / SERVICE / "state.db"):
+            from bridge.aws.resource_database import Records  # few commands need it
 
-        # A read-only home cannot be opened.
-        with suppress(HsmError), closing(Records(file)) as records:
-            return {name: found for _, name, found in records.scan(kind)}
+            with closing(Records(file)) as records:
+                return {name: found for _, name, found in records.scan(kind)}
     return {}
 
 

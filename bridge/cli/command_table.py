@@ -42,6 +42,7 @@ VERBS = {
     "java": ("jdk_tools:java", "Run a Java program with the provider registered."),
     "jar": ("jdk_tools:jar", "Print the path of the provider's jar."),
     "pkcs11": ("pkcs11_command:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
+    "install-client": ("client.install:install_client", "Install hsmbridge in the place of AWS's client."),
     "cloudhsm_mgmt_util": (
         "client_sdk3.cloudhsm_mgmt_util:cloudhsm_mgmt_util",
         "Manage each HSM with client SDK 3 commands.",

@@ -29,7 +29,7 @@ class ConfigEditor(ConfigFile):
                 return entry
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            f"{self.path} has no cluster {identifier}, but {self._names()}. Add one with "
+            f"{self.path} has no cluster {identifier}, but {self.names()}. Add one with "
             f"`hsmbridge configure add-cluster --cluster-id {for_shell(identifier)}`, or remove the others with "
             "`hsmbridge configure remove-cluster`.",
         )
@@ -52,21 +52,24 @@ class ConfigEditor(ConfigFile):
         others = [each for each in self.content.get("clusters", []) if each["cluster"].get("cluster_id") != identifier]
         if len(others) == len(self.clusters()):
             wanted = "cluster without an identifier" if identifier is None else f"cluster {identifier}"
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{self.path} has no {wanted}, but {self._names() or 'none'}.")
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{self.path} has no {wanted}, but {self.names() or 'none'}.")
         self.content["clusters"] = others
 
     def write(self) -> None:
         """Check the content and save it, readable only by its owner."""
-        self.check()
+        content = self.encoded()
         path = self.path.resolve()
         try:
             path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-            replace_file(path, json.dumps(self.content, indent=2, ensure_ascii=False).encode() + b"\n")
+            replace_file(path, content)
         except OSError as error:
             raise self.error(f"cannot be written ({error.strerror})") from None
-        except UnicodeEncodeError:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, "All names in a configuration file must be valid UTF-8.") from None
         self.exists = True
 
-    def _names(self) -> str:
-        return ", ".join(str(entry.get("cluster_id", "one without identifier")) for entry in self.clusters())
+    def encoded(self) -> bytes:
+        """Check the content, and return it as the file has it."""
+        self.check()
+        try:
+            return json.dumps(self.content, indent=2, ensure_ascii=False).encode() + b"\n"
+        except UnicodeEncodeError:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, "All names in a configuration file must be valid UTF-8.") from None

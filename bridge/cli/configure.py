@@ -10,12 +10,16 @@ import click
 
 from bridge.cli.config_editor import ConfigEditor
 from bridge.cli.configure_options import (
+    SWITCHES,
     apply_changes,
+    c_options,
     cluster_changes,
     cluster_options,
     find_addresses,
+    logging_changes,
     logging_options,
     switch,
+    warn_of_wrong_files,
 )
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import DEFAULT_HSM, cluster_id, home_option
@@ -27,8 +31,7 @@ from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.settings import Settings
 from bridge.locate.config_check import Entry
-from bridge.locate.default_hsm import config_path, default_hsm
-from bridge.locate.rules import rule_list
+from bridge.locate.default_hsm import c_config_path, config_path, default_hsm
 from bridge.store import default_home, require_home
 from bridge.store.home_layout import C_FILE
 
@@ -65,26 +68,20 @@ def _warn_of_cmu(context: click.Context, parameter: click.Parameter, value: str 
 @click.pass_context
 @home_option
 @_config_option
-@switch(
-    "clear-key-extraction-in-software",
-    "Whether getEncoded() and similar calls give owners their keys in clear, if EXTRACTABLE is true and "
-    "WRAP_WITH_TRUSTED false; disabled at first.",
-)
+@click.option("--pkcs11", is_flag=True, help="Change the file of C programs: $CLOUDHSM_CONFIG_FILENAME, or the home's.")
+@switch("clear-key-extraction-in-software", SWITCHES["clear-key-extraction-in-software"])
 @switch("implicit-import", "Whether an operation imports a software key that it is given; enabled at first.")
 @switch("audit-crypto", "Whether the audit log records every use of a key, such as a signature; disabled at first.")
-@switch(
-    "ecdh-without-kdf",
-    'Whether KeyAgreement "ECDH" gives the shared secret itself, and exists in FIPS mode, and C programs derive with '
-    "CKD_NULL; disabled at first.",
-)
-@switch("ecdsa-with-weak-hash-function", "Whether FIPS mode signs with a hash weaker than the key; disabled at first.")
+@switch("ecdh-without-kdf", SWITCHES["ecdh-without-kdf"])
+@switch("ecdsa-with-weak-hash-function", SWITCHES["ecdsa-with-weak-hash-function"])
 @click.option("--cluster-id", type=cluster_id, metavar="ID", help="The cluster; by default the first one in the file.")
 @cluster_options
+@c_options
 @logging_options
 @click.option("-m", "--cmu", is_flag=False, flag_value="", hidden=True, expose_value=False, callback=_warn_of_cmu)
 @click.option("--enable-sdk3-compatibility-mode/--disable-sdk3-compatibility-mode", "ksp", default=None, hidden=True)
 def configure(
-    context: click.Context, /, config: Path | None, cluster_id: str | None, **values: Any
+    context: click.Context, /, config: Path | None, pkcs11: bool, cluster_id: str | None, **values: Any
 ) -> dict[str, object] | None:
     """Change the settings of an HSM, or how Java programs find their HSM. Without an option, show both.
 
@@ -93,7 +90,8 @@ def configure(
     non-fips, with `hsmbridge init`; it never changes.
 
     The other options are those of AWS's configure-jce. They need no password. They change a file that Java programs
-    read. With --cluster-id, commands and C programs use that cluster too.
+    read. With --cluster-id, commands and C programs use that cluster too. Certificate storage and the key wrap mapping
+    go into the file of C programs. By default the CA is certs/ca.crt in the home, and the log cloudhsm-jce.log there.
 
     Example:
       hsmbridge configure
@@ -105,9 +103,12 @@ def configure(
         raise click.UsageError("sdk3-compatibility-mode is for the key storage provider of Windows only.")
     settings = {field: values.pop(name.replace("-", "_")) for name, field in _SETTINGS.items()}
     changes = cluster_changes(values)
-    logging = {key: values[key] for key in rule_list("key.logging")[1:] if values[key] is not None}
-    if "log_file" in logging:
-        logging["log_file"] = str(logging["log_file"].absolute())
+    warn_of_wrong_files(values)
+    logging = logging_changes(values)
+    if pkcs11 and config:
+        raise click.UsageError("--pkcs11 and --config each name a file: give one of them.")
+    if pkcs11:
+        config = c_config_path()
     in_hsm = any(value is not None for value in settings.values())
     in_file = bool(changes or logging or cluster_id)
     if context.invoked_subcommand is not None:
@@ -159,6 +160,7 @@ def _update_c_config(file: ConfigEditor, entry: Entry) -> list[ConfigEditor]:
 @_config_option
 @click.option("--cluster-id", type=cluster_id, metavar="ID", required=True, help="The identifier that programs name.")
 @cluster_options
+@c_options
 def add_cluster(group_config: Path | None, /, config: Path | None, cluster_id: str, **values: Any) -> dict[str, object]:
     """Add a cluster to the configuration file, for programs that use several.
 
@@ -168,6 +170,7 @@ def add_cluster(group_config: Path | None, /, config: Path | None, cluster_id: s
       hsmbridge configure add-cluster --cluster-id blue -a 127.0.0.1:2224
     """
     changes = cluster_changes(values)
+    warn_of_wrong_files(values)
     file = ConfigEditor(_path(config or group_config))
     entry = file.add_cluster(cluster_id)
     find_addresses(file, cluster_id, changes, values)

@@ -1,4 +1,4 @@
-"""The options of ``hsmbridge configure`` for a cluster and for logging, named as in ``configure-jce``."""
+"""The options for a cluster and for logging, which ``hsmbridge configure`` and a tree's configure tools share."""
 
 from __future__ import annotations
 
@@ -29,17 +29,26 @@ from bridge.locate.config_check import (
     key_wrap_mapping,
 )
 from bridge.locate.config_file import ConfigFile
-from bridge.locate.rules import RULES
+from bridge.locate.rules import RULES, rule_list
 from bridge.pem import blocks
 from bridge.quoting import for_shell, printable
 
 _FILES = {
-    "hsm_ca_file": ("--hsm-ca-cert", "The CA of the servers' certificates; by default certs/ca.crt in the home."),
+    "hsm_ca_file": ("--hsm-ca-cert", "The CA of the servers' certificates."),
     "client_cert_path": ("--server-client-cert-file", "The client's certificate, which the servers ask for."),
     "client_key_path": ("--server-client-key-file", "The private key of the client's certificate."),
     "client_cert_hsm_tls_path": ("--client-cert-hsm-tls-file", "The client's certificate too; takes precedence."),
     "client_key_hsm_tls_path": ("--client-key-hsm-tls-file", "The private key of that certificate."),
 }
+
+SWITCHES = {
+    "clear-key-extraction-in-software": "Whether getEncoded() and similar calls give owners their keys in clear, if "
+    "EXTRACTABLE is true and WRAP_WITH_TRUSTED false; disabled at first.",
+    "ecdh-without-kdf": 'Whether KeyAgreement "ECDH" gives the shared secret itself, and exists in FIPS mode, and C '
+    "programs derive with CKD_NULL; disabled at first.",
+    "ecdsa-with-weak-hash-function": "Whether FIPS mode signs with a hash weaker than the key; disabled at first.",
+}
+"""The help of the switches that are settings of the HSM, and in a tree settings of one component."""
 
 
 def switch(name: str, text: str) -> Decorator:
@@ -64,66 +73,75 @@ cluster_options = options(
     click.option(
         "--endpoint",
         metavar="URL",
-        help="Server at which to look up --cluster-id; by default the one in the variables of `hsmbridge aws`.",
+        help="Server at which to look up --cluster-id; by default $AWS_ENDPOINT_URL_CLOUDHSM_V2 or $AWS_ENDPOINT_URL.",
     ),
     *(
         click.option(option, key, type=click.Path(exists=True, dir_okay=False, path_type=Path), help=text)
         for key, (option, text) in _FILES.items()
     ),
-    switch("key-availability-check", "Whether a key must be on two HSMs to be used; disabled at first."),
-    switch("validate-key-at-init", "Has no effect: permissions are checked whenever a key is used."),
     switch(
-        "certificate-storage",
-        "Whether C programs keep certificates in the HSM; disabled at first. It changes their file, "
-        "cloudhsm-pkcs11.cfg, unless you give --config.",
+        "key-availability-check",
+        "Whether a key must be on two HSMs to be used; at first only in the strict mode, or with several HSMs.",
     ),
+    switch("validate-key-at-init", "Has no effect: permissions are checked whenever a key is used."),
+    _choice("--default-retry-mode", "default_retry_mode", "Whether the client retries requests; standard at first."),
+)
+
+c_options = options(
+    switch("certificate-storage", "Whether C programs keep certificates in the HSM; disabled at first."),
     click.option(
         "--aes-key-wrap-mapping",
         type=key_wrap_mapping,
         metavar=f"[{'|'.join(KEY_WRAP_MAPPINGS)}]",
-        help="Which CKM_CLOUDHSM_AES_KEY_WRAP_… C programs get for CKM_AES_KEY_WRAP; none at first. It changes the "
-        "same file.",
+        help="Which CKM_CLOUDHSM_AES_KEY_WRAP_… C programs get for CKM_AES_KEY_WRAP; none at first.",
     ),
-    _choice("--default-retry-mode", "default_retry_mode", "Whether the provider retries requests; standard at first."),
 )
 
 logging_options = options(
     _choice("--log-type", "log_type", "Log to a file, or to standard error."),
-    click.option(
-        "--log-file",
-        type=click.Path(dir_okay=False, path_type=Path),
-        help="The log file; by default cloudhsm-jce.log in the HSM's folder.",
-    ),
+    click.option("--log-file", type=click.Path(dir_okay=False, path_type=Path), help="The log file."),
     _choice("--log-level", "log_level", "Log messages of this level and of the more serious ones."),
     _choice("--log-rotation", "log_interval", "How often to begin a new log file."),
 )
 
 
 def cluster_changes(values: Mapping[str, Any]) -> Entry:
-    """Translate the values of :data:`cluster_options` into changes to a cluster's entry."""
+    """Translate the values of :data:`cluster_options` and :data:`c_options` into changes to a cluster's entry."""
     changes: Entry = {key: str(values[key].absolute()) for key in _FILES if values[key] is not None}
     for certificate, key in CLIENT_FILES:
         if (certificate in changes) != (key in changes):
             raise click.UsageError(f"{_FILES[certificate][0]} and {_FILES[key][0]} go together.")
-    for name in changes:
-        _warn_of_wrong_file(name, values[name])
     addresses = [part for text in values["addresses"] for part in re.split(r"[\s,]+", text.strip())]
     if values["port"] is not None and not addresses:
         raise click.UsageError("--port requires -a.")
     if addresses:
-        changes["servers"] = [_server_entry(address, values["port"] or DEFAULT_PORT) for address in addresses]
+        changes["servers"] = [server_entry(address, values["port"] or DEFAULT_PORT) for address in addresses]
     options: Entry = {}
     for name in ("key_availability_check", "validate_key_at_init"):
         if values[name] is not None:
             options[f"disable_{name}"] = not values[name]
-    if values["certificate_storage"] is not None:
+    if values.get("certificate_storage") is not None:
         options["enable_certificate_storage"] = values["certificate_storage"]
-    options |= {name: values[name] for name in ("aes_key_wrap_mapping", "default_retry_mode") if values[name]}
+    options |= {name: values[name] for name in ("aes_key_wrap_mapping", "default_retry_mode") if values.get(name)}
     return {**changes, "options": options} if options else changes
 
 
+def logging_changes(values: Mapping[str, Any]) -> Entry:
+    """Translate the values of :data:`logging_options` into changes to the entry ``logging``."""
+    changes = {key: values[key] for key in rule_list("key.logging")[1:] if values[key] is not None}
+    if "log_file" in changes:
+        changes["log_file"] = str(changes["log_file"].absolute())
+    return changes
+
+
+def warn_of_wrong_files(values: Mapping[str, Any]) -> None:
+    """Warn of certificates and keys that are none. It is no error, because a script may fill the file later."""
+    for name in _FILES:
+        if values[name] is not None:
+            _warn_of_wrong_file(name, values[name])
+
+
 def _warn_of_wrong_file(name: str, path: Path) -> None:
-    """Only warn, because a script may fill the file later."""
     content = read(path)
     is_key = "_key_" in name
     endings = ("PRIVATE KEY",) if is_key else ("CERTIFICATE", "PKCS7")
@@ -155,7 +173,7 @@ def find_addresses(file: ConfigFile, identifier: str, changes: Entry, values: Ma
         local = [] if is_explicit else local_addresses(identifier)
         try:
             addresses = local or describe_addresses(identifier, values["endpoint"], values["region"])
-            found = [_server_entry(address, DEFAULT_PORT) for address in addresses]
+            found = [server_entry(address) for address in addresses]
         except HsmError as error:
             if is_explicit or not entry.get("servers"):
                 raise
@@ -174,7 +192,8 @@ def find_addresses(file: ConfigFile, identifier: str, changes: Entry, values: Ma
         changes.setdefault("hsm_ca_file", str(ca))
 
 
-def _server_entry(address: str, port: int) -> Entry:
+def server_entry(address: str, port: int = DEFAULT_PORT) -> Entry:
+    """Return the entry for ``HOST`` or ``HOST:PORT``; raises a usage error if it is neither."""
     host, colon, number = address.rpartition(":")
     # Several colons and no brackets: an IPv6 address without a port.
     if colon and (":" not in host or (host.startswith("[") and host.endswith("]"))):

@@ -34,7 +34,9 @@ from bridge.text import absolute_path, strip_bom_and_newline
 _DEFAULT_SHAPE = {"hsm_type": "hsm2m.medium", "mode": "non-fips", "hsms": 1}  # if the record has no shape
 
 
-def make_ready(home: Path, twin: Sequence[str] = (), *, strict: bool = False, **options: Any) -> None:
+def make_ready(
+    home: Path, twin: Sequence[str] = (), *, strict: bool = False, cluster_id: str | None = None, **options: Any
+) -> None:
     """Create an active cluster with a crypto user in a home that never had one, or redo an unfinished one.
 
     Missing passwords are generated and saved in the cluster's env.sh. The options are those of :func:`plan_of`. Invalid
@@ -53,13 +55,14 @@ def make_ready(home: Path, twin: Sequence[str] = (), *, strict: bool = False, **
         now, record = Clock(records).now(), records.get(*FIRST_CLUSTER)
         if record["ready"] if record else homes.all() or any(records.scan("cluster")):
             requested = {name: value for name, value in shape.items() if specified.get(name)}
-            _require_shape(home, requested, record.get("shape", _DEFAULT_SHAPE) if record else {})
+            actual = {**record.get("shape", _DEFAULT_SHAPE), "cluster_id": record["cluster"]} if record else {}
+            _require_shape(home, requested | ({"cluster_id": cluster_id} if cluster_id else {}), actual)
             return
         users, saved = _first_users(plan)
         if record:
             abandon_cluster(clusters, now, record["cluster"])
         with records.transaction():
-            record = {"cluster": begin_cluster(clusters, now, plan), "ready": False, "shape": shape}
+            record = {"cluster": begin_cluster(clusters, now, plan, cluster_id), "ready": False, "shape": shape}
             records.put(*FIRST_CLUSTER, record)
         finish_cluster(clusters, now, record["cluster"], users, plan)
         with translate_errors(home):

@@ -1,8 +1,14 @@
-"""The options that select the HSM (``--home``, ``--cluster-id``, ``--endpoint``) and the strict mode."""
+"""The options that select the HSM (``--home``, ``--cluster-id``, ``--endpoint``) and the strict mode.
+
+In a tree's cloudhsm-cli only its configuration file selects the HSM, and ``--cluster-id`` a cluster of that file.
+"""
 
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -10,6 +16,7 @@ import click
 
 from bridge.cli.help import environment
 from bridge.cli.option_helpers import Decorator, options
+from bridge.client.tree import Component
 from bridge.text import absolute_path, path_setting, setting
 
 HOME = "HSMBRIDGE_HOME"
@@ -17,16 +24,37 @@ ENDPOINT = "HSMBRIDGE_ENDPOINT"
 
 
 class Connection(NamedTuple):
-    """A daemon's endpoint (``unix:PATH`` or ``HOST:PORT``) with its TLS files, or else a cluster on this machine."""
+    """A daemon's endpoint (``unix:PATH`` or ``HOST:PORT``) with its TLS files, or else a cluster.
+
+    The cluster is one of a tree's configuration file if ``config`` names that, or else on this machine.
+    """
 
     endpoint: str | None = None
     ca: Path | None = None
     certificate: Path | None = None
     key: Path | None = None
     cluster: str | None = None
+    config: Path | None = None
 
 
 DEFAULT_HSM = Connection()
+
+_TREE_CLI = ContextVar[Component | None]("tree_cli", default=None)
+
+
+@contextmanager
+def in_tree(component: Component) -> Iterator[None]:
+    """Run the commands of a block as a tree's cloudhsm-cli."""
+    token = _TREE_CLI.set(component)
+    try:
+        yield
+    finally:
+        _TREE_CLI.reset(token)
+
+
+def tree_cli() -> Component | None:
+    """Return the component that runs the command; None for ``hsmbridge``."""
+    return _TREE_CLI.get()
 
 
 def cluster_id(value: str) -> str:
@@ -37,9 +65,11 @@ def cluster_id(value: str) -> str:
 
 
 def _store_option(context: click.Context, parameter: click.Parameter, value: Any) -> None:
-    if value is not None and context.find_root().obj is not None:
+    is_for_one_command = parameter.name == "cluster_id" and tree_cli() is not None
+    if value is not None and context.find_root().obj is not None and not is_for_one_command:
+        program = "cloudhsm-cli" if tree_cli() else "hsmbridge"
         raise click.UsageError(
-            f"{parameter.opts[0]} is given to `hsmbridge interactive` itself; its session stays where it is."
+            f"{parameter.opts[0]} is given to `{program} interactive` itself; its session stays where it is."
         )
     if parameter.name == "home" and (home := absolute_path(value) if value else path_setting(HOME)):
         # Daemons, JVMs and the programs that they start read this variable too, some from other folders.
@@ -107,6 +137,13 @@ connection_options = options(
 CONNECTION_OPTIONS = {option.name: option for option in click.command()(connection_options(lambda: None)).params}
 """The same as objects, for command classes."""
 
+_tree_options = options(
+    _option("--cluster-id", "ID", "The cluster, if the configuration file has several.", cluster_id),
+    _option("--config", "FILE", "Another configuration file.", click.Path(path_type=Path)),
+)
+TREE_OPTIONS = click.command()(_tree_options(lambda: None)).params
+"""The options that replace them in a tree's cloudhsm-cli."""
+
 
 def named_cluster() -> str | None:
     """Return the value of ``--cluster-id``."""
@@ -134,6 +171,9 @@ def daemon_home() -> Path:
 
 def connection() -> Connection:
     """Return the HSM that options and variables select."""
+    if component := tree_cli():
+        return Connection(cluster=named_cluster(), config=_stored_option("config") or component.config)
+
     home, cluster, endpoint, ca, certificate, key, *_ = (_stored_option(str(name)) for name in CONNECTION_OPTIONS)
     in_folder = home is not None or cluster is not None
     if endpoint is None and not in_folder:
@@ -146,10 +186,10 @@ def connection() -> Connection:
 
 
 def home_of(where: Connection) -> Path | None:
-    """Return the resolved home of a local HSM; None for a daemon's endpoint."""
+    """Return the resolved home of a local HSM; None for one that a daemon serves."""
     from bridge.cli.cluster_home import find_home
 
-    return find_home(where.cluster).resolve() if where.endpoint is None else None
+    return find_home(where.cluster).resolve() if where.endpoint is None and where.config is None else None
 
 
 def require_local_hsm() -> None:

@@ -11,6 +11,7 @@ from typing import Any
 import click
 
 from bridge.cli.help import Command
+from bridge.cli.hsm_selection import tree_cli
 from bridge.cli.option_helpers import VariadicOption, repeat_variadic_options
 from bridge.engine.cli_attribute_formats import with_cli_names
 from bridge.engine.errors import HsmError
@@ -40,7 +41,12 @@ def refusals_in_json(enabled: bool = True) -> Iterator[None]:
     except HsmError as error:
         if not enabled:
             raise
-        print_envelope(with_cli_names(error.message), 1)
+        message = with_cli_names(error.message)
+        if component := tree_cli():
+            from bridge.cli.client.refusals import log_refusal  # only a tree has a log
+
+            message = log_refusal(component, message)
+        print_envelope(message, 1)
         click.get_current_context().exit(1)
 
 

@@ -5,17 +5,18 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from bridge.cli import login_file
 from bridge.cli.addition_reporting import note_command, note_login
 from bridge.cli.cluster_home import find_home
-from bridge.cli.hsm_selection import DEFAULT_HSM, Connection, connection, home_of
+from bridge.cli.hsm_selection import DEFAULT_HSM, Connection, connection, home_of, named_cluster, tree_cli
 from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VARIABLES, USER
 from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
@@ -26,6 +27,9 @@ from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path
 from bridge.store.home_layout import CLUSTERS, LOGIN, default_home
 from bridge.text import setting
+
+if TYPE_CHECKING:
+    from bridge.client.target import Target
 
 _ROLE = "CLOUDHSM_ROLE"
 _PIN = "CLOUDHSM_PIN"
@@ -62,13 +66,37 @@ def _variable_of(password: bytes) -> str | None:
     return next((name for name, value in values if text and text in (value, value.partition(":")[2])), None)
 
 
-@dataclass(frozen=True)
 class InteractiveSession:
-    """The session that all commands in interactive mode share. ``home`` is None if a daemon has the HSM."""
+    """The session that the commands of interactive mode share; in a tree, one for each cluster that they name.
 
-    session: Session
-    where: Connection = DEFAULT_HSM
-    home: Path | None = None
+    ``home`` is None if a daemon has the HSM.
+    """
+
+    def __init__(self, where: Connection, stack: ExitStack) -> None:
+        """Open the session, which ends with ``stack``; unless the commands have to name their cluster."""
+        self.where = where
+        self.home = home_of(where)
+        self._stack = stack
+        self._sessions: dict[Target | None, Session] = {}
+        if where.config is None or where.cluster is not None or len(ConfigFile(where.config).clusters()) < 2:
+            self.session_at(None)
+
+    @property
+    def session(self) -> Session:
+        """The session of the current command."""
+        return self.session_at(named_cluster())
+
+    def session_at(self, cluster: str | None) -> Session:
+        """Return the session with a cluster of a tree's file, or for None with the HSM of ``where``."""
+        where = self.where._replace(cluster=cluster or self.where.cluster)
+        target = tree_target(where)
+        if target not in self._sessions:
+            self._sessions[target] = self._stack.enter_context(open_session(where))
+        return self._sessions[target]
+
+    def has(self, session: Session) -> bool:
+        """Return whether a session is one of these, to which the user logs in with ``login``."""
+        return any(session is own for own in self._sessions.values())
 
 
 def interactive_session() -> InteractiveSession | None:
@@ -88,9 +116,25 @@ def open_cluster(home: Path) -> closing[Cluster]:
     return closing(Cluster(home, partial(ask_passphrase, home)))
 
 
+def tree_target(where: Connection) -> Target | None:
+    """Return the cluster that a tree's file names; None outside a tree. Raises if the file has no such cluster."""
+    component = tree_cli()
+    if component is None:
+        return None
+    from bridge.client.configuration import Configuration  # other commands need not load it
+
+    return Configuration(component, where.config).target(where.cluster)
+
+
 @contextmanager
 def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
     """Open a session, without a login, in a folder or at a daemon."""
+    if target := tree_target(where):
+        with closing(target.connect()) as remote:
+            note_command(remote)
+            yield remote
+        return
+
     min_hsms, repeats = None, True
     with suppress(HsmError):  # an unusable configuration file leaves these defaults
         file = ConfigFile(config_path())
@@ -98,7 +142,15 @@ def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
     if where.endpoint is not None:
         from bridge.server.client import connect  # local commands need not load it
 
-        with closing(connect(**where._asdict(), min_hsms=min_hsms)) as remote:
+        remote = connect(
+            where.endpoint,
+            ca=where.ca,
+            certificate=where.certificate,
+            key=where.key,
+            cluster=where.cluster,
+            min_hsms=min_hsms,
+        )
+        with closing(remote):
             note_command(remote)
             yield remote
         return

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 import click
@@ -13,12 +13,14 @@ import click
 from bridge.cli.hsm_selection import HOME
 from bridge.cli.openssl_config import ENGINE, PROVIDER, TEMPLATES, folder_without_provider
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.rules import RULES
 from bridge.quoting import printable
 from bridge.store import default_home
 from bridge.text import setting
 
 _CONFIG_VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
 _BEHAVIOR_VARIABLE = "HSMBRIDGE_PKCS11"
+_LOG = "cloudhsm-pkcs11.log"
 
 
 @click.command()
@@ -78,11 +80,14 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
 
 
 def _slots() -> Iterator[str]:
-    """Yield a line for each slot of the module: its socket, cluster and options. Start the daemon or relay too."""
+    """Yield a line for each slot of the module: its socket, cluster and options. Start the daemon or relay too.
+
+    If the configuration has log settings, an empty line and a line with those follow.
+    """
     from bridge.cli.pkcs11_relay import relay_for
-    from bridge.locate.config_check import key_wrap_mapping
     from bridge.locate.config_file import ConfigFile, enabled_servers
     from bridge.locate.default_hsm import c_config_path, default_hsm, local_clusters
+    from bridge.locate.slot_options import SlotOptions
     from bridge.server.listeners import SOCKET
 
     home, here, file = default_home(), local_clusters(), ConfigFile(c_config_path())
@@ -90,9 +95,9 @@ def _slots() -> Iterator[str]:
     if setting(_CONFIG_VARIABLE) and not file.exists:
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{_CONFIG_VARIABLE} names {file.path}, which does not exist.")
     for cluster in file.clusters() or [{}]:
-        identifier, options = cluster.get("cluster_id", ""), cluster.get("options", {})
+        identifier = cluster.get("cluster_id", "")
+        options = SlotOptions.of(file, cluster)
         try:
-            mapping = key_wrap_mapping(options.get("aes_key_wrap_mapping", "none"))
             servers = enabled_servers(cluster)
         except ValueError as error:
             raise file.error(str(error)) from None
@@ -109,12 +114,20 @@ def _slots() -> Iterator[str]:
                 identifier = chosen.cluster or ""
             _start_daemon(chosen.daemon_home)
             path = chosen.daemon_home / SOCKET
-        unchecked = options.get("disable_key_availability_check")
-        storage = "certificates" if options.get("enable_certificate_storage") else ""
-        behavior = [setting(_BEHAVIOR_VARIABLE), storage, "availability" if unchecked is False else ""]
-        more = ["" if servers or cluster.get("cluster_id") else "no-address", "no-check" if unchecked is True else ""]
-        more += ["" if mapping == "none" else mapping, "" if file.repeats(cluster.get("cluster_id")) else "no-retry"]
-        yield f"{path}\t{identifier}\t{','.join(filter(None, behavior))}\t{','.join(filter(None, more))}"
+        behavior = filter(None, [setting(_BEHAVIOR_VARIABLE), *options.behavior])
+        yield f"{path}\t{identifier}\t{','.join(behavior)}\t{','.join(options.configuration)}"
+
+    if "logging" in file.content:
+        yield ""
+        yield _log_line(file.content["logging"], file.path.parent, home)
+
+
+def _log_line(logging: Mapping[str, str], folder: Path, home: Path) -> str:
+    """Return the fields for the module's ``configure_log``; a relative path begins at the configuration's folder."""
+    path = folder / logging["log_file"] if "log_file" in logging else home / _LOG
+    advice = RULES["error.log"] % (path, "hsmbridge configure --pkcs11")
+    file = "" if logging.get("log_type") == "term" else path
+    return f"{logging.get('log_interval', 'daily')}\t{printable(file)}\t{printable(advice)}."
 
 
 def _start_daemon(home: Path) -> None:

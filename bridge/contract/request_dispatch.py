@@ -15,6 +15,7 @@ from bridge.contract.value_encoding import InvalidValue, from_wire
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.quorum import Service, approval_of
+from bridge.engine.settings import ClientSwitches
 from bridge.engine.strict_mode import Strictness, strictness_of
 
 _log = logging.getLogger(__name__)
@@ -26,6 +27,9 @@ RULES = {
     "imports": bool,
     "unique_labels": bool,
     "as_aws": str,
+    "component": str,
+    "ecdh_without_kdf": bool,
+    "weak_hash": bool,
 }
 """The rules that a client can set for its session, with their types; docs/protocol.md explains them."""
 
@@ -35,6 +39,11 @@ def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
     fields = {**options, **others}
     if "extractable" in fields:
         fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
+    switches = {name: fields.pop(name) for name in ClientSwitches._fields if name in fields}
+    if fields.pop("component", None) is not None:
+        fields["switches"] = ClientSwitches(**switches)
+    elif "clear_extraction" in switches:
+        fields["clear_extraction"] = switches["clear_extraction"]
     fields["as_aws"] = strictness_of(options.get("as_aws", "")).or_stricter(others.get("as_aws", Strictness.OFF))
     return SessionRules(**fields)
 
@@ -141,24 +150,29 @@ METHODS: Mapping[str, Method] = {
 
 
 class RequestContext(NamedTuple):
-    """The session that requests go to, the HSM's folder, the client's name for the log, and the methods on offer."""
+    """The session that requests go to, the HSM's folder, the client's name for the log, and the methods on offer.
+
+    ``reword`` makes the message of a refusal name the commands that this client has.
+    """
 
     session: Any
     home: str
     client: str = ""
     methods: Mapping[str, Method] = METHODS
+    reword: Callable[[str], str] = str
 
 
 class Interface(NamedTuple):
     """Another set of methods, which a connection chooses with ``hello``.
 
     From the context and the options of ``hello``, ``begin`` creates the object that executes the requests. ``rules``
-    returns the rules of a new session for those options.
+    returns the rules of a new session for those options. ``reword`` is that of its clients outside a tree.
     """
 
     methods: Mapping[str, Method]
     begin: Callable[[RequestContext, Mapping[str, object]], Any]
     rules: Callable[[Mapping[str, object]], Mapping[str, object]] = lambda _options: {}
+    reword: Callable[[str], str] = str
 
 
 def interface_of(cls: Callable[[RequestContext, Mapping[str, object]], Any]) -> Interface:
@@ -178,7 +192,8 @@ def execute(number: int, name: str, context: RequestContext, arguments: tuple[ob
         result = getattr(context.session, call)(*arguments) if isinstance(call, str) else call(context, *arguments)
         return encode_success(number, result), False
     except Exception as error:
-        return encode_refusal(number, *refusal(name, error)), True
+        code, message = refusal(name, error)
+        return encode_refusal(number, code, context.reword(message)), True
 
 
 def refusal(name: str, error: Exception) -> tuple[ReturnCode, str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bridge.engine.errors import HsmError, ReturnCode
 
 _CHECK_OFF = (
-    "`hsmbridge configure --disable-key-availability-check`, or in the program "
+    "`hsmbridge configure --disable-key-availability-check`, or in a Java program "
     "`withOptions(OptionalParameters.KEY_AVAILABILITY_CHECK, true)`"
 )
 

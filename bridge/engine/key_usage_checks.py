@@ -70,7 +70,7 @@ def check_mechanism(
     banned = entry.fips_ban is not None and operation in entry.fips_ban_covers
     if banned and (entry.fips_ban_on is None or entry.fips_ban_on(*given)):
         (key_type,), is_fips = entry.key_types, context.hsm.settings.mode is Mode.FIPS
-        if is_fips and key_type is KeyType.EC and context.hsm.settings.weak_hash:
+        if is_fips and key_type is KeyType.EC and context.settings.weak_hash:
             context.use_addition("ecdsa-weak-hash")
             return function
         context.use_addition(_NOT_IN_FIPS[key_type], FORBIDDEN if is_fips else "")

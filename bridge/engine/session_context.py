@@ -20,6 +20,7 @@ from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_R
 from bridge.engine.objects import HsmObject
 from bridge.engine.passwords import PasswordHasher
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
+from bridge.engine.settings import ClientSwitches, Settings
 from bridge.engine.storage_interface import Transaction
 from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
 from bridge.engine.users import Actor, Role
@@ -47,6 +48,7 @@ class SessionRules:
         imports: whether keys may be imported.
         unique_labels: whether a key may not become persistent if a private or secret key has its label.
         clear_extraction: whether keys may leave in clear if the HSM's settings and their attributes allow it.
+        switches: those of a client that has its own, as AWS's client has; None for the HSM's.
         min_hsms: the number of HSMs that must hold a token key for it to be created or found. None means CloudHSM's key
             availability check in strict mode and in a cluster that ever had several HSMs.
         repeats: whether to retry when the HSMs are busy, as AWS's client does; the provider over a socket retries
@@ -62,6 +64,7 @@ class SessionRules:
     imports: bool = True
     unique_labels: bool = False
     clear_extraction: bool = True
+    switches: ClientSwitches | None = None
     min_hsms: int | None = None
     repeats: bool = False
     door: Door = Door.FOLDER
@@ -85,6 +88,11 @@ class Context:
         self.ivs = {} if ivs is None else ivs
         self._membership = hsm.membership
         self._tally = NO_TALLY if rules.internal else hsm.tally
+
+    @property
+    def settings(self) -> Settings:
+        """The settings that apply to this session."""
+        return self.hsm.settings.for_client(self.rules.switches)
 
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
         """See :func:`bridge.engine.strict_mode.use_addition`; a remote client's uses are recorded at its login."""

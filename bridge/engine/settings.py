@@ -1,4 +1,4 @@
-"""The settings of an HSM: its type, its mode, and the switches that CloudHSM keeps in a client's configuration."""
+"""The settings of an HSM: its type, its mode, and the switches that a client can also bring along."""
 
 from __future__ import annotations
 
@@ -37,6 +37,18 @@ class MtlsEnforcement(StrEnum):
     CLUSTER = "cluster"
 
 
+class ClientSwitches(NamedTuple):
+    """The switches of :class:`Settings` that AWS's client keeps in its own configuration.
+
+    They need no admin, because they give a crypto user nothing that AWS's client would not: a key leaves in clear only
+    if its owner could wrap it.
+    """
+
+    clear_extraction: bool = False
+    ecdh_without_kdf: bool = False
+    weak_hash: bool = False
+
+
 @dataclass(frozen=True)
 class Settings:
     """The settings of one HSM; mode and type never change.
@@ -60,6 +72,10 @@ class Settings:
     audit_crypto: bool = False
     ecdh_without_kdf: bool = False
     weak_hash: bool = False
+
+    def for_client(self, switches: ClientSwitches | None) -> Settings:
+        """Return the settings that apply to a client: its own switches, if it has any, replace the HSM's."""
+        return self if switches is None else replace(self, **switches._asdict())
 
     def without_private_keys(self) -> Settings:
         """Return the settings without the private keys that old stored anchors may hold: anybody can read them."""

@@ -31,8 +31,8 @@ class SettingsManagement(Part):
 
     @property
     def settings(self) -> Settings:
-        """All settings."""
-        return self._hsm.settings
+        """All settings, as they apply to this session."""
+        return self._context.settings
 
     @property
     def strictness(self) -> Strictness:

@@ -146,7 +146,7 @@ class Wrapping(Part):
             return secret.material
 
     def _require_plain_ecdh(self, *, in_clear: bool) -> None:
-        settings = self._hsm.settings
+        settings = self._context.settings
         self._context.use_addition("ecdh-plain-bytes" if settings.ecdh_without_kdf else "ecdh-plain-key")
         _require_ecdh_without_kdf(settings, in_clear=in_clear)
 
@@ -180,7 +180,7 @@ class Wrapping(Part):
     @property
     def _clear_extraction(self) -> bool:
         """Whether this session and the HSM let keys leave in clear."""
-        return self._context.rules.clear_extraction and self._hsm.settings.clear_extraction
+        return self._context.rules.clear_extraction and self._context.settings.clear_extraction
 
 
 def _require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:

@@ -46,6 +46,10 @@ class ConfigFile:
         """Return the entry of a cluster, or for None the first entry."""
         return next((each for each in self.clusters() if identifier in (None, each.get("cluster_id"))), None)
 
+    def names(self) -> str:
+        """List the identifiers of all clusters, for a message."""
+        return ", ".join(str(entry.get("cluster_id", "one without identifier")) for entry in self.clusters())
+
     def first_identifier(self) -> str | None:
         """Return the identifier of the first cluster."""
         return (self.find(None) or {}).get("cluster_id")

@@ -1,8 +1,11 @@
 """PKCS#11 for C programs. The native module only marshals calls; this package implements them in the daemon."""
 
+from bridge.contract.remedies import for_c_program
 from bridge.contract.request_dispatch import interface_of
 from bridge.pkcs11.program_state import program_rules
 from bridge.pkcs11.token_info_and_login import Application
 
-INTERFACE = interface_of(Application)._replace(rules=program_rules)  # for the module's connections
+INTERFACE = interface_of(Application)._replace(
+    rules=program_rules, reword=for_c_program
+)  # for the module's connections
 __all__ = ["INTERFACE", "Application"]

@@ -1,4 +1,4 @@
-"""Compile the native module. The build hook loads this file before any dependency is installed."""
+"""Compile the module and a tree's libraries. The build hook loads this file before any dependency is installed."""
 
 from __future__ import annotations
 
@@ -9,10 +9,14 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import NamedTuple
 
 _HERE = Path(__file__).resolve().parent
 MODULE = _HERE / "libhsmbridge_pkcs11.so"
+TREE_MODULE = _HERE / "libcloudhsm_pkcs11.so"
+ENGINE = _HERE / "libcloudhsm_openssl_engine.so"
 HEADERS = _HERE / "include"
 _SOURCES = _HERE / "native"
 _LOCATE = _HERE.parent / "locate"
@@ -21,6 +25,17 @@ _OPTIONS = (
     *("-std=c11", "-O2", "-fPIC", "-fvisibility=hidden", "-D_DEFAULT_SOURCE"),
     *("-Wall", "-Wextra", "-Wpedantic", "-Wconversion"),
 )
+
+
+class _Library(NamedTuple):
+    """A library. Those of a tree have a component, and their folders of sources replace daemon.c."""
+
+    path: Path
+    component: str | None = None
+    folders: tuple[str, ...] = ()
+
+
+_LIBRARIES = _Library(MODULE), _Library(TREE_MODULE, "pkcs11", ("tree",)), _Library(ENGINE, "dyn", ("tree", "engine"))
 
 
 class BuildError(Exception):
@@ -36,20 +51,20 @@ def compiler() -> list[str] | None:
 def rule_macros() -> list[str]:
     """Return the compiler options that define the rules for finding the HSM; a list becomes several strings."""
     rules = runpy.run_path(str(_LOCATE / "rules.py"))["RULES"]
-    strings = {
-        name: '", "'.join(rules[name].split(", ")) for name in rules if name.startswith(("home.", "file.", "daemon."))
-    }
+    names = [name for name in rules if name.startswith(("home.", "file.", "daemon.", "tree."))]
+    strings = {name: '", "'.join(rules[name].split(", ")) for name in names}
     return [f'-DRULE_{name.upper().replace(".", "_")}="{value}"' for name, value in strings.items()]
 
 
 def is_current() -> bool:
-    """Return whether the module exists and is as new as its sources."""
-    files = [*_SOURCES.iterdir(), *HEADERS.iterdir(), _LOCATE / "which_hsm_and_config_keys.properties", Path(__file__)]
-    return MODULE.exists() and MODULE.stat().st_mtime >= max(file.stat().st_mtime for file in files)
+    """Return whether all libraries exist and are as new as their sources."""
+    files = [*_SOURCES.rglob("*"), *HEADERS.iterdir(), _LOCATE / "which_hsm_and_config_keys.properties", Path(__file__)]
+    newest = max(file.stat().st_mtime for file in files)
+    return all(library.path.exists() and library.path.stat().st_mtime >= newest for library in _LIBRARIES)
 
 
 def build(*, strict: bool = False) -> Path:
-    """Compile the module unless it is up to date, and return its path; raises BuildError.
+    """Compile the libraries unless they are up to date, and return the module's path; raises BuildError.
 
     ``strict`` turns warnings into errors. It is not for users, whose newer compiler may warn about more.
     """
@@ -57,16 +72,31 @@ def build(*, strict: bool = False) -> Path:
         return MODULE
     if (command := compiler()) is None:
         raise BuildError("There is no C compiler: install one (gcc or clang), or name it with CC.")
-    sources = sorted(map(str, _SOURCES.glob("*.c")))
+    command += [*rule_macros(), *_OPTIONS, f"-I{HEADERS}", "-shared", "-pthread"]
+    if strict:
+        command.append("-Werror")
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda library: _compile(command, library), _LIBRARIES))
+    return MODULE
+
+
+def _compile(command: list[str], library: _Library) -> None:
+    sources = [file for folder in (".", *library.folders) for file in sorted((_SOURCES / folder).glob("*.c"))]
+    options = []
+    if library.component:
+        sources = [file for file in sources if file.name != "daemon.c"]
+        options.append(f'-DCOMPONENT="{library.component}"')
+    if library.path == ENGINE:
+        options.append("-DHIDE_CRYPTOKI")
+
     with tempfile.TemporaryDirectory(dir=_HERE, prefix=".build-") as folder:
-        output = Path(folder) / MODULE.name
-        command += rule_macros()
-        command += [*_OPTIONS, *(["-Werror"] if strict else []), f"-I{HEADERS}", "-shared", "-pthread", *sources]
-        run = subprocess.run([*command, "-o", str(output)], capture_output=True, text=True, check=False)
+        output = Path(folder) / library.path.name
+        # Before glibc 2.34, dladdr and dlopen have a library of their own.
+        arguments = [*options, *map(str, sources), "-ldl", "-o", str(output)]
+        run = subprocess.run([*command, *arguments], capture_output=True, text=True, check=False)
         if run.returncode != 0:
             raise BuildError(f"The C compiler failed:\n{run.stderr}".rstrip())
-        output.replace(MODULE)
-    return MODULE
+        output.replace(library.path)
 
 
 if __name__ == "__main__":

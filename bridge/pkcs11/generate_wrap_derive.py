@@ -61,7 +61,7 @@ class KeyCalls(Calls):
         if not self._session.settings.ecdh_without_kdf and not self._wants_standard:
             raise HsmError(
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
-                "ECDH without a KDF is off in this HSM: use one of CloudHSM's KDFs, or have the admin run "
+                "ECDH without a KDF is off: use one of CloudHSM's KDFs, or switch it on with "
                 "`hsmbridge configure --enable-ecdh-without-kdf`. HSMBRIDGE_PKCS11=standard allows it.",
             )
         if Attribute.VALUE_LEN not in wanted:

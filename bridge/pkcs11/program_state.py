@@ -14,6 +14,7 @@ from bridge.engine.additions_beyond_aws import ADDITIONS
 from bridge.engine.attributes import Attributes
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
 from bridge.engine.parameters import Oaep, Parameter, RsaAesKeyWrap
+from bridge.engine.settings import ClientSwitches
 from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import mechanisms
 from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template
@@ -70,7 +71,7 @@ class Calls:
 
         ``behavior``: ``standard`` allows what PKCS#11 has and CloudHSM's library refuses; ``certificates``;
         ``availability``. ``configuration``, which older daemons ignore: ``no-address`` (no file names the HSM),
-        ``no-check``, ``no-retry``, and the key wrap mapping.
+        ``no-check``, ``no-retry``, the key wrap mapping, and from a tree ``component=NAME`` with its switches.
         """
         self._session: Session = served.session
         self._home = Path(served.home)
@@ -174,7 +175,15 @@ def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
     words = _words(options, "configuration")
     least = MIN_KEY_COPIES if _AVAILABILITY in _words(options, "behavior") else 1 if "no-check" in words else None
     # The addition clear-keys is the JCE's; PKCS#11 records secret-value instead.
-    return {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
+    rules: dict[str, object] = {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
+
+    for word in words:
+        name, _, value = word.partition("=")
+        if name == "component":
+            rules[name] = value
+        elif name in ClientSwitches._fields:
+            rules[name] = True
+    return rules
 
 
 def active_error(name: str) -> HsmError:

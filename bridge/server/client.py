@@ -124,24 +124,44 @@ def connect(
         HsmError: as :func:`bridge.server.endpoint.dial`, or if the daemon refuses ``hello``;
             ``FUNCTION_NOT_SUPPORTED`` if it does not support one of the rules.
     """
-    if (as_aws := strictness_from_env()) is not Strictness.OFF:
-        rules = {"as_aws": as_aws.value, **(rules or {})}
+    strictness_from_env()  # refuse a mistyped variable before anything else
     link = Link(dial(endpoint, ca, certificate, key, timeout), endpoint, timeout)
     try:
+        return open_session(link, cluster=cluster, min_hsms=min_hsms, rules=rules)
+    except HsmError as error:
+        if error.code is ReturnCode.DEVICE_REMOVED and not has_client_identity(endpoint, certificate):
+            raise missing_certificate_error() from None
+        raise
+
+
+def open_session(
+    link: Link,
+    *,
+    cluster: str | None = None,
+    min_hsms: int | None = None,
+    rules: Mapping[str, bool | str] | None = None,
+) -> RemoteSession:
+    """Open a session over a new connection, or close that; arguments and errors are those of :func:`connect`."""
+    try:
+        if (as_aws := strictness_from_env()) is not Strictness.OFF:
+            rules = {"as_aws": as_aws.value, **(rules or {})}
         options = {"cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
         chosen_options = {name: value for name, value in options.items() if value is not None}
         response = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **chosen_options})
         if rules and not (isinstance(response, dict) and rules.items() <= response.items()):
-            remedy = "test without --as-aws" if "as_aws" in rules else "make the key with `hsmbridge key`"
-            raise HsmError(
-                ReturnCode.FUNCTION_NOT_SUPPORTED,
-                f"The daemon at {endpoint} is of an older release, which ignores the rules ({', '.join(rules)}): "
-                f"update it, or {remedy}.",
-            )
-    except BaseException as error:
+            raise _older_daemon_error(link, rules)
+    except BaseException:
         link.close()
-        lost = isinstance(error, HsmError) and error.code is ReturnCode.DEVICE_REMOVED
-        if lost and not has_client_identity(endpoint, certificate):
-            raise missing_certificate_error() from None
         raise
     return RemoteSession(link)
+
+
+def _older_daemon_error(link: Link, rules: Mapping[str, object]) -> HsmError:
+    if "component" in rules:
+        remedy = "update it"
+    elif "as_aws" in rules:
+        remedy = "update it, or test without --as-aws"
+    else:
+        remedy = "update it, or make the key with `hsmbridge key`"
+    problem = f"The daemon at {link.where} is of an older release, which ignores the rules ({', '.join(rules)})"
+    return HsmError(ReturnCode.FUNCTION_NOT_SUPPORTED, f"{problem}: {remedy}.")

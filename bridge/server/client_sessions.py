@@ -10,16 +10,19 @@ import threading
 from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from bridge.cluster import Cluster, Clusters
 from bridge.contract.protocol_frames import MAX_FRAME, VERSION
+from bridge.contract.remedies import for_component
 from bridge.contract.request_dispatch import RULES, Interface, RequestContext, session_rules
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.cluster_membership import HANDLES_PER_HSM
 from bridge.engine.limits import MAX_CLIENTS, MAX_DATA_BYTES
 from bridge.engine.session_state import SessionState
 from bridge.engine.strict_mode import Strictness
+from bridge.locate.rules import rule_list
 from bridge.server.metrics import Counters, Tally
 from bridge.server.peer_identity import door_of
 
@@ -85,6 +88,7 @@ class Sessions:
         }
         if interface is not None:
             rules |= {"repeats": True, **interface.rules(options)}
+        reword = _rewording(rules.get("component"), interface)
         client, door = options.get("client", ""), door_of(identity)
         client_name = client if isinstance(client, str) and _CLIENT_NAME.fullmatch(client) else "?"
         # Other peers can reach only this home's cluster, whose address they called.
@@ -93,7 +97,8 @@ class Sessions:
         session = cluster.open_session(session_rules(rules, door=door, as_aws=self.as_aws), state)
         if len(self._entries) >= MAX_CLIENTS and door.is_owner:
             session.use_addition("clients")
-        entry = Entry(name, identity, cluster, state, RequestContext(session, str(cluster.home), client_name))
+        served = RequestContext(session, str(cluster.home), client_name, reword=reword)
+        entry = Entry(name, identity, cluster, state, served)
         with self._lock:
             if MAX_CLIENTS + OWNER_SESSIONS * door.is_owner <= len(self._entries):
                 raise HsmError(
@@ -153,6 +158,15 @@ class Sessions:
         for entry in entries:
             keys[str(entry.cluster.home)].update(str(key.handle // HANDLES_PER_HSM) for key in entry.state.all())
         return {home: Tally(count, keys[home]) for home, count in sessions.items()}
+
+
+def _rewording(component: str | None, interface: Interface | None) -> Callable[[str], str]:
+    """Return the function that makes refusals name a client's own commands; refuse an unknown component."""
+    if component is None:
+        return interface.reword if interface else str
+    if component not in rule_list("tree.components"):
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no component {component[:32]!r}; see docs/protocol.md.")
+    return partial(for_component, component)
 
 
 def _served_for(

@@ -30,6 +30,17 @@ UNIX = "unix:"
 CA_DATA = "HSMBRIDGE_TLS_CA_DATA"
 
 
+class UnusableFile(HsmError):
+    """A certificate or key cannot be read; ``reason`` is a clause."""
+
+    def __init__(self, path: Path | None, reason: str) -> None:
+        super().__init__(
+            ReturnCode.TOKEN_NOT_PRESENT, f"{path} cannot be used ({reason}): name a readable file in PEM."
+        )
+        self.path = path
+        self.reason = reason
+
+
 def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | None, timeout: float) -> socket.socket:
     """Connect to a daemon; :func:`bridge.server.client.connect` describes the arguments.
 
@@ -38,7 +49,7 @@ def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | N
     try:
         if endpoint.startswith(UNIX):
             return _connect_unix(Path(endpoint.removeprefix(UNIX)), timeout)
-        return _connect_tls(parse_address(endpoint), client_contexts(ca, certificate, key), timeout)
+        return connect_tls(parse_address(endpoint), client_contexts(ca, certificate, key), timeout)
     except ssl.SSLCertVerificationError as error:
         where = f"in {CA_DATA}" if ca is None and setting(CA_DATA) else "with --hsm-ca-cert"
         raise HsmError(
@@ -87,7 +98,8 @@ def _require_trusted_owner(uid: int, what: str) -> None:
         )
 
 
-def _connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -> socket.socket:
+def connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -> socket.socket:
+    """Connect with the first of the contexts that trusts the server; raises OSError."""
     refusals = {}
     for context in contexts:
         try:
@@ -102,15 +114,27 @@ def _connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: 
 
 
 def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
-    """Return two TLS contexts to try in turn: one checks the host name, the other accepts clusters of the CA."""
+    """Return :func:`contexts_of` these files, or of those that the variables or the home name; keep the key private."""
     authority = ca or ca_data() or path_setting("HSMBRIDGE_TLS_CA")
-    identity = certificate or path_setting("HSMBRIDGE_TLS_CERT"), key or path_setting("HSMBRIDGE_TLS_KEY")
-    if authority is None and identity == (None, None):
+    certificate = certificate or path_setting("HSMBRIDGE_TLS_CERT")
+    key = key or path_setting("HSMBRIDGE_TLS_KEY")
+    if authority is None and certificate is None and key is None:
         raise missing_certificate_error()
-    files = authority or default_home() / CERTIFICATES / CA, *identity
-    contexts = _context(*files), _trust_clusters(_context(*files))
+
+    if certificate and key:
+        with _reading(key):
+            require_private(key)
+    return contexts_of(authority or default_home() / CERTIFICATES / CA, certificate, key)
+
+
+def contexts_of(ca: Path | bytes, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
+    """Return two TLS contexts to try in turn: one checks the host name, the other accepts clusters of the CA.
+
+    Raises UnusableFile.
+    """
+    contexts = _context(ca, certificate, key), _trust_clusters(_context(ca, certificate, key))
     # Clients of clusters seldom have a certificate; clients of other servers always do.
-    return contexts if files[1] else contexts[::-1]
+    return contexts if certificate else contexts[::-1]
 
 
 def ca_data() -> bytes | None:
@@ -148,26 +172,30 @@ def _context(ca: Path | bytes, certificate: Path | None, key: Path | None) -> ss
             "A client certificate requires its private key: name their files with --client-cert and --client-key; "
             "`hsmbridge certs client` makes them.",
         )
-    path = ca  # the file that an error names
-    try:
+    with _reading(ca if isinstance(ca, Path) else None):
         trusted = ca if isinstance(ca, bytes) else certificates(file_bytes(ca))
         if not trusted:
             raise ValueError("it holds no certificate")
         context = ssl.create_default_context(cadata=trusted)
-        context.minimum_version = ssl.TLSVersion.TLSv1_3
-        if certificate is None or key is None:
-            return context
-        path = key
-        require_private(key)
-        path = certificate
-        with _ascii_path(certificate) as plain, _ascii_path(key) as plain_key:
-            # OpenSSL would ask on the terminal for the password of an encrypted key.
-            context.load_cert_chain(plain, plain_key, password=_refuse_password)
+    context.minimum_version = ssl.TLSVersion.TLSv1_3
+    if certificate is None or key is None:
         return context
-    except (OSError, ValueError) as error:
-        what = failure_reason(error) if isinstance(error, OSError) else str(error)
-        message = f"{path!s} cannot be used ({what}): name a readable file in PEM."
-        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message) from None
+
+    with _reading(key), _ascii_path(key) as plain_key, _reading(certificate), _ascii_path(certificate) as plain:
+        # OpenSSL would ask on the terminal for the password of an encrypted key.
+        context.load_cert_chain(plain, plain_key, password=_refuse_password)
+    return context
+
+
+@contextmanager
+def _reading(path: Path | None) -> Iterator[None]:
+    """Turn the errors of a block into UnusableFile."""
+    try:
+        yield
+    except OSError as error:
+        raise UnusableFile(path, failure_reason(error)) from None
+    except ValueError as error:
+        raise UnusableFile(path, str(error)) from None
 
 
 @contextmanager

@@ -32,7 +32,7 @@ class Link:
         """Wrap a connected socket; ``where`` names the daemon in messages."""
         self.logged_in = False  # the daemon accepts long requests only after login
         self._socket = connection
-        self._where = where
+        self.where = where
         self._timeout = timeout
         self._numbers = itertools.count(1)
         self._lock = threading.Lock()
@@ -48,7 +48,7 @@ class Link:
             if self._lost:
                 raise HsmError(
                     ReturnCode.DEVICE_REMOVED,
-                    f"There is no connection with the daemon at {self._where} any more: connect, and log in, again.",
+                    f"There is no connection with the daemon at {self.where} any more: connect, and log in, again.",
                 )
             number = next(self._numbers)
             request = self._encode(number, method, arguments)
@@ -80,7 +80,7 @@ class Link:
         """Return the error for an answer that violates the protocol."""
         return HsmError(
             ReturnCode.DEVICE_ERROR,
-            f"The daemon at {self._where} gave an answer to {method} that cannot be understood: use one of the same "
+            f"The daemon at {self.where} gave an answer to {method} that cannot be understood: use one of the same "
             "release.",
         )
 
@@ -110,17 +110,17 @@ class Link:
         why = failure_reason(error)
         if method != HELLO:
             message = (
-                f"The connection with the daemon at {self._where} was lost before it answered {method} ({why}): the "
+                f"The connection with the daemon at {self.where} was lost before it answered {method} ({why}): the "
                 "outcome is not known. Connect again and check; `hsmbridge status` reports a daemon on this machine."
             )
-        elif self._where.startswith(UNIX) or isinstance(error, TimeoutError):
+        elif self.where.startswith(UNIX) or isinstance(error, TimeoutError):
             message = (
-                f"The daemon at {self._where} did not answer ({why}): try again. On its machine `hsmbridge status` "
+                f"The daemon at {self.where} did not answer ({why}): try again. On its machine `hsmbridge status` "
                 "shows whether it runs, and serve.log in its home what happened."
             )
         else:
             message = (
-                f"The daemon at {self._where} ended the connection at its beginning ({why}): over TLS it accepts only "
+                f"The daemon at {self.where} ended the connection at its beginning ({why}): over TLS it accepts only "
                 "client certificates of its own CA that are not revoked, and those of the HSM's trust anchors."
             )
         return HsmError(ReturnCode.DEVICE_REMOVED, message)

@@ -33,7 +33,7 @@ def test_file_from_the_aws_user_guide_is_read(probe, tmp_path):
     assert probe("file") == (
         f"ConfigFile[path={path}, clusters=[ClusterConfig[identifier=null, hsmCa=/etc/ca.crt, "
         "clientCertificate=/etc/client.crt, clientKey=/etc/client.key, servers=[10.0.0.1:2223, [::1]:2223], "
-        "availabilityCheck=false, clearExtraction=null, retry=null]], disabled=[], "
+        "availabilityCheck=false, clearExtraction=null, retry=null, switches=[]]], disabled=[], "
         "logging=LogConfig[type=file, file=/run/jce.log, level=info, interval=daily]]"
     )
 
@@ -47,7 +47,7 @@ def test_file_that_configure_writes_is_read(probe, tmp_path):
     assert probe("cluster", "c-1") == (
         f"ClusterConfig[identifier=c-1, hsmCa={tmp_path}/hsm-ca-cert, clientCertificate={tmp_path}/{HSM_TLS[0]}, "
         f"clientKey={tmp_path}/{HSM_TLS[1]}, servers=[h1:5, [::1]:2223], availabilityCheck=true, clearExtraction=null, "
-        "retry=false] {min_hsms=2}"
+        "retry=false, switches=[]] {min_hsms=2}"
     )
     assert "logging=LogConfig[type=term, file=null, level=debug, interval=null]" in probe("file")
 

@@ -29,8 +29,8 @@ def test_an_unknown_behavior_is_refused(run_c, word, code):
 def test_the_log_names_refusals_that_standard_would_allow(run_c):
     logged = run_c("sessions", "HSMBRIDGE_PKCS11_LOG=stderr").splitlines()
     allowed = {line.split()[3] for line in logged if line.endswith(" HSMBRIDGE_PKCS11=standard allows it.")}
-    assert allowed == {"openSession:", "generateKey:"}
-    assert any(" destroyObject: 0x000000b5 " in line for line in logged)  # which PKCS#11 refuses too
+    assert allowed == {"C_OpenSession:", "C_GenerateKey:"}
+    assert any(" C_DestroyObject: 0x000000b5 " in line for line in logged)  # which PKCS#11 refuses too
 
 
 @needs("setgid")

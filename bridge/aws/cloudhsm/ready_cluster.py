@@ -34,9 +34,10 @@ class Users:
     password: bytes = field(repr=False)
 
 
-def begin_cluster(clusters: CloudHsm, now: float, plan: Plan = _DEFAULT_PLAN) -> str:
+def begin_cluster(clusters: CloudHsm, now: float, plan: Plan = _DEFAULT_PLAN, identifier: str | None = None) -> str:
     """Create a cluster's record and return its ID. Unlike CreateCluster, this allows retired HSM types."""
-    identifier, place = new_identifier("cluster"), clusters.home_place
+    identifier = identifier or new_identifier("cluster")
+    place = clusters.home_place
     kind = {"HsmType": plan.hsm_type.value, "Mode": plan.mode.name}
     subnets = clusters.subnets.default_subnets(place)
     clusters.add_cluster(place, identifier, now, subnets, DEFAULT_RETENTION, State="UNINITIALIZED", **kind)

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cloudhsm_cli.cluster_hsms import HomeCommand, chosen_home, new_home
+from bridge.cli.cloudhsm_cli.cluster_hsms import chosen_home, new_home
+from bridge.cli.cloudhsm_cli.command_classes import HomeCommand
 from bridge.cli.file_io import read, write
 from bridge.cli.help import environment
 from bridge.cli.login_file import write_command

@@ -10,10 +10,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from bridge.cli.addition_reporting import note_command
-from bridge.cli.cloudhsm_cli.command_classes import ConnectedCommand
+from bridge.cli.cloudhsm_cli.command_classes import HomeCommand
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import DEFAULT_HSM, connection
-from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.login_sessions import interactive_session, local_home, open_cluster
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.prompts import ask_passphrase
@@ -28,13 +27,6 @@ from bridge.store.home_summary import Device, count_contents
 
 if TYPE_CHECKING:
     from bridge.aws.cloudhsm.cli_hooks import CliHooks
-
-
-class HomeCommand(ConnectedCommand, JsonCommand):
-    """A command that works on a local home, without a login."""
-
-    environment = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE")
-    where = ("home", "cluster_id", "as_aws", "aws_limits")
 
 
 def chosen_home() -> Path:

@@ -8,8 +8,9 @@ from typing import Any
 import click
 
 from bridge.cli.help import Command, HelpGroup, environment
-from bridge.cli.hsm_selection import CONNECTION_OPTIONS
+from bridge.cli.hsm_selection import CONNECTION_OPTIONS, TREE_OPTIONS, tree_cli
 from bridge.cli.json_envelope import JsonCommand
+from bridge.contract.remedies import for_component
 from bridge.typing_override import override
 
 _ENVIRONMENT = environment(
@@ -17,6 +18,10 @@ _ENVIRONMENT = environment(
     *("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSM_USER", "HSM_PASSWORD"),
     *("HSMBRIDGE_ADMIN_PASSWORD", "HSMBRIDGE_NEW_PASSWORD"),
 )
+_TREE_ENVIRONMENT = environment("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSMBRIDGE_AS_AWS")
+
+_OWN_OPTIONS = (*CONNECTION_OPTIONS, "as_admin")
+"""The options that AWS's cloudhsm-cli lacks, and so a tree's."""
 
 
 class ConnectedCommand(Command):
@@ -31,11 +36,25 @@ class ConnectedCommand(Command):
         self.params += [CONNECTION_OPTIONS[name] for name in self.where]
 
     @override
+    def get_params(self, ctx: click.Context) -> list[click.Parameter]:
+        parameters = super().get_params(ctx)
+        if tree_cli() is None:
+            return parameters
+        return [*(each for each in parameters if each.name not in _OWN_OPTIONS), *(TREE_OPTIONS if self.where else ())]
+
+    @override
+    def get_help(self, ctx: click.Context) -> str:
+        text = super().get_help(ctx)
+        return for_component("cli", text) if tree_cli() else text
+
+    @override
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         own, connection = list[tuple[str, str]](), list[tuple[str, str]]()
         for parameter in self.get_params(ctx):
             if isinstance(parameter, click.Option) and (record := parameter.get_help_record(ctx)):
-                (connection if parameter.name in CONNECTION_OPTIONS else own).append(record)
+                (connection if parameter.name in CONNECTION_OPTIONS or parameter in TREE_OPTIONS else own).append(
+                    record
+                )
         with formatter.section("Options"):
             formatter.write_dl(own)
         if isinstance(self, click.Group):
@@ -46,7 +65,12 @@ class ConnectedCommand(Command):
 
     @override
     def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        if ctx.find_root().obj is None:
+        if ctx.find_root().obj is not None:
+            return
+        if tree_cli():
+            with formatter.indentation():
+                formatter.write_text(_TREE_ENVIRONMENT)
+        else:
             super().format_epilog(ctx, formatter)
 
 
@@ -56,14 +80,29 @@ class HsmCommand(ConnectedCommand, JsonCommand):
     where = tuple(CONNECTION_OPTIONS)
 
 
+class HomeCommand(ConnectedCommand, JsonCommand):
+    """A command that works on a local home, without a login."""
+
+    environment = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE")
+    where = ("home", "cluster_id", "as_aws", "aws_limits")
+
+
 class HsmGroup(ConnectedCommand, HelpGroup):
-    """A group of cloudhsm-cli commands, listed in the order in which they were added."""
+    """A group of cloudhsm-cli commands, listed in the order in which they were added.
+
+    In a tree it lacks the commands that work on a home, as AWS's cloudhsm-cli does.
+    """
 
     command_class = HsmCommand
 
     @override
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        command = super().get_command(ctx, cmd_name)
+        return None if tree_cli() and isinstance(command, HomeCommand) else command
+
+    @override
     def list_commands(self, ctx: click.Context) -> list[str]:
-        return list(self.commands)
+        return [name for name in self.commands if self.get_command(ctx, name)]
 
 
 def group(name: str, summary: str, *members: click.Command) -> HsmGroup:

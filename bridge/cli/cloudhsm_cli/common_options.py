@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import click
 
+from bridge.cli.hsm_selection import tree_cli
 from bridge.cli.key_and_user_json import parse_assignments, parse_value
 from bridge.cli.option_helpers import Decorator, VariadicOption, file_option, options
 from bridge.cli.token_files import read_approval
@@ -31,9 +32,17 @@ def filter_option(name: str = "--filter", *, required: bool = True, text: str = 
 def attributes_option(name: str, of: str) -> Decorator:
     """Add ``--attributes NAME=VALUE...`` or a similar option, whose value is a template."""
     text = f"Attributes of {of}, such as sign=true id=0x01 unwrap-template=sign=true,token=true."
-    return click.option(
-        name, cls=VariadicOption, metavar="NAME=VALUE", callback=_callback(parse_assignments), help=text
-    )
+    return click.option(name, cls=VariadicOption, metavar="NAME=VALUE", callback=_callback(_parse_template), help=text)
+
+
+def _parse_template(terms: Sequence[str]) -> Attributes:
+    template = parse_assignments(terms)
+    if Attribute.TOKEN in template and tree_cli():
+        # AWS's text, which has no remedy: a key is persistent unless --session is given.
+        raise HsmError(
+            ReturnCode.TEMPLATE_INCONSISTENT, "Token key attribute cannot be supplied via optional attributes"
+        )
+    return template
 
 
 def approval_option(name: str = "--approval", what: str = "the operation") -> Decorator:

@@ -12,7 +12,7 @@ import platformdirs
 from prompt_toolkit import PromptSession
 from prompt_toolkit.completion import CompleteEvent, Completer, Completion
 from prompt_toolkit.document import Document
-from prompt_toolkit.history import FileHistory
+from prompt_toolkit.history import FileHistory, InMemoryHistory
 
 from bridge.cli.command_table import COMMANDS, Verbs
 from bridge.cli.hsm_selection import CONNECTION_OPTIONS
@@ -67,7 +67,11 @@ class _Completer(Completer):
 
 def line_reader() -> Callable[[], str]:
     """Return a function that reads a line. It raises EOFError at the end, and KeyboardInterrupt on Ctrl-C."""
-    history = History(platformdirs.user_state_path("hsmbridge", appauthor=False) / "history")
+    history: FileHistory | InMemoryHistory
+    try:
+        history = History(platformdirs.user_state_path("hsmbridge", appauthor=False) / "history")
+    except (OSError, RuntimeError):  # a user without a home, or a read-only one
+        history = InMemoryHistory()
     return PromptSession[str](_PROMPT, history=history, completer=_Completer(), complete_while_typing=False).prompt
 
 

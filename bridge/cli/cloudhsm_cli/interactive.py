@@ -5,14 +5,15 @@ from __future__ import annotations
 import itertools
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 
 import click
 
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.command_table import COMMANDS, Verbs
 from bridge.cli.help import SETTINGS
-from bridge.cli.hsm_selection import connection, home_of
-from bridge.cli.login_sessions import InteractiveSession, open_session
+from bridge.cli.hsm_selection import connection
+from bridge.cli.login_sessions import InteractiveSession
 from bridge.cli.output_errors import readable_usage
 from bridge.text import MAX_TEXT_BYTES, lines, words
 
@@ -41,8 +42,8 @@ def interactive() -> None:
         from bridge.cli.cloudhsm_cli.history_and_completion import line_reader
 
         read = line_reader()
-    with open_session(where) as session:
-        shared = InteractiveSession(session, where, home_of(where))
+    with ExitStack() as stack:
+        shared = InteractiveSession(where, stack)
         for line in _read_commands(read):
             if line[0] in _END:
                 break

@@ -77,7 +77,9 @@ def delete(filter: KeyFilter) -> dict[str, str]:
 @click.option("--value", required=True, help="New value: text, true or false, or hexadecimal digits.")
 @click.option("--as-admin", is_flag=True, help="Log in as the admin, who can set trusted, and nothing else.")
 @approval_option()
-def set_attribute(filter: KeyFilter, name: str, value: str, as_admin: bool, approval: Approval | None) -> object:
+def set_attribute(
+    filter: KeyFilter, name: str, value: str, approval: Approval | None, as_admin: bool = False
+) -> object:
     """Change an attribute of a key.
 
     Only an admin can set trusted, on anybody's key. The owner changes the other attributes.

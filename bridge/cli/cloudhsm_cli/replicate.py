@@ -27,8 +27,8 @@ def _cluster_option(side: str, text: str) -> Decorator:
 
 
 _cluster_options = options(
-    _cluster_option("source", "The cluster to copy from, as named in HSMBRIDGE_CLUSTERS."),
-    _cluster_option("destination", "Its clone to copy to, as named in HSMBRIDGE_CLUSTERS."),
+    _cluster_option("source", "The cluster to copy from."),
+    _cluster_option("destination", "Its clone to copy to."),
 )
 
 
@@ -93,7 +93,8 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
     if where.cluster is not None and not interactive:
         raise click.UsageError("--cluster-id does not apply: use --source-cluster-id and --destination-cluster-id.")
     sides = [where._replace(cluster=identifier) for identifier in (source, destination)]
-    if source == destination or (where.endpoint is None and home_of(sides[0]) == home_of(sides[1])):
+    homes = [home_of(side) for side in sides]
+    if source == destination or (homes[0] is not None and homes[0] == homes[1]):
         why = f"Clusters {source} and {destination} are the same home: name the home of each in HSMBRIDGE_CLUSTERS."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
     with _reuse_or_open(sides[0]) as origin, _reuse_or_open(sides[1]) as target:
@@ -101,12 +102,12 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
             rule = "one must be made from a backup of the other, or both from one backup"
             raise HsmError(ReturnCode.ACTION_PROHIBITED, f"Clusters {source} and {destination} are not clones: {rule}.")
         # The user logs in to the interactive session with `login`.
-        own, login = interactive.session if interactive else None, None
-        if origin is not own:
+        login = None
+        if not (interactive and interactive.has(origin)):
             login = credentials(default)
             _log_in(source, origin, login)
             note_login(origin)
-        if target is not own:
+        if not (interactive and interactive.has(target)):
             # Clones start with the same users, so reuse the login unless variables name another.
             has_own_login = any(name.startswith(_DESTINATION) and os.environ[name] for name in os.environ)
             if has_own_login or login is None:
@@ -117,5 +118,7 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
 
 def _reuse_or_open(where: Connection) -> AbstractContextManager[Session]:
     interactive = interactive_session()
+    if interactive and where.config:
+        return nullcontext(interactive.session_at(where.cluster))
     same = interactive and interactive.home is not None and interactive.home == home_of(where)
     return nullcontext(interactive.session) if interactive and same else open_session(where)

@@ -108,19 +108,19 @@ static CK_RV add_part(CK_SESSION_HANDLE session, const char *operation, const CK
 /* Functions that differ in their names alone. */
 #define BEGINS(name, operation) \
     CK_RV name(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key) { \
-        return begin_operation(session, operation, mechanism, key); \
+        return logged(begin_operation(session, operation, mechanism, key)); \
     }
 #define TAKES_PARTS(name, operation) \
     CK_RV name(CK_SESSION_HANDLE session, CK_BYTE_PTR part, CK_ULONG length) { \
-        return add_part(session, operation, part, length); \
+        return logged(add_part(session, operation, part, length)); \
     }
 #define TRANSFORMS(name, function, ...) \
     CK_RV name(CK_SESSION_HANDLE session, CK_BYTE_PTR data, CK_ULONG length, CK_BYTE_PTR target, CK_ULONG_PTR room) { \
-        return function(session, __VA_ARGS__, data, length, target, room); \
+        return logged(function(session, __VA_ARGS__, data, length, target, room)); \
     }
 #define ENDS(name, operation) \
     CK_RV name(CK_SESSION_HANDLE session, CK_BYTE_PTR target, CK_ULONG_PTR room) { \
-        return transform(session, "last", operation, NULL, 0, target, room); \
+        return logged(transform(session, "last", operation, NULL, 0, target, room)); \
     }
 
 BEGINS(C_EncryptInit, "encrypt")
@@ -134,7 +134,7 @@ TRANSFORMS(C_DecryptUpdate, transform_part, "decrypt")
 ENDS(C_DecryptFinal, "decrypt")
 
 CK_RV C_DigestInit(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism) {
-    return begin_operation(hSession, "digest", pMechanism, 0);
+    return logged(begin_operation(hSession, "digest", pMechanism, 0));
 }
 
 TRANSFORMS(C_Digest, transform_long, "digest")
@@ -163,9 +163,9 @@ CK_RV C_Verify(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pData, CK_ULONG ulDataLen
                CK_ULONG ulSignatureLen) {
     const CK_BYTE *data = pData;
     CK_RV rv = send_ahead(hSession, "verify", &data, &ulDataLen, false);
-    return rv == CKR_OK ? verify(hSession, "check", data, ulDataLen, pSignature, ulSignatureLen) : rv;
+    return logged(rv == CKR_OK ? verify(hSession, "check", data, ulDataLen, pSignature, ulSignatureLen) : rv);
 }
 
 CK_RV C_VerifyFinal(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pSignature, CK_ULONG ulSignatureLen) {
-    return verify(hSession, "checkLast", NULL, 0, pSignature, ulSignatureLen);
+    return logged(verify(hSession, "checkLast", NULL, 0, pSignature, ulSignatureLen));
 }

@@ -1,28 +1,19 @@
 #define _GNU_SOURCE /* struct ucred, dladdr */
 #include "daemon.h"
 #include "log.h"
+#include "process.h"
 #include "settings.h"
 
 #include <dlfcn.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
-
-/* Another thread of the host may start a program at any moment, which must not inherit our descriptors. */
-#ifdef __APPLE__
-#define SOCK_CLOEXEC 0 /* fcntl sets the flag instead, a moment later */
-#endif
 
 enum { MAX_OUTPUT = 16 * 1024 };
 
@@ -77,14 +68,7 @@ static int connect_to(const char *path) {
     *strrchr(folder, '/') = '\0';
     int connection = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (connection < 0) return -1;
-    fcntl(connection, F_SETFD, FD_CLOEXEC);
-    /* connect() blocks too, once the backlog of a suspended daemon is full. */
-    const struct timeval limit = {.tv_sec = ANSWER_SECONDS};
-    setsockopt(connection, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    setsockopt(connection, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-#ifdef SO_NOSIGPIPE
-    setsockopt(connection, SOL_SOCKET, SO_NOSIGPIPE, &(int){1}, sizeof(int));
-#endif
+    prepare_socket(connection); /* connect() blocks too, once the backlog of a suspended daemon is full */
     int result;
     do {
         result = connect(connection, (struct sockaddr *)&address, sizeof address);
@@ -123,50 +107,16 @@ static char **environment_with(char *home) {
 
 /* Runs a program for a home, reads its output, and returns whether it succeeded. */
 static bool run(const char *program, const char *home, char *const *arguments, char *text, size_t size) {
-    int output[2]; /* not a pipe: that needs another function for the flag */
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, output) != 0) return false;
-    for (int end = 0; end < 2; end++) fcntl(output[end], F_SETFD, FD_CLOEXEC);
     char named[sizeof "HSMBRIDGE_HOME=" + 4096];
-    bool fits = joined(named, sizeof named, "HSMBRIDGE_HOME=", home);
-    char **variables = environment_with(named);
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_adddup2(&files, output[1], STDOUT_FILENO);
+    char **variables = joined(named, sizeof named, "HSMBRIDGE_HOME=", home) ? environment_with(named) : NULL;
+    if (!variables) return false;
+
     int log = open_log();
-    if (log >= 0)
-        posix_spawn_file_actions_adddup2(&files, log, STDERR_FILENO);
-    else
-        posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    /* The host program may ignore or block signals that would end the daemon. */
-    sigset_t none, all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    pid_t child;
-    bool started = fits && variables && posix_spawn(&child, program, &files, &attributes, arguments, variables) == 0;
-    posix_spawnattr_destroy(&attributes);
-    posix_spawn_file_actions_destroy(&files);
+    const Command command = {program, arguments, variables, NO_STREAM, log < 0 ? NO_STREAM : log};
+    bool has_succeeded = run_program(&command, text, size);
     close_log(log);
     free(variables);
-    close(output[1]);
-    size_t length = 0;
-    for (ssize_t count = 1; started && length + 1 < size && count != 0;) {
-        count = read(output[0], text + length, size - 1 - length);
-        if (count < 0 && errno != EINTR) break;
-        length += count > 0 ? (size_t)count : 0;
-    }
-    text[length] = '\0';
-    close(output[0]);
-    int status = 0;
-    while (started && waitpid(child, &status, 0) < 0) {
-        if (errno != EINTR) return true; /* the host program ignores its children, or has waited for it */
-    }
-    return started && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+    return has_succeeded;
 }
 
 /* Finds a program in the absolute folders of the PATH; others depend on where the host program was started. */
@@ -235,7 +185,8 @@ static bool is_configured(const char *home) {
              !has_file(home, "/" RULE_FILE_DATABASE)));
 }
 
-/* Parses the output of `hsmbridge pkcs11 --slots`: for each slot the fields of a Place, separated by tabs. */
+/* Parses the output of `hsmbridge pkcs11 --slots`: for each slot the fields of a Place, separated by tabs. After an
+ * empty line, where older modules stop, comes the log. */
 static size_t read_slots(char *text, Place *places, size_t capacity) {
     size_t count = 0;
     char *rest = text;
@@ -249,11 +200,13 @@ static size_t read_slots(char *text, Place *places, size_t capacity) {
             return 0;
         }
     }
+    if (rest) configure_log(strsep(&rest, "\n"));
     return count;
 }
 
 size_t find_places(const char *home, Place *places, size_t capacity) {
     char text[MAX_OUTPUT];
+    configure_log(NULL);
     if (is_configured(home)) {
         return run_command(home, (char *[]){"hsmbridge", "pkcs11", "--slots", NULL}, text, sizeof text)
                    ? read_slots(text, places, capacity)
@@ -275,20 +228,23 @@ static bool start_daemon(const char *home) {
     return run_command(home, arguments, text, sizeof text);
 }
 
-/* Logs the remedy for a daemon that cannot be reached. */
-static void log_remedy(const char *home, const char *socket) {
-    char reason[8192];
-    bool is_empty = !has_file(home, "/" RULE_FILE_DATABASE) && errno == ENOENT && !is_configured(home);
-    int length =
-        is_empty ? snprintf(reason, sizeof reason, "Run `hsmbridge init`: there is no HSM in %s yet.", home)
-                 : snprintf(reason, sizeof reason, "No daemon answers at %s: `hsmbridge serve` starts one.", socket);
-    if (length > 0) log_reason("connect", CKR_DEVICE_REMOVED, reason);
+/* Notes the remedy for a daemon that cannot be reached. */
+static void note_remedy(const char *home, const char *socket) {
+    if (!has_file(home, "/" RULE_FILE_DATABASE) && errno == ENOENT && !is_configured(home)) {
+        note_reason("Run `hsmbridge init`: there is no HSM in %s yet.", home);
+    } else {
+        note_reason("No daemon answers at %s: `hsmbridge serve` starts one.", socket);
+    }
 }
 
 int connect_to_daemon(const char *home, const char *socket, bool may_start) {
     int connection = connect_to(socket);
     if (connection < 0 && may_start && (errno == ENOENT || errno == ECONNREFUSED) && start_daemon(home))
         connection = connect_to(socket);
-    if (connection < 0) log_remedy(home, socket);
+    if (connection < 0) note_remedy(home, socket);
     return connection;
+}
+
+CK_VERSION library_version(void) {
+    return (CK_VERSION){5, 18};
 }

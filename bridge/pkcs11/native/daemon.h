@@ -1,18 +1,32 @@
-/* Finds the HSMs of this user as the provider for Java does, and connects to their daemons. */
+/* Finds the HSMs, and connects to their daemons.
+ *
+ * daemon.c does so for the user's home, as the provider for Java does. The libraries of a tree have tree/relay.c
+ * instead, for which the home is the tree. Both note the reason when they fail. */
 #ifndef HSMBRIDGE_DAEMON_H
 #define HSMBRIDGE_DAEMON_H
 
+#include "cryptoki_names.h"
+
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/socket.h>
+
+/* macOS lacks these two flags. `prepare_socket` has the same effects there, a moment later. */
+#ifdef __APPLE__
+#define SOCK_CLOEXEC 0
+#ifndef MSG_NOSIGNAL
+#define MSG_NOSIGNAL 0
+#endif
+#endif
 
 enum { ANSWER_SECONDS = 60 };
 
 /* The address and options of a slot's HSM. */
 typedef struct {
-    char socket[104];  /* of a daemon, or of a relay to one that is elsewhere */
+    char socket[104];  /* of a daemon, or of a relay to one that is elsewhere; in a tree, the relay's number for it */
     char cluster[256]; /* its identifier; empty for the HSM of the home */
     char options[256]; /* options from the configuration, for the daemon */
-    char more[64];     /* further options, which an older daemon may ignore */
+    char more[256];    /* further options, which an older daemon may ignore */
 } Place;
 
 /* Writes the path of the HSM's folder; returns false if there is none, or it is too long. */
@@ -25,5 +39,8 @@ size_t find_places(const char *home, Place *places, size_t capacity);
  *
  * The other side, its socket and its folder belong to this user or to root, so it is safe to send a password. */
 int connect_to_daemon(const char *home, const char *socket, bool may_start);
+
+/* Returns the version of AWS's client that the library stands for. */
+CK_VERSION library_version(void);
 
 #endif

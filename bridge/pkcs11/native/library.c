@@ -309,7 +309,7 @@ CK_RV send_call(Call call) {
 CK_RV C_CloseSession(CK_SESSION_HANDLE session) {
     CK_SESSION_INFO found;
     CK_RV rv = find_session(session, &found);
-    if (rv != CKR_OK) return rv;
+    if (rv != CKR_OK) return logged(rv);
     send_call(begin_call(session, "closeSession", 0)); /* without the daemon, its keys are gone anyway */
     Slot *entry = &library.slots[found.slotID - FIRST_SLOT];
     pthread_mutex_lock(&entry->opening);
@@ -319,5 +319,5 @@ CK_RV C_CloseSession(CK_SESSION_HANDLE session) {
         send_call(begin_slot_call(found.slotID, "leave", 0));
     }
     pthread_mutex_unlock(&entry->opening);
-    return CKR_OK;
+    return logged(CKR_OK);
 }

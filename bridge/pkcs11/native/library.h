@@ -2,6 +2,7 @@
 #pragma once
 
 #include "link.h"
+#include "log.h"
 
 #define FIRST_SLOT 0x2000000000000001UL
 enum { MAX_SESSIONS = 1024 };

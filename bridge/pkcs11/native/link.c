@@ -11,10 +11,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#ifndef MSG_NOSIGNAL
-#define MSG_NOSIGNAL 0
-#endif
-
 static const CK_RV DEVICE_BUSY = 0x800000bb; /* the daemon's own code, not in PKCS#11 */
 
 void disconnect(Link *link) {
@@ -88,7 +84,9 @@ static CK_RV read_answer(int socket, Call *call) {
     if (code != CKR_OK) {
         size_t reason_length;
         const uint8_t *reason = read_bytes(&call->result, &reason_length);
-        if (reason) log_refusal(call->method, code, reason, reason_length);
+        /* After a deferred request has failed, its operation is not active: the first reason says why. */
+        bool is_consequence = code == CKR_OPERATION_NOT_INITIALIZED && has_reason();
+        if (reason && !is_consequence) note_reason("%.*s", (int)reason_length, (const char *)reason);
     }
     return code == DEVICE_BUSY ? CKR_FUNCTION_FAILED : code;
 }
@@ -156,7 +154,7 @@ static CK_RV send_hello(int socket, Slot *slot, bool join) {
     }
     if (call.rv == CKR_OK && is_strict && !is_known) {
         call.rv = CKR_GENERAL_ERROR;
-        log_reason("hello", call.rv, "The daemon is of an older release, which ignores HSMBRIDGE_AS_AWS: update it.");
+        note_reason("The daemon is of an older release, which ignores HSMBRIDGE_AS_AWS: update it.");
     }
     return end_call(&call);
 }
@@ -209,7 +207,9 @@ void call_daemon(const char *home, Slot *slot, Link *link, Call *call) {
     if (link->socket >= 0 && has_ended(link->socket)) disconnect(link);
     if (link->socket < 0) call->rv = join(home, slot, link, call->method);
     if (call->rv == CKR_OK) call->rv = round_trip(link->socket, call);
-    if (call->rv == CKR_DEVICE_REMOVED) disconnect(link);
+    if (call->rv != CKR_DEVICE_REMOVED) return;
+    disconnect(link);
+    if (!has_reason()) note_reason("The connection with the HSM was lost, so the outcome is not known. Try again.");
 }
 
 CK_RV end_call(Call *call) {

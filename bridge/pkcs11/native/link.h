@@ -6,10 +6,6 @@
 
 #include <pthread.h>
 
-/* Only Cryptoki's functions are exported. */
-#define CK_DECLARE_FUNCTION(type, name) __attribute__((visibility("default"))) type name
-#include "pkcs11.h"
-
 enum {
     LENGTH_BYTES = 4, /* in front of a message */
     MAX_MESSAGE = 1024 * 1024,

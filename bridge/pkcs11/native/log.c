@@ -2,38 +2,128 @@
 #include "settings.h"
 
 #include <fcntl.h>
+#include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+
+enum { MAX_REASON = 2048, DAY_SECONDS = 24 * 60 * 60 };
+
+static _Thread_local char reason[MAX_REASON];
+
+static struct {
+    _Atomic bool is_set;
+    _Atomic bool has_advised;
+    char file[4096];
+    char interval[16];
+    char advice[MAX_REASON];
+} configured;
+
+void note_reason(const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(reason, sizeof reason, format, arguments);
+    va_end(arguments);
+}
+
+bool has_reason(void) {
+    return *reason != '\0';
+}
+
+void configure_log(char *fields) {
+    configured.is_set = false;
+    const char *interval = strsep(&fields, "\t");
+    const char *file = strsep(&fields, "\t");
+    if (!fields) return;
+
+    if (!joined(configured.file, sizeof configured.file, file, "")) *configured.file = '\0';
+    joined(configured.interval, sizeof configured.interval, interval, "");
+    joined(configured.advice, sizeof configured.advice, fields, "\n");
+    configured.is_set = true;
+}
+
+static int open_for_appending(const char *file) {
+    return open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+}
 
 int open_log(void) {
     static const char NAME[] = "HSMBRIDGE_PKCS11_LOG";
     char target[4096];
     if (!setting(NAME, target, sizeof target)) return -1;
     if (strcmp(target, "stderr") == 0) return STDERR_FILENO;
-    return path_setting(NAME, target, sizeof target) ? open(target, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600)
-                                                     : -1;
+    return path_setting(NAME, target, sizeof target) ? open_for_appending(target) : -1;
 }
 
 void close_log(int log) {
     if (log >= 0 && log != STDERR_FILENO) close(log);
 }
 
-void log_refusal(const char *method, CK_RV code, const uint8_t *reason, size_t length) {
-    int log = open_log();
-    if (log < 0) return;
+/* Writes with one call, so that lines of several programs do not mix. */
+static void write_line(int log, const char *line) {
+    if (log >= 0 && write(log, line, strlen(line)) < 0) { /* a failure to log is ignored */
+    }
+}
+
+/* Writes the end of a log file's name: the date on which its interval began, as bridge/client/log.py does. */
+static void write_suffix(time_t now, char *suffix, size_t size) {
+    struct tm utc;
+    gmtime_r(&now, &utc);
+    if (strcmp(configured.interval, "weekly") == 0) {
+        time_t monday = now - (utc.tm_wday + 6) % 7 * DAY_SECONDS;
+        gmtime_r(&monday, &utc);
+    }
+
+    if (strcmp(configured.interval, "never") == 0) {
+        *suffix = '\0';
+    } else if (strcmp(configured.interval, "hourly") == 0) {
+        strftime(suffix, size, ".%Y-%m-%d-%H", &utc);
+    } else {
+        strftime(suffix, size, ".%Y-%m-%d", &utc);
+    }
+}
+
+/* Opens the configured log, or else returns standard error, as AWS's client does; -1 if there is none. */
+static int open_configured_log(time_t now) {
+    if (!configured.is_set) return -1;
+    if (!*configured.file) return STDERR_FILENO;
+
+    char suffix[32], file[sizeof configured.file + sizeof suffix];
+    write_suffix(now, suffix, sizeof suffix);
+    joined(file, sizeof file, configured.file, suffix);
+    int log = open_for_appending(file);
+    if (log >= 0) return log;
+
+    if (!atomic_exchange(&configured.has_advised, true)) write_line(STDERR_FILENO, configured.advice);
+    return STDERR_FILENO;
+}
+
+static void log_refusal(const char *function, CK_RV code) {
     struct timespec now;
     struct tm utc;
-    char date[32], line[4096];
+    char date[32], line[MAX_REASON + 128];
     clock_gettime(CLOCK_REALTIME, &now);
     gmtime_r(&now.tv_sec, &utc);
     strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &utc);
-    int size = snprintf(line, sizeof line, "%s.%03ldZ ERROR [%ld] %s: 0x%08lx %.*s\n", date, now.tv_nsec / 1000000,
-                        (long)getpid(), method, code, (int)length, (const char *)reason);
-    if (size > 0 && (size_t)size >= sizeof line) size = sizeof line - 1;
-    /* One write, so that lines of several programs do not mix. */
-    if (size > 0 && write(log, line, (size_t)size) < 0) { /* a failure to log is ignored */
-    }
-    close_log(log);
+    snprintf(line, sizeof line, "%s.%03ldZ ERROR [%ld] %s: 0x%08lx%s%s\n", date, now.tv_nsec / 1000000, (long)getpid(),
+             function, code, *reason ? " " : "", reason);
+
+    int named = open_log();
+    int own = open_configured_log(now.tv_sec);
+    write_line(named, line);
+    if (own != named) write_line(own, line);
+
+    /* Most programs end if the library does not start, and a container takes its log files with it. */
+    bool is_start = code == CKR_GENERAL_ERROR && strcmp(function, "C_Initialize") == 0;
+    if (is_start && own > STDERR_FILENO && named != STDERR_FILENO) write_line(STDERR_FILENO, line);
+    close_log(named);
+    close_log(own);
+}
+
+CK_RV log_result(const char *function, CK_RV code) {
+    /* With a buffer that is too small, programs ask for the length. */
+    if (code != CKR_OK && code != CKR_BUFFER_TOO_SMALL) log_refusal(function, code);
+    *reason = '\0';
+    return code;
 }

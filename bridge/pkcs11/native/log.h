@@ -1,15 +1,25 @@
-/* Logs the reason for a refusal, which a return code cannot carry. */
+/* Logs refused calls with their reasons, which a return code cannot carry. */
 #pragma once
 
-#include "pkcs11.h"
+#include "cryptoki_names.h"
 
+#include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
-/* Writes a line to the file that HSMBRIDGE_PKCS11_LOG names, or to standard error if it is `stderr`. */
-void log_refusal(const char *method, CK_RV code, const uint8_t *reason, size_t length);
-#define log_reason(method, code, text) log_refusal(method, code, (const uint8_t *)(text), strlen(text))
+/* Keeps the reason why this thread's call is about to fail; a later one replaces it. */
+void note_reason(const char *format, ...) __attribute__((format(printf, 1, 2)));
+bool has_reason(void);
 
-/* Opens that file, for a child process to write to; returns -1 if there is none. */
+/* Ends a function of Cryptoki: logs its code with the noted reason unless it succeeded, and returns the code.
+ *
+ * The line goes to the configured log, and to the file that HSMBRIDGE_PKCS11_LOG names, or `stderr`. */
+CK_RV log_result(const char *function, CK_RV code);
+#define logged(code) log_result(__func__, code)
+
+/* Sets the log of the configuration file, or for NULL none. The fields are separated by tabs: the interval; the file,
+ * or nothing for standard error; and the advice that goes to standard error if the file cannot be written. */
+void configure_log(char *fields);
+
+/* Opens the file of HSMBRIDGE_PKCS11_LOG, for a child process to write to; returns -1 if there is none. */
 int open_log(void);
 void close_log(int log);

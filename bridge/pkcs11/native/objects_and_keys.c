@@ -13,13 +13,13 @@ CK_RV C_CreateObject(CK_SESSION_HANDLE hSession, CK_ATTRIBUTE_PTR pTemplate, CK_
                      CK_OBJECT_HANDLE_PTR phObject) {
     Call call = begin_call(hSession, "createObject", 1);
     write_template(&call, pTemplate, ulCount);
-    return end_with_handle(&call, phObject);
+    return logged(end_with_handle(&call, phObject));
 }
 
 CK_RV C_DestroyObject(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject) {
     Call call = begin_call(hSession, "destroyObject", 1);
     write_number(&call.request, hObject);
-    return send_call(call);
+    return logged(send_call(call));
 }
 
 CK_RV C_GetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, CK_ATTRIBUTE_PTR pTemplate,
@@ -32,7 +32,7 @@ CK_RV C_GetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, 
         write_number(&call.request, pTemplate[each].type);
     exchange(&call);
     read_values(&call, pTemplate, ulCount);
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_SetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, CK_ATTRIBUTE_PTR pTemplate,
@@ -40,13 +40,13 @@ CK_RV C_SetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, 
     Call call = begin_call(hSession, "setValues", 2);
     write_number(&call.request, hObject);
     write_template(&call, pTemplate, ulCount);
-    return send_call(call);
+    return logged(send_call(call));
 }
 
 CK_RV C_FindObjectsInit(CK_SESSION_HANDLE hSession, CK_ATTRIBUTE_PTR pTemplate, CK_ULONG ulCount) {
     Call call = begin_call(hSession, "beginSearch", 1);
     write_template(&call, pTemplate, ulCount);
-    return send_call(call);
+    return logged(send_call(call));
 }
 
 CK_RV C_FindObjects(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE_PTR phObject, CK_ULONG ulMaxObjectCount,
@@ -65,11 +65,11 @@ CK_RV C_FindObjects(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE_PTR phObject, C
             read_handle(&call, &phObject[*pulObjectCount]);
         }
     }
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_FindObjectsFinal(CK_SESSION_HANDLE hSession) {
-    return send_call(begin_call(hSession, "endSearch", 0));
+    return logged(send_call(begin_call(hSession, "endSearch", 0)));
 }
 
 CK_RV C_GenerateKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_ATTRIBUTE_PTR pTemplate,
@@ -77,7 +77,7 @@ CK_RV C_GenerateKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_
     Call call = begin_call(hSession, "generateKey", 2);
     write_mechanism(&call, pMechanism);
     write_template(&call, pTemplate, ulCount);
-    return end_with_handle(&call, phKey);
+    return logged(end_with_handle(&call, phKey));
 }
 
 CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_ATTRIBUTE_PTR pPublicKeyTemplate,
@@ -92,7 +92,7 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism,
     if (exchange(&call)) read_array(&call.result);
     read_handle(&call, phPublicKey);
     read_handle(&call, phPrivateKey);
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_WrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hWrappingKey,
@@ -105,7 +105,7 @@ CK_RV C_WrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJE
     if (exchange(&call)) read_array(&call.result);
     return_iv(&call, pMechanism);
     read_output(&call, pWrappedKey, pulWrappedKeyLen);
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_UnwrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hUnwrappingKey,
@@ -116,7 +116,7 @@ CK_RV C_UnwrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OB
     write_number(&call.request, hUnwrappingKey);
     write_data(&call, pWrappedKey, ulWrappedKeyLen);
     write_template(&call, pTemplate, ulAttributeCount);
-    return end_with_handle(&call, phKey);
+    return logged(end_with_handle(&call, phKey));
 }
 
 CK_RV C_DeriveKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hBaseKey,
@@ -125,7 +125,7 @@ CK_RV C_DeriveKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OB
     write_mechanism(&call, pMechanism);
     write_number(&call.request, hBaseKey);
     write_template(&call, pTemplate, ulAttributeCount);
-    return end_with_handle(&call, phKey);
+    return logged(end_with_handle(&call, phKey));
 }
 
 CK_RV C_GenerateRandom(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pRandomData, CK_ULONG ulRandomLen) {
@@ -141,5 +141,5 @@ CK_RV C_GenerateRandom(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pRandomData, CK_U
         pRandomData += room;
         ulRandomLen -= room;
     } while (rv == CKR_OK && ulRandomLen);
-    return rv;
+    return logged(rv);
 }

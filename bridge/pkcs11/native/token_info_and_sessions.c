@@ -1,8 +1,6 @@
 /* Cryptoki's functions for the library, slots, tokens, sessions and login. */
 #include "structures.h"
 
-#include "log.h"
-
 #include <string.h>
 
 #define MANUFACTURER "CloudHSM"
@@ -17,53 +15,53 @@ CK_RV C_Initialize(CK_VOID_PTR pInitArgs) {
     const CK_C_INITIALIZE_ARGS *args = pInitArgs;
     if (args) {
         int functions = !!args->CreateMutex + !!args->DestroyMutex + !!args->LockMutex + !!args->UnlockMutex;
-        if (args->pReserved || (functions != 0 && functions != 4)) return CKR_ARGUMENTS_BAD;
+        if (args->pReserved || (functions != 0 && functions != 4)) return logged(CKR_ARGUMENTS_BAD);
         /* Only the system's locks are used. */
-        if (functions && !(args->flags & CKF_OS_LOCKING_OK)) return CKR_CANT_LOCK;
+        if (functions && !(args->flags & CKF_OS_LOCKING_OK)) return logged(CKR_CANT_LOCK);
     }
-    return open_library();
+    return logged(open_library());
 }
 
 CK_RV C_Finalize(CK_VOID_PTR pReserved) {
-    return pReserved ? CKR_ARGUMENTS_BAD : close_library();
+    return logged(pReserved ? CKR_ARGUMENTS_BAD : close_library());
 }
 
 CK_RV C_GetFunctionList(CK_FUNCTION_LIST_PTR_PTR ppFunctionList) {
-    if (!ppFunctionList) return CKR_ARGUMENTS_BAD;
+    if (!ppFunctionList) return logged(CKR_ARGUMENTS_BAD);
     *ppFunctionList = (CK_FUNCTION_LIST_PTR)&FUNCTIONS;
-    return CKR_OK;
+    return logged(CKR_OK);
 }
 
 CK_RV C_GetInfo(CK_INFO_PTR pInfo) {
     CK_RV rv = require_open();
-    if (rv != CKR_OK) return rv;
-    if (!pInfo) return CKR_ARGUMENTS_BAD;
-    *pInfo = (CK_INFO){.cryptokiVersion = FUNCTIONS.version, .libraryVersion = {5, 18}};
+    if (rv != CKR_OK) return logged(rv);
+    if (!pInfo) return logged(CKR_ARGUMENTS_BAD);
+    *pInfo = (CK_INFO){.cryptokiVersion = FUNCTIONS.version, .libraryVersion = library_version()};
     FILL(pInfo->manufacturerID, MANUFACTURER);
     FILL(pInfo->libraryDescription, "hsmbridge");
-    return CKR_OK;
+    return logged(CKR_OK);
 }
 
 CK_RV C_GetSlotList(CK_BBOOL tokenPresent, CK_SLOT_ID_PTR pSlotList, CK_ULONG_PTR pulCount) {
     (void)tokenPresent; /* every slot has its token */
     CK_RV rv = require_open();
-    if (rv != CKR_OK) return rv;
-    if (!pulCount) return CKR_ARGUMENTS_BAD;
+    if (rv != CKR_OK) return logged(rv);
+    if (!pulCount) return logged(CKR_ARGUMENTS_BAD);
     CK_ULONG count = count_slots(), room = *pulCount;
     if (pSlotList && room < count) rv = CKR_BUFFER_TOO_SMALL;
     for (CK_ULONG each = 0; pSlotList && rv == CKR_OK && each < count; each++) pSlotList[each] = FIRST_SLOT + each;
     *pulCount = count;
-    return rv;
+    return logged(rv);
 }
 
 CK_RV C_GetSlotInfo(CK_SLOT_ID slotID, CK_SLOT_INFO_PTR pInfo) {
     CK_RV rv = require_slot(slotID);
-    if (rv != CKR_OK) return rv;
-    if (!pInfo) return CKR_ARGUMENTS_BAD;
+    if (rv != CKR_OK) return logged(rv);
+    if (!pInfo) return logged(CKR_ARGUMENTS_BAD);
     *pInfo = (CK_SLOT_INFO){.flags = CKF_TOKEN_PRESENT | CKF_HW_SLOT};
     FILL(pInfo->slotDescription, MANUFACTURER);
     FILL(pInfo->manufacturerID, MANUFACTURER);
-    return CKR_OK;
+    return logged(CKR_OK);
 }
 
 /* Begins a call of the slot that needs a place for its result. */
@@ -86,7 +84,7 @@ CK_RV C_GetTokenInfo(CK_SLOT_ID slotID, CK_TOKEN_INFO_PTR pInfo) {
             pInfo->ulRwSessionCount += (session.flags & CKF_RW_SESSION) != 0;
         }
     }
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_GetMechanismList(CK_SLOT_ID slotID, CK_MECHANISM_TYPE_PTR pMechanismList, CK_ULONG_PTR pulCount) {
@@ -99,7 +97,7 @@ CK_RV C_GetMechanismList(CK_SLOT_ID slotID, CK_MECHANISM_TYPE_PTR pMechanismList
         }
         *pulCount = count;
     }
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_GetMechanismInfo(CK_SLOT_ID slotID, CK_MECHANISM_TYPE type, CK_MECHANISM_INFO_PTR pInfo) {
@@ -111,42 +109,41 @@ CK_RV C_GetMechanismInfo(CK_SLOT_ID slotID, CK_MECHANISM_TYPE type, CK_MECHANISM
         pInfo->ulMaxKeySize = (CK_ULONG)read_number(&call.result);
         pInfo->flags = (CK_FLAGS)read_number(&call.result);
     }
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication, CK_NOTIFY Notify,
                     CK_SESSION_HANDLE_PTR phSession) {
     CK_RV rv = require_slot(slotID);
-    if (rv != CKR_OK) return rv;
-    if (!phSession) return CKR_ARGUMENTS_BAD;
+    if (rv != CKR_OK) return logged(rv);
+    if (!phSession) return logged(CKR_ARGUMENTS_BAD);
     if ((pApplication || Notify) && !is_standard(slotID)) {
-        log_reason("openSession", CKR_ARGUMENTS_BAD,
-                   "Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
-        return CKR_ARGUMENTS_BAD;
+        note_reason("Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
+        return logged(CKR_ARGUMENTS_BAD);
     }
     if ((pApplication || Notify) && send_call(begin_slot_call(slotID, "callback", 0)) == CKR_ACTION_PROHIBITED)
-        return CKR_ARGUMENTS_BAD; /* strict mode refuses it anyway */
-    if (!(flags & CKF_SERIAL_SESSION)) return CKR_SESSION_PARALLEL_NOT_SUPPORTED;
-    return open_session(slotID, flags & (CKF_SERIAL_SESSION | CKF_RW_SESSION), phSession);
+        return logged(CKR_ARGUMENTS_BAD); /* strict mode refuses it anyway */
+    if (!(flags & CKF_SERIAL_SESSION)) return logged(CKR_SESSION_PARALLEL_NOT_SUPPORTED);
+    return logged(open_session(slotID, flags & (CKF_SERIAL_SESSION | CKF_RW_SESSION), phSession));
 }
 
 CK_RV C_CloseAllSessions(CK_SLOT_ID slotID) {
     CK_RV rv = require_slot(slotID);
     for (CK_SESSION_HANDLE each = 0; rv == CKR_OK && (each = next_session(slotID, each)) != 0;)
         rv = C_CloseSession(each);
-    return rv;
+    return logged(rv);
 }
 
 CK_RV C_GetSessionInfo(CK_SESSION_HANDLE hSession, CK_SESSION_INFO_PTR pInfo) {
     CK_SESSION_INFO found;
     CK_RV rv = find_session(hSession, &found);
-    if (rv != CKR_OK) return rv;
-    if (!pInfo) return CKR_ARGUMENTS_BAD;
+    if (rv != CKR_OK) return logged(rv);
+    if (!pInfo) return logged(CKR_ARGUMENTS_BAD);
     *pInfo = found;
     Call call = begin_call(hSession, "state", 0);
     exchange(&call);
     read_handle(&call, &pInfo->state);
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_Login(CK_SESSION_HANDLE hSession, CK_USER_TYPE userType, CK_UTF8CHAR_PTR pPin, CK_ULONG ulPinLen) {
@@ -155,7 +152,7 @@ CK_RV C_Login(CK_SESSION_HANDLE hSession, CK_USER_TYPE userType, CK_UTF8CHAR_PTR
     write_number(&call.request, userType);
     write_data(&call, pPin, ulPinLen);
     if (exchange(&call)) remember_login(FIRST_SLOT + call.slot, pPin, ulPinLen);
-    return end_call(&call);
+    return logged(end_call(&call));
 }
 
 CK_RV C_Logout(CK_SESSION_HANDLE hSession) {
@@ -163,15 +160,19 @@ CK_RV C_Logout(CK_SESSION_HANDLE hSession) {
     CK_RV rv = find_session(hSession, &found);
     if (rv == CKR_OK) rv = send_call(begin_call(hSession, "logout", 0));
     if (rv == CKR_OK) remember_login(found.slotID, NULL, 0);
-    return rv;
+    return logged(rv);
 }
 
-CK_RV C_GetFunctionStatus(CK_SESSION_HANDLE hSession) {
+static CK_RV refuse_parallel(CK_SESSION_HANDLE session) {
     CK_SESSION_INFO found;
-    CK_RV rv = find_session(hSession, &found);
+    CK_RV rv = find_session(session, &found);
     return rv == CKR_OK ? CKR_FUNCTION_NOT_PARALLEL : rv;
 }
 
+CK_RV C_GetFunctionStatus(CK_SESSION_HANDLE hSession) {
+    return logged(refuse_parallel(hSession));
+}
+
 CK_RV C_CancelFunction(CK_SESSION_HANDLE hSession) {
-    return C_GetFunctionStatus(hSession);
+    return logged(refuse_parallel(hSession));
 }

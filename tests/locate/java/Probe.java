@@ -247,7 +247,7 @@ public final class Probe {
 
   /** Logs to a file, once with the thread's flag set. */
   private static String logInterrupted(List<String> words) throws IOException {
-    LogSetup.configure(new LogConfig("file", Path.of(words.get(0)), "info", "never"), Home.find());
+    LogSetup.configure(new LogConfig("file", Path.of(words.get(0)), "info", "never"), null);
     Log.LOGGER.info("one");
     Thread.currentThread().interrupt();
     Log.LOGGER.info("two");
@@ -306,7 +306,8 @@ public final class Probe {
   private static String failover(List<String> rounds) {
     StringBuilder tried = new StringBuilder();
     StringBuilder alive = new StringBuilder();
-    Failover failover = new Failover(Stream.of("a", "b", "c").map(name -> new Named(name, alive, tried)).toList());
+    List<Named> endpoints = Stream.of("a", "b", "c").map(name -> new Named(name, alive, tried)).toList();
+    Failover failover = new Failover(endpoints, Throwable::getMessage);
     for (String round : rounds) {
       alive.replace(0, alive.length(), round);
       try {
@@ -358,7 +359,7 @@ public final class Probe {
   private static String logs(List<String> words) throws IOException {
     String file = words.get(1);
     if (!words.get(0).isEmpty()) {
-      LogSetup.configure(new LogConfig(words.get(0), Path.of(file), words.get(2), "never"), Home.find());
+      LogSetup.configure(new LogConfig(words.get(0), Path.of(file), words.get(2), "never"), null);
     }
     for (Level level : List.of(Level.SEVERE, Level.WARNING, Level.INFO, Level.FINE, Level.FINEST)) {
       Log.LOGGER.log(level, "a line of level {0}", level);

@@ -12,18 +12,21 @@ import java.util.Map;
  * @param availabilityCheck whether a token key must be on two HSMs
  * @param clearExtraction false to get no keys in clear, even if the HSM allows it
  * @param retry whether to retry operations that were throttled or lost their connection
+ * @param switches the protocol's names of the switches that are on; they apply in a tree only
  */
 public record ClusterConfig(String identifier, Path hsmCa, Path clientCertificate, Path clientKey, List<Server> servers,
-    Boolean availabilityCheck, Boolean clearExtraction, Boolean retry) {
+    Boolean availabilityCheck, Boolean clearExtraction, Boolean retry, List<String> switches) {
 
-  static final ClusterConfig NONE = new ClusterConfig(null, null, null, null, List.of(), null, null, null);
+  static final ClusterConfig NONE =
+      new ClusterConfig(null, null, null, null, List.of(), null, null, null, List.of());
 
   public ClusterConfig {
     servers = List.copyOf(servers);
+    switches = List.copyOf(switches);
   }
 
   static ClusterConfig of(Server server) {
-    return new ClusterConfig(null, null, null, null, List.of(server), null, null, null);
+    return new ClusterConfig(null, null, null, null, List.of(server), null, null, null, List.of());
   }
 
   /** Fills the gaps of a program's configuration, which has no client certificate, from another. */
@@ -31,13 +34,18 @@ public record ClusterConfig(String identifier, Path hsmCa, Path clientCertificat
     return new ClusterConfig(first(identifier, other.identifier), first(hsmCa, other.hsmCa),
         other.clientCertificate, other.clientKey, servers.isEmpty() ? other.servers : servers,
         first(availabilityCheck, other.availabilityCheck), first(clearExtraction, other.clearExtraction),
-        first(retry, other.retry));
+        first(retry, other.retry), other.switches);
+  }
+
+  /** Adds the switches of another cluster to a program's configuration. */
+  ClusterConfig withSwitchesOf(ClusterConfig other) {
+    return orElse(new ClusterConfig(null, null, null, null, List.of(), null, null, null, other.switches));
   }
 
   /** Disables the availability check and retries if the file does, unless the program has set them. */
   ClusterConfig orDisabledBy(ClusterConfig file) {
     Boolean check = Boolean.FALSE.equals(file.availabilityCheck) ? Boolean.FALSE : null;
-    return orElse(new ClusterConfig(null, null, null, null, List.of(), check, null, file.retry));
+    return orElse(new ClusterConfig(null, null, null, null, List.of(), check, null, file.retry, List.of()));
   }
 
   /** Returns the rules of a session in the engine's format. */

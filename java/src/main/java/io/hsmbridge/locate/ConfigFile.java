@@ -32,9 +32,8 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> d
   static ConfigFile find(Home home) throws IOException {
     Path named = Variables.CONFIG.path();
     Path path = named != null ? named : home.file("java_config");
-    byte[] content;
-    try (InputStream file = Files.newInputStream(path)) {
-      content = file.readNBytes(MAX_BYTES + 1);
+    try {
+      return read(path, " Name a readable one in HSMBRIDGE_CONFIG, or another home in HSMBRIDGE_HOME.");
     } catch (NoSuchFileException e) {
       if (named == null) {
         return null;
@@ -42,10 +41,24 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> d
       throw new IOException("The configuration file " + named + ", which " + Variables.CONFIG + " names, is not there."
           + " Write it with `hsmbridge configure -a ADDRESS --config " + Quoting.forShell(named) + "`, or unset "
           + Variables.CONFIG + ".", e);
+    }
+  }
+
+  /**
+   * Reads and checks a file.
+   *
+   * @param remedy ends the message for a file that is there, and cannot be read
+   * @throws NoSuchFileException if it is not there
+   */
+  static ConfigFile read(Path path, String remedy) throws IOException {
+    byte[] content;
+    try (InputStream file = Files.newInputStream(path)) {
+      content = file.readNBytes(MAX_BYTES + 1);
+    } catch (NoSuchFileException e) {
+      throw e;
     } catch (IOException e) {
       throw new IOException("The configuration file " + path + " cannot be read ("
-          + (e instanceof AccessDeniedException ? "permission denied" : e.getMessage())
-          + "). Name a readable one in HSMBRIDGE_CONFIG, or another home in HSMBRIDGE_HOME.", e);
+          + (e instanceof AccessDeniedException ? "permission denied" : e.getMessage()) + ")." + remedy, e);
     }
     if (content.length > MAX_BYTES) {
       throw new IOException("The configuration file " + path + " is longer than " + MAX_BYTES + " bytes.");
@@ -133,9 +146,16 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> d
     JsonNode options = Objects.requireNonNullElse(node.member("options"), new JsonNode(node.source(), 0, Map.of()));
     Boolean noCheck = options.flag("disable_key_availability_check");
     String retry = options.text("default_retry_mode");
+    List<String> switches = new ArrayList<>();
+    for (String pair : Rules.list("config.switches")) {
+      String[] names = pair.split(" ");
+      if (Boolean.TRUE.equals(options.flag(names[0]))) {
+        switches.add(names[1]);
+      }
+    }
     return new ClusterConfig(node.text("cluster_id"), path(node, "hsm_ca_file"), certificate, key, servers,
         noCheck == null ? null : Boolean.valueOf(!noCheck), options.flag("enable_clear_key_extraction_in_software"),
-        retry == null ? null : Boolean.valueOf(retry.equals("standard")));
+        retry == null ? null : Boolean.valueOf(retry.equals("standard")), switches);
   }
 
   /** Returns a member as a path; a relative one begins at the folder of the file. */

@@ -11,6 +11,7 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.stream.Collectors;
 
@@ -21,10 +22,17 @@ final class Failover implements Endpoint {
   static final String CERTIFICATE_HINT = " (it may not accept the client's certificate, or require one)";
 
   private final List<Endpoint> endpoints;
+  private final Function<IOException, String> remedy;
   private volatile int lastGood;
 
-  Failover(List<? extends Endpoint> endpoints) {
+  Failover(List<? extends Endpoint> endpoints, Function<IOException, String> remedy) {
     this.endpoints = List.copyOf(endpoints);
+    this.remedy = remedy;
+  }
+
+  @Override
+  public String remedy(IOException e) {
+    return remedy.apply(e);
   }
 
   @Override

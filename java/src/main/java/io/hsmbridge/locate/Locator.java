@@ -16,7 +16,7 @@ import java.util.logging.Level;
 /**
  * Finds the HSM of a provider, in this order: the engine of the process that hosts this JVM, or the daemon that it
  * names; the servers that the program's configuration names, or else the settings, or else the configuration file; the
- * socket in the home, whose daemon is started if it is not there.
+ * socket in the home, whose daemon is started if it is not there. The jar of a tree has {@link TreeLocator} instead.
  */
 public final class Locator {
 
@@ -47,12 +47,17 @@ public final class Locator {
     if (isHosted()) {
       return openHosted(wanted);
     }
+    // A test that has chosen its HSM in this JVM, as the fixtures do, gets it with every jar.
+    Tree tree = Variables.CONFIG.isProperty() ? null : Tree.ofThisJar();
+    if (tree != null) {
+      return new TreeLocator(tree).open(wanted, logging);
+    }
     Home home = Home.find();
     Server server = wanted.servers().isEmpty() ? Server.ofSettings() : null;
     ConfigFile file = server == null ? ConfigFile.find(home) : null;
     LogConfig log = logging != null || file == null ? logging : file.logging();
     if (log != null) {
-      LogSetup.configure(log, home);
+      LogSetup.configure(log, home.folder().resolve("cloudhsm-jce.log"));
     }
     ClusterConfig entry =
         server != null ? ClusterConfig.of(server) : file == null ? null : file.cluster(wanted.identifier());

@@ -27,9 +27,10 @@ final class LogSetup {
 
   private LogSetup() {}
 
-  static synchronized void configure(LogConfig config, Home home) throws IOException {
+  /** Adds a destination; throws if it is a file, and cannot be written. */
+  static synchronized void configure(LogConfig config, Path defaultFile) throws IOException {
     boolean terminal = "term".equals(config.type());
-    Path file = config.file() == null ? home.folder().resolve("cloudhsm-jce.log") : config.file().toAbsolutePath();
+    Path file = config.file() == null ? defaultFile : config.file().toAbsolutePath();
     String destination = terminal ? "term" : file.toString();
     Level level = LEVELS.get(config.level() == null ? "info" : config.level());
     Handler handler = HANDLERS.get(destination);

@@ -26,7 +26,7 @@ record Route(Endpoint endpoint, List<String> skipped, Function<IOException, Stri
       Endpoint endpoint = new TlsEndpoint(server.host(), server.port(), context);
       endpoints.add(autostart ? new OnDemandEndpoint(endpoint, local) : endpoint);
     }
-    return new Route(new Failover(endpoints), List.of(NOT_HOSTED), remedy::of);
+    return new Route(new Failover(endpoints, remedy::of), List.of(NOT_HOSTED), remedy::of);
   }
 
   /** Returns the route to the socket of a home; the configuration file may be null. */

@@ -52,14 +52,28 @@ final class TlsCertificates {
 
   /** Creates a context that trusts only the HSM's CA. Files come from the configuration, the settings, or the home. */
   static SSLContext context(ClusterConfig config, Home home) throws IOException {
-    return SoftwareOnlyThreads.runMarked(() -> createContext(config, home));
+    List<X509Certificate> authorities = SoftwareOnlyThreads.runMarked(() -> authorities(config, home));
+    // A certificate and its key belong together, so both come from one place.
+    boolean configured = config.clientCertificate() != null;
+    Path certificate = configured ? config.clientCertificate() : Variables.TLS_CERT.path();
+    Path key = configured ? config.clientKey() : Variables.TLS_KEY.path();
+    if (certificate == null != (key == null)) {
+      throw new IOException(Variables.TLS_CERT + " and " + Variables.TLS_KEY + " go together: set both, or neither.");
+    }
+    return context(authorities, certificate, key);
   }
 
-  private static SSLContext createContext(ClusterConfig config, Home home) throws IOException {
+  /** Creates a context that trusts these CAs; the client's certificate and key may both be null. */
+  static SSLContext context(List<X509Certificate> authorities, Path certificate, Path key) throws IOException {
+    return SoftwareOnlyThreads.runMarked(() -> createContext(authorities, certificate, key));
+  }
+
+  private static SSLContext createContext(List<X509Certificate> authorities, Path certificate, Path key)
+      throws IOException {
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      for (X509Certificate authority : authorities(config, home)) {
+      for (X509Certificate authority : authorities) {
         store.setCertificateEntry("ca-" + store.size(), authority);
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -67,7 +81,7 @@ final class TlsCertificates {
       // The JDK's factory creates one trust manager, of this class.
       HsmTrust trust = new HsmTrust((X509ExtendedTrustManager) factory.getTrustManagers()[0]);
       SSLContext context = SSLContext.getInstance("TLSv1.3");
-      context.init(keyManagers(config), new TrustManager[] {trust}, null);
+      context.init(keyManagers(certificate, key), new TrustManager[] {trust}, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IOException("TLS cannot be set up in this JVM: " + e.getMessage() + ".", e);
@@ -87,14 +101,8 @@ final class TlsCertificates {
     }
   }
 
-  private static KeyManager[] keyManagers(ClusterConfig config) throws IOException, GeneralSecurityException {
-    // A certificate and its key belong together, so both come from one place.
-    boolean configured = config.clientCertificate() != null;
-    Path certificateFile = configured ? config.clientCertificate() : Variables.TLS_CERT.path();
-    Path keyFile = configured ? config.clientKey() : Variables.TLS_KEY.path();
-    if (certificateFile == null != (keyFile == null)) {
-      throw new IOException(Variables.TLS_CERT + " and " + Variables.TLS_KEY + " go together: set both, or neither.");
-    }
+  private static KeyManager[] keyManagers(Path certificateFile, Path keyFile)
+      throws IOException, GeneralSecurityException {
     if (certificateFile == null) {
       return new KeyManager[0];
     }
@@ -113,12 +121,15 @@ final class TlsCertificates {
     return keys.getKeyManagers();
   }
 
-  private static List<X509Certificate> certificates(String key, Path file) throws IOException {
-    try {
-      return certificates(read(key, file));
-    } catch (CertificateException e) {
-      throw error(key, file, "it holds no certificate in PEM or DER (" + e.getMessage() + ")", e);
-    }
+  /** Reads the certificates of a file; {@code key} is its name in the configuration. */
+  static List<X509Certificate> certificates(String key, Path file) throws IOException {
+    return SoftwareOnlyThreads.runMarked(() -> {
+      try {
+        return certificates(read(key, file));
+      } catch (CertificateException e) {
+        throw error(key, file, "it holds no certificate in PEM or DER (" + e.getMessage() + ")", e);
+      }
+    });
   }
 
   /** Reads PEM, which may be mixed with keys and comments, or else DER. */

@@ -2,7 +2,9 @@ package io.hsmbridge.locate;
 
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
+import java.security.SignatureException;
 import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLException;
 
@@ -13,22 +15,38 @@ import javax.net.ssl.SSLException;
  */
 record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
 
+  /** The reasons why no connection comes about. */
+  enum Cause {
+    FOREIGN_CA, OTHER_HOST, CLIENT_REFUSED, NO_ANSWER;
+
+    static Cause of(IOException failure) {
+      if (hasCause(failure, CertPathBuilderException.class) || isSignedByAnother(failure)) {
+        return FOREIGN_CA;
+      }
+      if (hasCause(failure, CertificateException.class)) {
+        return OTHER_HOST;
+      }
+      boolean isClosedEarly = String.valueOf(failure.getMessage()).contains(Failover.CERTIFICATE_HINT);
+      return isClosedEarly || hasCause(failure, SSLException.class) ? CLIENT_REFUSED : NO_ANSWER;
+    }
+  }
+
   /** Returns a sentence that names the command to run. */
   String of(IOException failure) {
+    Cause cause = Cause.of(failure);
     boolean bySettings = !byProgram && file == null;
     String asPrinted = " as `hsmbridge aws login` prints it.";
-    if (hasCause(failure, CertPathBuilderException.class)) {
+    if (cause == Cause.FOREIGN_CA) {
       return "The server's certificate is from another CA than the one that is named: " + (bySettings
           ? "set " + Variables.TLS_CA_DATA + asPrinted
           : "take the ca.crt that `hsmbridge certs client NAME` makes there, and name it "
               + whereToSet("--hsm-ca-cert ca.crt") + ".");
     }
-    if (hasCause(failure, CertificateException.class)) {
+    if (cause == Cause.OTHER_HOST) {
       return "Create a certificate for the server with `hsmbridge certs renew --host " + server.host()
           + "` there, and with --host for each other name that clients use.";
     }
-    if (hasCause(failure, SSLException.class)
-        || String.valueOf(failure.getMessage()).contains(Failover.CERTIFICATE_HINT)) {
+    if (cause == Cause.CLIENT_REFUSED) {
       return "Create a certificate for this client with `hsmbridge certs client NAME` where the server is, and name its"
           + " files " + whereToSet("--server-client-cert-file client.crt --server-client-key-file client.key") + ".";
     }
@@ -46,6 +64,11 @@ record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
     boolean isDefault = file.path().equals(home.file("java_config"));
     String config = isDefault ? "" : "--config " + Quoting.forShell(file.path()) + " ";
     return "with `hsmbridge configure " + config + options + "`";
+  }
+
+  /** Returns whether the CA has only the name of the right one, as that of another container has. */
+  private static boolean isSignedByAnother(IOException failure) {
+    return hasCause(failure, CertPathValidatorException.class) && hasCause(failure, SignatureException.class);
   }
 
   private static boolean hasCause(Throwable failure, Class<? extends Exception> kind) {

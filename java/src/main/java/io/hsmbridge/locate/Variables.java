@@ -20,7 +20,7 @@ public enum Variables {
     return valueOf(variable.substring("HSMBRIDGE_".length())).get() != null;
   }
 
-  private boolean isProperty() {
+  boolean isProperty() {
     return !System.getProperty(property, "").isEmpty();
   }
 

@@ -22,6 +22,11 @@ public interface Endpoint {
     return colon > 0 && toString().endsWith(reason.substring(0, colon)) ? reason.substring(colon + 2) : reason;
   }
 
+  /** Returns a sentence that says what to do about a failure. */
+  default String remedy(IOException e) {
+    return "`hsmbridge status` shows whether the daemon runs.";
+  }
+
   /** Work at a single address. */
   @FunctionalInterface
   interface Work<T> {

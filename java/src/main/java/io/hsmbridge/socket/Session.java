@@ -53,6 +53,11 @@ final class Session {
           ReturnCodes.ACTION_PROHIBITED,
           "The daemon is of an older release, which has no strict mode: update it, or unset HSMBRIDGE_AS_AWS.");
     }
+    if (request.containsKey("component") && !answer.containsKey("component")) {
+      throw new HsmException(
+          ReturnCodes.ACTION_PROHIBITED,
+          "The daemon is of an older release, which ignores the settings of this client: update it.");
+    }
     if (!(answer.get("session") instanceof byte[] token) || token.length != TOKEN_BYTES) {
       throw new ProtocolException("the daemon returned no session");
     }

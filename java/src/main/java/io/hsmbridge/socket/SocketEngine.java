@@ -36,6 +36,7 @@ public final class SocketEngine extends Engine {
   private final Endpoint endpoint;
   private final long timeout;
   private final boolean retries;
+  private final boolean logsRefusals;
   private final SessionKeeper sessions;
   private final LinkPool pool;
 
@@ -43,6 +44,8 @@ public final class SocketEngine extends Engine {
     this.endpoint = endpoint;
     this.timeout = options.requestTimeout().toNanos();
     this.retries = options.retry();
+    // A tree has a log of its own, as AWS's client has. Other programs would get these lines on their terminal.
+    this.logsRefusals = options.rules().containsKey("component");
     this.sessions = new SessionKeeper(endpoint, options);
     this.pool = new LinkPool(sessions::open, options.maxConnections());
   }
@@ -113,6 +116,17 @@ public final class SocketEngine extends Engine {
 
   @Override
   protected <T> T call(Method method, Result<T> result, Object... arguments) {
+    try {
+      return callWithRetries(method, result, arguments);
+    } catch (HsmException e) {
+      if (logsRefusals) {
+        RefusalLog.log(method, e);
+      }
+      throw e;
+    }
+  }
+
+  private <T> T callWithRetries(Method method, Result<T> result, Object... arguments) {
     long deadline = System.nanoTime() + timeout;
     RetryBackoff backoff = null;
     while (true) {
@@ -212,7 +226,7 @@ public final class SocketEngine extends Engine {
     return new HsmException(
         ReturnCodes.DEVICE_REMOVED,
         method + " got no answer from " + endpoint + ": " + Quoting.reason(e) + "." + outcome
-            + " The next operation connects again; `hsmbridge status` shows whether the daemon runs.");
+            + " The next operation connects again. " + endpoint.remedy(e));
   }
 
   @Override

@@ -41,7 +41,8 @@ final class ConfigValues {
         servers,
         availabilityOff == null ? null : Boolean.valueOf(!availabilityOff),
         null,
-        null);
+        null,
+        List.of());
   }
 
   static LogConfig logging(CloudHsmLoggingConfig logging) {

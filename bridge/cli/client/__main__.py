@@ -1,0 +1,31 @@
+"""``python -m bridge.cli.client TREE PROGRAM ARGUMENT...``: the scripts in a tree's bin/ run this."""
+
+import sys
+import warnings
+from pathlib import Path
+
+from bridge.cli.output_errors import watched_output
+from bridge.client.tree import Component, Tree
+from bridge.process_privacy import hide_variables
+
+
+def main(root: str, program: str, *arguments: str) -> None:
+    """Run ``cloudhsm-cli`` or a configure tool, and exit."""
+    hide_variables()
+    warnings.simplefilter("ignore")  # they are meant for programmers
+    tree = Tree(Path(root).resolve())
+
+    # Each program imports only its own modules, so that it starts quickly.
+    with watched_output():
+        if program == "cloudhsm-cli":
+            from bridge.cli.client import cloudhsm_cli
+
+            cloudhsm_cli.run(Component(tree, "cli"), arguments)
+        else:
+            from bridge.cli.client import configure
+
+            configure.run(Component(tree, program.removeprefix("configure-")), arguments)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

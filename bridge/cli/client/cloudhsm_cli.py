@@ -1,0 +1,51 @@
+"""A tree's ``cloudhsm-cli``: the commands that AWS's has, for the clusters of ``etc/cloudhsm-cli.cfg``."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import click
+
+from bridge.cli.command_table import COMMANDS, Verbs
+from bridge.cli.help import SETTINGS
+from bridge.cli.hsm_selection import TREE_OPTIONS, in_tree
+from bridge.cli.output_errors import readable_usage
+from bridge.client.tree import Component
+from bridge.typing_override import override
+
+_HELP = """hsmbridge in the place of AWS's cloudhsm-cli.
+
+It talks to the HSMs in {config}, which configure-cli writes. Refusals are also logged, as that file says.
+
+Example:
+  configure-cli -a 127.0.0.1
+  export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:...
+  cloudhsm-cli key list
+
+Exit codes:
+  0  done
+  1  refused; the reason is in the JSON on standard output
+  2  wrong usage
+"""
+
+
+class _Cli(Verbs):
+    @override
+    def make_context(self, *arguments: Any, **extra: Any) -> click.Context:
+        with readable_usage():
+            return super().make_context(*arguments, **extra)
+
+    @override
+    def invoke(self, ctx: click.Context) -> object:
+        with readable_usage():
+            return super().invoke(ctx)
+
+
+def run(component: Component, arguments: Sequence[str]) -> None:
+    """Run one command line, and exit."""
+    help_text = _HELP.format(config=component.config)
+    cli = _Cli(COMMANDS, help=help_text, params=list(TREE_OPTIONS), context_settings=SETTINGS)
+    click.version_option(component.tree.sdk_version(), "-V", "--version", message="%(prog)s %(version)s")(cli)
+    with in_tree(component):
+        cli.main(arguments, prog_name="cloudhsm-cli")

@@ -1,0 +1,156 @@
+"""A tree's configure tools. Each changes the file of its own component, needs no HSM, and prints nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import click
+
+from bridge.cli.client.editor import Editor
+from bridge.cli.cluster_addresses import describe_addresses
+from bridge.cli.configure_options import (
+    SWITCHES,
+    apply_changes,
+    c_options,
+    cluster_changes,
+    cluster_options,
+    logging_changes,
+    logging_options,
+    server_entry,
+    switch,
+)
+from bridge.cli.help import SETTINGS
+from bridge.cli.hsm_selection import cluster_id
+from bridge.cli.option_helpers import Decorator, options, repeat_variadic_options
+from bridge.cli.output_errors import readable_usage
+from bridge.client.configuration import has_address
+from bridge.client.tree import Component
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.config_check import Entry
+from bridge.typing_override import override
+
+_HELP = """hsmbridge in the place of AWS's configure-{name}.
+
+It changes {config}, which everybody can read. The cluster's CA is {ca}, unless you name another.
+
+Example:
+  configure-{name} -a 127.0.0.1
+  configure-{name} --cluster-id cluster-abcdefghijk --endpoint http://localhost:4566
+  configure-{name} --disable-key-availability-check
+"""
+
+_Values = Mapping[str, Any]  # of the options, by name
+
+
+class _Command(click.Command):
+    """A command that takes several addresses after one ``-a``, and refuses a second ``-a``, as AWS's tools do."""
+
+    @override
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        commands = self.commands if isinstance(self, click.Group) else ()
+        if sum(argument.partition("=")[0] == "-a" for argument in args) > 1:
+            raise click.UsageError("the argument '-a' cannot be used multiple times: write -a FIRST SECOND.", ctx)
+        return super().parse_args(ctx, repeat_variadic_options(args, ["-a"], commands))
+
+
+class _Group(click.Group, _Command):
+    command_class = _Command
+
+
+def run(component: Component, arguments: Sequence[str]) -> None:
+    """Run a component's configure tool, and exit: with 1 after a refusal, which goes to standard error."""
+    name = component.tool.name
+    try:
+        with readable_usage():
+            _tool(component).main(arguments, prog_name=name, obj=component)
+    except HsmError as error:
+        click.echo(f"{name}: {error.message}", err=True)
+        raise SystemExit(1) from None
+
+
+def _tool(component: Component) -> click.Group:
+    text = _HELP.format(name=component.name, config=component.config, ca=component.tree.ca)
+    version = click.version_option(component.tree.sdk_version(), "-V", "--version", message="%(prog)s %(version)s")
+    own = options(cluster_options, *_further_options(component))
+
+    @click.group(cls=_Group, help=text, invoke_without_command=True, context_settings=SETTINGS)
+    @_cluster_option("The cluster, whose addresses are looked up unless -a gives them.", required=False)
+    @own
+    @logging_options
+    @version
+    @click.pass_context
+    def tool(context: click.Context, /, **values: Any) -> None:
+        if context.invoked_subcommand is None:
+            _configure(component, values)
+        elif any(value not in (None, ()) for value in values.values()):
+            raise click.UsageError(f"Give options after {context.invoked_subcommand}.")
+
+    @tool.command("add-cluster", help="Add a cluster, for programs that use several.")
+    @_cluster_option("The cluster, whose addresses are looked up unless -a gives them.", required=True)
+    @own
+    def add_cluster(**values: Any) -> None:
+        editor = Editor(component)
+        _change(editor.new_cluster(values["cluster_id"]), values)
+        editor.write()
+
+    @tool.command("remove-cluster", help="Remove a cluster from the file. Its HSMs and its keys stay.")
+    @_cluster_option("The cluster.", required=True)
+    def remove_cluster(cluster_id: str) -> None:
+        editor = Editor(component)
+        editor.remove_cluster(cluster_id)
+        editor.write()
+
+    return tool
+
+
+def _cluster_option(text: str, *, required: bool) -> Decorator:
+    return click.option("--cluster-id", type=cluster_id, metavar="ID", required=required, help=text)
+
+
+def _further_options(component: Component) -> list[Decorator]:
+    """Return the options that differ from those of ``hsmbridge configure``, or from tool to tool."""
+    names = [name for name in SWITCHES if component.name == "jce" or name != "clear-key-extraction-in-software"]
+    switches = [switch(name, SWITCHES[name]) for name in names]
+    return [*switches, c_options] if component.name == "pkcs11" else switches
+
+
+def _configure(component: Component, values: _Values) -> None:
+    editor = Editor(component)
+    if component.name == "cli" and len(editor.clusters()) > 1:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{editor.path} has several clusters, so only add-cluster and remove-cluster change it, as with AWS. It "
+            f"has {editor.names()}.",
+        )
+    _change(editor.chosen_cluster(values["cluster_id"]), values)
+    editor.content.setdefault("logging", {}).update(logging_changes(values))
+    editor.write()
+
+
+def _change(cluster: Entry, values: _Values) -> None:
+    """Apply the options to a cluster's entry."""
+    changes = cluster_changes(values)
+    for name in SWITCHES:
+        key = name.replace("-", "_")
+        if values.get(key) is not None:
+            changes.setdefault("options", {})[f"enable_{key}"] = values[key]
+
+    if identifier := values["cluster_id"]:
+        changes["cluster_id"] = identifier
+        if "servers" not in changes:
+            changes["servers"] = _servers_of(identifier, cluster, values)
+    apply_changes(cluster, changes)
+
+
+def _servers_of(identifier: str, cluster: Entry, values: _Values) -> list[Entry]:
+    """Ask DescribeClusters. Without an endpoint that would go to AWS, so the entry must have the servers already."""
+    if addresses := describe_addresses(identifier, values["endpoint"], values["region"]):
+        return [server_entry(address) for address in addresses]
+    if has_address(cluster) and cluster.get("cluster_id", identifier) == identifier:
+        return list(cluster["servers"])
+    raise HsmError(
+        ReturnCode.ARGUMENTS_BAD,
+        f"The addresses of the cluster {identifier} are not known, and hsmbridge never asks the real AWS. Name its "
+        "server in AWS_ENDPOINT_URL or with --endpoint, as in http://localhost:4566, or give the addresses with -a.",
+    )

@@ -1,0 +1,97 @@
+"""Point a new tree to an HSM: the one that hsmbridge's variables name, or the cluster of the home."""
+
+from __future__ import annotations
+
+import os
+import socket
+import ssl
+from contextlib import suppress
+from ipaddress import ip_address
+from pathlib import Path
+from typing import NamedTuple
+
+from bridge.aws.published_address import is_loopback, published_address
+from bridge.cli.client.editor import Editor
+from bridge.cli.cluster_addresses import aws_records, customer_ca, local_addresses
+from bridge.cli.configure_options import apply_changes, server_entry
+from bridge.cli.file_io import read
+from bridge.cli.hsm_selection import ENDPOINT
+from bridge.client.installation import Installation
+from bridge.client.tree import COMPONENTS, Component, Tree
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.server.endpoint import CA_DATA, UNIX, ca_data
+from bridge.server.listeners import Address, parse_address
+from bridge.text import path_setting, setting
+
+
+class FirstHsm(NamedTuple):
+    """What a client needs of a cluster: its addresses, its CA in PEM, and its identifier if that is known."""
+
+    addresses: list[str]
+    ca: bytes
+    identifier: str | None = None
+
+
+def hsm_of_variables() -> FirstHsm | None:
+    """Return the HSM that ``hsmbridge aws login`` has named; None without its endpoint. Raises without its CA."""
+    endpoint = setting(ENDPOINT)
+    if not endpoint or endpoint.startswith(UNIX):
+        return None
+    if data := ca_data():
+        trusted = ssl.create_default_context(cadata=data).get_ca_certs(binary_form=True)
+        ca = "".join(map(ssl.DER_cert_to_PEM_cert, trusted)).encode()
+    elif file := path_setting("HSMBRIDGE_TLS_CA"):
+        ca = read(file)
+    else:
+        message = f"{ENDPOINT} names an HSM without its CA: set {CA_DATA} too, as `hsmbridge aws login` prints it."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+    return FirstHsm([str(parse_address(endpoint))], ca)
+
+
+def hsm_of_home(first_port: int | None = None) -> FirstHsm:
+    """Return the oldest cluster of the home that clients can reach; raises ``TOKEN_NOT_PRESENT`` if there is none.
+
+    ``first_port`` is the value of ``--hsm-ports`` for a server that is about to start.
+    """
+    records = aws_records("cluster")
+    for identifier in sorted(records, key=lambda name: float(records[name]["CreateTimestamp"])):
+        if ca := customer_ca(identifier):
+            port = records[identifier].get("_port", first_port)
+            addresses = [str(Address(_own_host(), port))] if port else local_addresses(identifier)
+            return FirstHsm(addresses, read(ca), identifier)
+    raise HsmError(
+        ReturnCode.TOKEN_NOT_PRESENT,
+        "There is no cluster to configure the client for. `hsmbridge aws --ready` makes one. For a container's, set "
+        "the variables that `hsmbridge aws login` prints there.",
+    )
+
+
+def _own_host() -> str:
+    """Return the host at which clients reach this machine. To another container, loopback is that container itself."""
+    host = published_address().host
+    if host and not is_loopback(host):
+        return host
+    if os.environ.get("HSMBRIDGE_CONTAINER"):
+        with suppress(OSError):
+            return str(ip_address(socket.gethostbyname(socket.gethostname())))
+    return "127.0.0.1"
+
+
+def configure_for(installation: Installation, hsm: FirstHsm) -> None:
+    """Write an HSM's CA into a tree, and its addresses into the file of each component; other settings stay."""
+    tree = Tree(installation.prefix)
+    with installation.writing():
+        installation.write_setting(tree.ca, hsm.ca)
+
+    for name in COMPONENTS:
+        component = Component(tree, name)
+        editor = Editor(component, _written_path(installation, component.config))
+        cluster = editor.find(hsm.identifier) or editor.chosen_cluster(None)
+        cluster.pop("cluster_id", None)
+        changes = {"hsm_ca_file": str(tree.ca), "servers": [server_entry(address) for address in hsm.addresses]}
+        apply_changes(cluster, changes | ({"cluster_id": hsm.identifier} if hsm.identifier else {}))
+        editor.write()
+
+
+def _written_path(installation: Installation, path: Path) -> Path:
+    return installation.folder / path.relative_to(installation.prefix)

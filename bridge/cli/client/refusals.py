@@ -1,0 +1,26 @@
+"""The refusals of a tree's cloudhsm-cli: they name its own commands, and go to its log too."""
+
+from __future__ import annotations
+
+import click
+
+from bridge.cli.hsm_selection import connection
+from bridge.client.configuration import Configuration
+from bridge.client.log import Log
+from bridge.client.tree import Component
+from bridge.contract.remedies import for_component
+from bridge.engine.errors import HsmError
+
+
+def log_refusal(component: Component, message: str) -> str:
+    """Log the refusal of the current command, and return its message as the tree words it."""
+    try:
+        log = Configuration(component, connection().config).log()
+    except HsmError:  # this may be the refusal itself
+        log = Log(component, component.log, "daily")
+
+    reworded = for_component(component.name, message)
+    context = click.get_current_context()
+    command = context.command_path.removeprefix(context.find_root().command_path).strip()
+    log.refusal(command, reworded)
+    return reworded

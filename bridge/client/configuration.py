@@ -1,0 +1,107 @@
+"""The configuration file of a tree's component: its defaults, and the clusters and the log that it names."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from bridge.client.log import Log
+from bridge.client.target import Target
+from bridge.client.tree import NO_ADDRESS, Component
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.config_check import DEFAULT_PORT, Entry
+from bridge.locate.config_file import ConfigFile, enabled_servers, tls_files
+from bridge.locate.rules import rule_list
+from bridge.quoting import for_shell
+from bridge.server.listeners import Address
+from bridge.typing_override import override
+
+
+def default_cluster(component: Component) -> Entry:
+    """Return the entry of a cluster as AWS's packages ship it: with the CA's path, and no usable address."""
+    server = {"hostname": NO_ADDRESS, "port": DEFAULT_PORT, "enable": True}
+    return {"hsm_ca_file": str(component.tree.ca), "servers": [server]}
+
+
+def default_logging(component: Component) -> Entry:
+    """Return the log settings of a new file (user guide, "hsm-client-logs")."""
+    return {
+        "log_type": "term" if component.name == "dyn" else "file",
+        "log_file": str(component.log),
+        "log_level": "info",
+        "log_interval": "daily",
+    }
+
+
+def has_address(cluster: Entry) -> bool:
+    """Return whether a cluster's entry names a server, and not only the placeholder of a new file."""
+    return any(server.get("hostname") != NO_ADDRESS for server in cluster.get("servers", []))
+
+
+class Configuration(ConfigFile):
+    """A component's file. Reading it raises ``FUNCTION_FAILED`` if it is not JSON of the right shape."""
+
+    def __init__(self, component: Component, path: Path | None = None) -> None:
+        """Read the component's own file, or the one at ``path``."""
+        self.component = component
+        super().__init__(path or component.config)
+
+    @override
+    def error(self, problem: str) -> HsmError:
+        remedy = f"Correct it, or remove it and write a new one with `{for_shell(self.component.tool)} -a ADDRESS`."
+        return HsmError(ReturnCode.FUNCTION_FAILED, f"The configuration file {self.path} {problem}. {remedy}")
+
+    def log(self) -> Log:
+        """Return the component's log; raises as :meth:`check`."""
+        self.check()
+        settings = default_logging(self.component) | self.content.get("logging", {})
+        file = self.path.parent / settings["log_file"] if settings["log_type"] == "file" else None
+        return Log(self.component, file, settings["log_interval"])
+
+    def targets(self) -> list[Target]:
+        """Return all clusters. Raises ``FUNCTION_FAILED`` unless there is one at least, and each has an address."""
+        return [self._target(cluster) for cluster in self._checked_clusters()]
+
+    def target(self, identifier: str | None) -> Target:
+        """Return a cluster, or for None the only one; raises ``ARGUMENTS_BAD``, and as :meth:`targets`."""
+        clusters = self._checked_clusters()
+        if identifier is None and len(clusters) == 1:
+            return self._target(clusters[0])
+        if identifier is not None and (cluster := self.find(identifier)) is not None:
+            return self._target(cluster)
+
+        if identifier is None:
+            message = f"{self.path} has several clusters: choose one with --cluster-id. They are {self.names()}."
+        else:
+            add = f"{for_shell(self.component.tool)} add-cluster --cluster-id {for_shell(identifier)}"
+            message = f"{self.path} has no cluster {identifier}, but {self.names()}. Add it with `{add}`."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+
+    def _checked_clusters(self) -> list[Entry]:
+        if not self.exists:
+            raise HsmError(ReturnCode.FUNCTION_FAILED, self.component.advice("no_file", self.path))
+        self.check()
+        return self.clusters() or [{}]
+
+    def _target(self, cluster: Entry) -> Target:
+        if not has_address(cluster):
+            raise HsmError(ReturnCode.FUNCTION_FAILED, self.component.advice("no_address", self.path))
+        try:
+            servers = tuple(Address(host, port) for host, port in enabled_servers(cluster))
+        except ValueError as error:
+            raise self.error(str(error)) from None
+
+        ca, certificate, key = tls_files(cluster, self.path.parent)
+        identifier = cluster.get("cluster_id")
+        options = cluster.get("options", {})
+        switches = (pair.split() for pair in rule_list("config.switches"))
+        return Target(
+            component=self.component,
+            file=self.path,
+            identifier=identifier,
+            servers=servers,
+            ca=ca or self.component.tree.ca,
+            certificate=certificate,
+            key=key,
+            min_hsms=self.min_hsms(identifier),
+            switches=tuple(switch for option, switch in switches if options.get(option)),
+        )

@@ -1,0 +1,163 @@
+"""The relay of a tree's C libraries: it reads their configuration, and speaks TLS for them.
+
+The libraries link no TLS: a second OpenSSL would clash with that of their program, and the engine runs inside the
+first. A library starts one relay, with a socket as its standard input. For each request it sends a new socket over that
+one, so the relay needs no file, and serves forked workers also after they have changed their user. It ends when the
+last process has closed its end. ``bridge/pkcs11/native/tree/relay.c`` is the other side.
+
+A request begins with a line. ``describe`` is answered with lines of fields, separated by tabs: ``log``, ``version``,
+and then ``slot`` for each cluster or else ``error``. A slot's number begins a connection to its cluster.
+"""
+
+from __future__ import annotations
+
+import os
+import select
+import socket
+import sys
+import threading
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+from bridge.client.configuration import Configuration
+from bridge.client.log import Log
+from bridge.client.target import Target
+from bridge.client.tree import Component, Tree
+from bridge.contract.protocol_frames import encode_refusal
+from bridge.engine.errors import HsmError
+from bridge.locate.slot_options import SlotOptions
+from bridge.process_privacy import forget_secrets
+from bridge.quoting import printable
+
+_DESCRIBE = b"describe\n"
+_MAX_LINE_BYTES = 16
+_CHUNK_BYTES = 64 * 1024  # more than a TLS record, so that nothing stays in OpenSSL's buffer unseen by poll
+_HELLO_NUMBER = 1
+
+
+class Relay:
+    """Serves the requests of one library, each in a thread."""
+
+    def __init__(self, component: Component, file: Path | None) -> None:
+        self._component = component
+        self._file = file
+        # A slot keeps its cluster when the file changes, so that a running program never moves to another.
+        self._targets: list[Target] = []
+        self._lock = threading.Lock()
+
+    def run(self, control: socket.socket) -> None:
+        """Serve requests until the control socket is closed; the connections that are open then go on."""
+        while True:
+            data, descriptors, _, _ = socket.recv_fds(control, 1, 1)
+            if not data:
+                return
+            for descriptor in descriptors:
+                threading.Thread(target=self._serve, args=(socket.socket(fileno=descriptor),)).start()
+
+    def _serve(self, library: socket.socket) -> None:
+        # After an OSError one side is gone, and the other sees its connection end.
+        with library, suppress(OSError):
+            with library.makefile("rb", buffering=0) as stream:
+                line = stream.readline(_MAX_LINE_BYTES)
+            if line == _DESCRIBE:
+                library.sendall(os.fsencode("".join(f"{each}\n" for each in self._describe())))
+            elif line.strip().isdigit() and int(line) < len(self._targets):
+                _connect(library, self._targets[int(line)])
+
+    def _describe(self) -> Iterator[str]:
+        """Read the file anew, and yield the lines that describe it."""
+        default_file = None if self._component.name == "dyn" else self._component.log
+        log = Log(self._component, default_file, "daily")
+        try:
+            configuration = Configuration(self._component, self._file)
+            log = configuration.log()
+            lines = [self._slot(configuration, target) for target in configuration.targets()]
+        except HsmError as error:
+            lines = [f"error\t{printable(error.message)}"]
+
+        advice = self._component.advice("log", log.file) if log.file else ""
+        yield f"log\t{log.interval}\t{printable(log.file or '')}\t{printable(advice)}"
+        yield f"version\t{self._component.tree.sdk_version()}"
+        yield from lines
+
+    def _slot(self, configuration: Configuration, target: Target) -> str:
+        with self._lock:
+            if target not in self._targets:
+                self._targets.append(target)
+            number = self._targets.index(target)
+
+        cluster = next(each for each in configuration.clusters() if each.get("cluster_id") == target.identifier)
+        options = SlotOptions.of(configuration, cluster)
+        further = [*options.configuration, f"component={self._component.name}", *target.switches]
+        return f"slot\t{number}\t{','.join(options.behavior)}\t{','.join(further)}"
+
+
+def _connect(library: socket.socket, target: Target) -> None:
+    """Carry a connection to a cluster. If there is none, refuse the library's ``hello`` with the reason."""
+    hello = library.recv(_CHUNK_BYTES)
+    try:
+        server, _ = target.dial()
+        with server:
+            library.sendall(_first_answer(server, hello, target))
+            server.settimeout(None)
+            _copy(library, server)
+    except HsmError as error:
+        library.sendall(encode_refusal(_HELLO_NUMBER, error.code, error.message))
+
+
+def _first_answer(server: socket.socket, hello: bytes, target: Target) -> bytes:
+    """Send the first request and return the start of its answer; raises HsmError if the server refuses the client."""
+    try:
+        server.sendall(hello)
+        answer = server.recv(_CHUNK_BYTES)
+    except TimeoutError:
+        raise target.silence() from None
+    except OSError:
+        answer = b""
+    if not answer:
+        raise target.rejection()
+    return answer
+
+
+def _copy(library: socket.socket, server: socket.socket) -> None:
+    """Copy bytes in both directions until one side ends."""
+    routes = {library.fileno(): (library.recv, server.sendall), server.fileno(): (server.recv, library.sendall)}
+    waiting = select.poll()
+    for descriptor in routes:
+        waiting.register(descriptor, select.POLLIN)
+
+    while True:
+        for descriptor, _ in waiting.poll():
+            receive, send = routes[descriptor]
+            data = receive(_CHUNK_BYTES)
+            if not data:
+                return
+            send(data)
+
+
+def _detach() -> socket.socket:
+    """Leave the library's program, which must not find an unknown child; return the control socket."""
+    if os.fork():
+        os._exit(os.EX_OK)
+    os.setsid()
+    control = socket.socket(fileno=os.dup(sys.stdin.fileno()))
+    # The program's other descriptors, such as a server's listening sockets, must end with the program.
+    os.closerange(sys.stderr.fileno() + 1, control.fileno())
+    os.closerange(control.fileno() + 1, os.sysconf("SC_OPEN_MAX"))
+    null = os.open(os.devnull, os.O_RDWR)
+    for stream in (sys.stdin, sys.stdout, sys.stderr):
+        os.dup2(null, stream.fileno())
+    os.chdir("/")
+    return control
+
+
+def main(tree: str, component: str, file: str = "") -> None:
+    """Run the relay of a component; ``file`` is an absolute path that replaces its configuration file."""
+    forget_secrets()  # the passwords of programs pass through its memory
+    relay = Relay(Component(Tree(Path(tree).resolve()), component), Path(file) if file else None)
+    relay.run(_detach())
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

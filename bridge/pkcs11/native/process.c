@@ -1,0 +1,88 @@
+#define _GNU_SOURCE /* SOCK_CLOEXEC */
+#include "process.h"
+
+#include "daemon.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+bool make_socket_pair(int ends[2]) {
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return false;
+    for (int end = 0; end < 2; end++) fcntl(ends[end], F_SETFD, FD_CLOEXEC);
+    return true;
+}
+
+void prepare_socket(int socket) {
+    fcntl(socket, F_SETFD, FD_CLOEXEC);
+    const struct timeval limit = {.tv_sec = ANSWER_SECONDS};
+    setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+    setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+#ifdef SO_NOSIGPIPE
+    setsockopt(socket, SOL_SOCKET, SO_NOSIGPIPE, &(int){1}, sizeof(int));
+#endif
+}
+
+void read_text(int descriptor, char *text, size_t size) {
+    size_t length = 0;
+    for (ssize_t count = 1; length + 1 < size && count != 0;) {
+        count = read(descriptor, text + length, size - 1 - length);
+        if (count < 0 && errno != EINTR) break;
+        length += count > 0 ? (size_t)count : 0;
+    }
+    text[length] = '\0';
+}
+
+static void add_stream(posix_spawn_file_actions_t *files, int descriptor, int stream) {
+    if (descriptor == NO_STREAM) {
+        posix_spawn_file_actions_addopen(files, stream, "/dev/null", O_RDWR, 0);
+    } else {
+        posix_spawn_file_actions_adddup2(files, descriptor, stream);
+    }
+}
+
+static bool start(const Command *command, int output, pid_t *child) {
+    posix_spawn_file_actions_t files;
+    posix_spawn_file_actions_init(&files);
+    add_stream(&files, command->input, STDIN_FILENO);
+    add_stream(&files, output, STDOUT_FILENO);
+    add_stream(&files, command->errors == WITH_OUTPUT ? output : command->errors, STDERR_FILENO);
+
+    /* The host program may ignore or block signals that would end the child. */
+    sigset_t none, all;
+    sigemptyset(&none);
+    sigfillset(&all);
+    posix_spawnattr_t attributes;
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setsigdefault(&attributes, &all);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+
+    int failure = posix_spawn(child, command->program, &files, &attributes, command->arguments, command->variables);
+    posix_spawnattr_destroy(&attributes);
+    posix_spawn_file_actions_destroy(&files);
+    return failure == 0;
+}
+
+bool run_program(const Command *command, char *text, size_t size) {
+    int output[2]; /* not a pipe: that needs another function for the flag */
+    *text = '\0';
+    if (!make_socket_pair(output)) return false;
+
+    pid_t child;
+    bool started = start(command, output[1], &child);
+    close(output[1]);
+    if (started) read_text(output[0], text, size);
+    close(output[0]);
+
+    int status = 0;
+    while (started && waitpid(child, &status, 0) < 0) {
+        if (errno != EINTR) return true; /* the host program ignores its children, or has waited for it */
+    }
+    return started && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}

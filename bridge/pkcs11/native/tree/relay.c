@@ -1,0 +1,215 @@
+/* Implements daemon.h for the libraries of a tree: their HSMs are those of one file, behind a relay that speaks TLS.
+ *
+ * bridge/client/relay.py is the other side, and describes the requests. build.py defines COMPONENT and the RULE_
+ * macros.
+ */
+#define _GNU_SOURCE /* dladdr */
+#include "../daemon.h"
+#include "../log.h"
+#include "../process.h"
+#include "../settings.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { MAX_OUTPUT = 16 * 1024 };
+
+/* The relay outlasts C_Finalize, and forked children keep it: they may no longer be allowed to start one. */
+static struct {
+    pthread_mutex_t lock;
+    int control;
+    struct stat identity; /* of `control`: a child may close all descriptors, and get the number for another file */
+    char file[PATH_MAX];  /* CLOUDHSM_CONFIG_FILENAME at its start */
+} relay = {.lock = PTHREAD_MUTEX_INITIALIZER, .control = -1};
+
+static char own_tree[PATH_MAX];
+static CK_VERSION sdk_version;
+
+static bool is_tree(const char *folder) {
+    char marker[PATH_MAX];
+    return joined(marker, sizeof marker, folder, "/" RULE_TREE_MARKER) && access(marker, F_OK) == 0;
+}
+
+static void reset_lock(void) {
+    pthread_mutex_init(&relay.lock, NULL);
+}
+
+/* Finds the folder above this library's now: its path may be relative, and the program may change its folder. */
+__attribute__((constructor)) static void load(void) {
+    Dl_info library;
+    if (!dladdr(&relay, &library) || !realpath(library.dli_fname, own_tree)) *own_tree = '\0';
+    for (int level = 0; level < 2; level++) {
+        char *slash = strrchr(own_tree, '/');
+        if (slash) *slash = '\0';
+    }
+    pthread_atfork(NULL, NULL, reset_lock);
+}
+
+static bool has_control(void) {
+    struct stat now;
+    return relay.control >= 0 && fstat(relay.control, &now) == 0 && now.st_dev == relay.identity.st_dev &&
+           now.st_ino == relay.identity.st_ino;
+}
+
+__attribute__((destructor)) static void leave_relay(void) {
+    if (has_control()) close(relay.control);
+    relay.control = -1;
+}
+
+bool find_home(char *path, size_t size) {
+    configure_log((char[]){"\t\t"}); /* standard error, until the relay has read the configuration */
+    /* A copy of the library uses the tree at AWS's place. */
+    const char *tree = is_tree(own_tree) ? own_tree : RULE_TREE_PREFIX;
+    if (is_tree(tree)) return joined(path, size, tree, "");
+    note_reason("This library is a part of hsmbridge's client, which is not in " RULE_TREE_PREFIX
+                ". Load it from the folder that `hsmbridge install-client` has made.");
+    return false;
+}
+
+/* Appends a variable of this process to a list that ends with NULL, if it is set and fits into `entry`. */
+static void pass_on(char **variables, const char *name, char *entry, size_t size) {
+    const char *value = variable(name);
+    int length = value ? snprintf(entry, size, "%s=%s", name, value) : -1;
+    while (*variables) variables++;
+    if (length > 0 && (size_t)length < size) *variables = entry;
+}
+
+static bool start_relay(const char *tree) {
+    char program[PATH_MAX], output[1024];
+    int ends[2];
+    leave_relay();
+    if (!joined(program, sizeof program, tree, "/" RULE_TREE_RELAY) || !make_socket_pair(ends)) return false;
+
+    /* It gets no secret. A Python that is not the tree's own may need these two. */
+    char home[PATH_MAX], libraries[PATH_MAX], *variables[3] = {NULL};
+    pass_on(variables, "HOME", home, sizeof home);
+    pass_on(variables, "LD_LIBRARY_PATH", libraries, sizeof libraries);
+    const Command command = {program, (char *[]){program, COMPONENT, relay.file, NULL}, variables, ends[1],
+                             WITH_OUTPUT};
+    bool started = run_program(&command, output, sizeof output);
+    close(ends[1]);
+
+    if (!started) {
+        close(ends[0]);
+        for (char *end = output; (end = strchr(end, '\n')) != NULL;) *end = ' ';
+        note_reason(
+            "%s does not start: this user must be able to run it and its Python. Make the client anew with "
+            "`hsmbridge install-client`. %s",
+            program, output);
+        return false;
+    }
+    prepare_socket(ends[0]);
+    fstat(ends[0], &relay.identity);
+    relay.control = ends[0];
+    return true;
+}
+
+/* Hands a socket to the relay. One byte goes with it, so that processes can share the control socket. */
+static bool send_socket(int socket) {
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof socket)];
+    } rights;
+    memset(&rights, 0, sizeof rights);
+    struct iovec byte = {.iov_base = "+", .iov_len = 1};
+    struct msghdr message = {
+        .msg_iov = &byte, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
+    rights.header.cmsg_len = CMSG_LEN(sizeof socket);
+    rights.header.cmsg_level = SOL_SOCKET;
+    rights.header.cmsg_type = SCM_RIGHTS;
+    memcpy(CMSG_DATA(&rights.header), &socket, sizeof socket);
+
+    ssize_t sent;
+    do {
+        sent = sendmsg(relay.control, &message, MSG_NOSIGNAL);
+    } while (sent < 0 && errno == EINTR);
+    return sent == 1;
+}
+
+/* Begins a request with its line, and returns its socket; -1 if no relay runs. The caller holds the lock. */
+static int request(const char *word) {
+    char line[32];
+    int ends[2];
+    if (!has_control() || !joined(line, sizeof line, word, "\n") || !make_socket_pair(ends)) return -1;
+    prepare_socket(ends[0]);
+    bool sent = send(ends[0], line, strlen(line), MSG_NOSIGNAL) > 0 && send_socket(ends[1]);
+    close(ends[1]);
+    if (sent) return ends[0];
+    close(ends[0]);
+    return -1;
+}
+
+/* Has the relay read the configuration; starts it if necessary. The caller holds the lock. */
+static bool describe(const char *tree, char *text, size_t size) {
+    int socket = request("describe");
+    if (socket < 0 && start_relay(tree)) socket = request("describe");
+    if (socket < 0) return false;
+    read_text(socket, text, size);
+    close(socket);
+    return true;
+}
+
+static bool read_slot(char *fields, Place *place) {
+    const char *number = strsep(&fields, "\t");
+    const char *behavior = strsep(&fields, "\t");
+    char own[64] = "";
+    setting("HSMBRIDGE_PKCS11", own, sizeof own);
+    *place = (Place){0};
+    return fields && joined(place->socket, sizeof place->socket, number, "") &&
+           snprintf(place->options, sizeof place->options, "%s,%.128s", own, behavior) > 0 &&
+           joined(place->more, sizeof place->more, fields, "");
+}
+
+/* Applies the lines of a description, and returns the number of its slots. */
+static size_t read_description(char *text, Place *places, size_t capacity) {
+    size_t count = 0;
+    for (char *fields; (fields = strsep(&text, "\n")) != NULL;) {
+        const char *kind = strsep(&fields, "\t");
+        if (!fields) continue;
+        if (strcmp(kind, "slot") == 0 && count < capacity) {
+            count += read_slot(fields, &places[count]);
+        } else if (strcmp(kind, "log") == 0) {
+            configure_log(fields);
+        } else if (strcmp(kind, "version") == 0) {
+            sscanf(fields, "%hhu.%hhu", &sdk_version.major, &sdk_version.minor);
+        } else if (strcmp(kind, "error") == 0) {
+            note_reason("%s", fields);
+        }
+    }
+    return count;
+}
+
+size_t find_places(const char *tree, Place *places, size_t capacity) {
+    char file[PATH_MAX], text[MAX_OUTPUT];
+    if (!path_setting("CLOUDHSM_CONFIG_FILENAME", file, sizeof file)) *file = '\0';
+
+    pthread_mutex_lock(&relay.lock);
+    /* The relay may have more rights than this process, so it reads only the file that it was started for. */
+    if (strcmp(file, relay.file) != 0) leave_relay();
+    strcpy(relay.file, file);
+    size_t count = describe(tree, text, sizeof text) ? read_description(text, places, capacity) : 0;
+    pthread_mutex_unlock(&relay.lock);
+    return count;
+}
+
+int connect_to_daemon(const char *tree, const char *slot, bool may_start) {
+    char text[MAX_OUTPUT];
+    pthread_mutex_lock(&relay.lock);
+    int socket = request(slot);
+    /* Somebody has ended the relay. A new one knows the slots once it has read the file. */
+    if (socket < 0 && may_start && describe(tree, text, sizeof text)) socket = request(slot);
+    pthread_mutex_unlock(&relay.lock);
+    return socket;
+}
+
+CK_VERSION library_version(void) {
+    return sdk_version;
+}
