@@ -8,11 +8,24 @@ from importlib.util import find_spec
 from pathlib import Path
 from sysconfig import get_path
 
+from bridge.engine import HsmError, ReturnCode
 from bridge.quoting import for_shell
+from bridge.runtime import runtime_folder
 
 
 def command_to_add(extra: str) -> str:
-    """Return the command that installs an extra's packages by name: hsmbridge's source may be gone or newer."""
+    """Return the command that installs an extra's packages by name: hsmbridge's source may be gone or newer.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` in a runtime, to which no command adds packages.
+    """
+    if runtime_folder() is not None:
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            f"This needs the extra '{extra}', which the hsmbridge of the container and of the client's tree lacks. "
+            f"Install hsmbridge[{extra}] with pip on a machine that has Python.",
+        )
+
     python = sys.executable
     if Path(sys.prefix, "pipx_metadata.json").exists():
         command = ["pipx", "inject", Path(sys.prefix).name]
