@@ -49,7 +49,7 @@ class _Command(click.Command):
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         commands = self.commands if isinstance(self, click.Group) else ()
-        if sum(argument.partition("=")[0] == "-a" for argument in args) > 1:
+        if sum(argument.startswith("-a") for argument in args) > 1:
             raise click.UsageError("the argument '-a' cannot be used multiple times: write -a FIRST SECOND.", ctx)
         return super().parse_args(ctx, repeat_variadic_options(args, ["-a"], commands))
 

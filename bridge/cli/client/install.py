@@ -85,9 +85,9 @@ def install_client(prefix: Path, sdk_version: str | None, configure: bool, into:
     else:
         tool = for_shell(prefix / "bin/configure-jce")
         click.echo(f"Give it the cluster's CA as {printable(Tree(prefix).ca)}, and its address: `{tool} -a ADDRESS`.")
-    click.echo(
-        f"For a program with AWS's jar inside: JAVA_TOOL_OPTIONS=-Xbootclasspath/a:{for_shell(prefix / BOOT_JAR)}"
-    )
+    # The JVM splits the variable into words once more, with a shell's quotes.
+    option = for_shell(f"-Xbootclasspath/a:{prefix / BOOT_JAR}")
+    click.echo(f"For a program with AWS's jar inside: JAVA_TOOL_OPTIONS={for_shell(option)}")
     click.echo(f"For OpenSSL: OPENSSL_ENGINES={for_shell(prefix / ENGINES)}")
     _warn_of_limits()
 

@@ -21,6 +21,8 @@ def log_refusal(component: Component, message: str) -> str:
 
     reworded = for_component(component.name, message)
     context = click.get_current_context()
-    command = context.command_path.removeprefix(context.find_root().command_path).strip()
+    # A refusal of an option comes while the group still makes the command's context.
+    path = f"{context.command_path} {context.invoked_subcommand or ''}"
+    command = path.removeprefix(context.find_root().command_path).strip()
     log.refusal(command, reworded)
     return reworded

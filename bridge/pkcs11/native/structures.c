@@ -246,7 +246,12 @@ void read_values(Call *call, CK_ATTRIBUTE *attributes, CK_ULONG count) {
     CK_RV worst = CKR_OK;
     if (call->rv == CKR_OK && read_array(&call->result) != count) call->result.failed = true;
     for (CK_ULONG each = 0; call->rv == CKR_OK && !call->result.failed && each < count; each++) {
+        CK_RV before = worst;
         read_value(call, &attributes[each], false, &worst);
+        if (worst != before && worst != CKR_BUFFER_TOO_SMALL) {
+            const char *problem = worst == CKR_ATTRIBUTE_SENSITIVE ? "is sensitive" : "is not one of this object";
+            note_reason("The attribute 0x%lx %s.", attributes[each].type, problem);
+        }
     }
     refuse(call, worst);
 }

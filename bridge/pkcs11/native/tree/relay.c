@@ -30,7 +30,7 @@ static struct {
     char file[PATH_MAX];  /* CLOUDHSM_CONFIG_FILENAME at its start */
 } relay = {.lock = PTHREAD_MUTEX_INITIALIZER, .control = -1};
 
-static char own_tree[PATH_MAX];
+static char own_tree[PATH_MAX]; /* empty if the library lies in none */
 static CK_VERSION sdk_version;
 
 static bool is_tree(const char *folder) {
@@ -42,7 +42,7 @@ static void reset_lock(void) {
     pthread_mutex_init(&relay.lock, NULL);
 }
 
-/* Finds the folder above this library's now: its path may be relative, and the program may change its folder. */
+/* Finds the tree around this library now: later, the program may have another folder or another user. */
 __attribute__((constructor)) static void load(void) {
     Dl_info library;
     if (!dladdr(&relay, &library) || !realpath(library.dli_fname, own_tree)) *own_tree = '\0';
@@ -50,6 +50,7 @@ __attribute__((constructor)) static void load(void) {
         char *slash = strrchr(own_tree, '/');
         if (slash) *slash = '\0';
     }
+    if (!is_tree(own_tree)) *own_tree = '\0';
     pthread_atfork(NULL, NULL, reset_lock);
 }
 
@@ -66,9 +67,9 @@ __attribute__((destructor)) static void leave_relay(void) {
 
 bool find_home(char *path, size_t size) {
     configure_log((char[]){"\t\t"}); /* standard error, until the relay has read the configuration */
+    if (*own_tree) return joined(path, size, own_tree, "");
     /* A copy of the library uses the tree at AWS's place. */
-    const char *tree = is_tree(own_tree) ? own_tree : RULE_TREE_PREFIX;
-    if (is_tree(tree)) return joined(path, size, tree, "");
+    if (is_tree(RULE_TREE_PREFIX)) return joined(path, size, RULE_TREE_PREFIX, "");
     note_reason("This library is a part of hsmbridge's client, which is not in " RULE_TREE_PREFIX
                 ". Load it from the folder that `hsmbridge install-client` has made.");
     return false;
