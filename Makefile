@@ -17,7 +17,7 @@ SOCKET_TESTS := $(addprefix tests/provider/test_,login.py multi_provider.py \
 	cluster_homes.py::test_identifiers_name_homes_in_the_environment \
 	system_login.py::test_environment_logs_in_and_explicit_login_is_unavailable)
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools tests/contract tests/store
-C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] bridge/pkcs11/native/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
+C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] bridge/pkcs11/native/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/client/*.c tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
 ENGINE ?= docker
 WYCHEPROOF_DIR ?= tests/vectors/wycheproof
 
@@ -62,6 +62,7 @@ wycheproof: ready
 bench: ready
 	@$(BIN)/hsmbridge speed --limits
 	@$(BIN)/python tests/pkcs11/speed.py
+	@cd tests && ../$(BIN)/python -m client.speed
 	@$(BIN)/python tests/server/beside.py
 	@$(BIN)/python tests/growth.py
 

@@ -117,6 +117,10 @@ def test_published_address_comes_from_the_request_or_a_variable(tmp_path):
     for variable in ("hsm.example", "hsm.example:4567"):
         with patch.dict(os.environ, HSMBRIDGE_HOST=variable):
             assert address("localhost") == "hsm.example"
+    # A port that is published on the container's host does not help another container.
+    with patch.dict(os.environ, HSMBRIDGE_HOST="localhost:4567"):
+        assert address("hsm") == "hsm"
+        assert address("localhost") == "127.0.0.1"
 
 
 def test_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path):

@@ -3,7 +3,8 @@
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 from statistics import median
 
@@ -33,26 +34,38 @@ class Program:
         self._process.communicate()
 
 
+def compile_signer(folder: Path) -> Path:
+    program = folder / "speed"
+    source = Path(__file__).parent / "programs/speed.c"
+    compiler = build.compiler() or ["cc"]
+    subprocess.run([*compiler, "-O2", f"-I{build.HEADERS}", source, "-o", program, "-ldl", "-pthread"], check=True)
+    return program
+
+
+@contextmanager
+def softhsm2_signer(program: Path, environment: Mapping[str, str]) -> Iterator[Program]:
+    with softhsm2_token() as (settings, variables):
+        library = next(line.split(" = ")[1] for line in settings.read_text().splitlines() if line.startswith("library"))
+        signer = Program(program, library, variables["SOFTHSM2_PIN"], {**environment, **variables})
+        yield signer
+        signer.end()
+
+
 def main() -> int:
     """Measure, print, and return the exit code."""
     missed = 0
-    with tempfile.TemporaryDirectory() as folder, measured_hsm() as hsm, softhsm2_token() as (settings, variables):
-        program = Path(folder) / "speed"
-        source = Path(__file__).parent / "programs/speed.c"
-        compiler = build.compiler() or ["cc"]
-        subprocess.run([*compiler, "-O2", f"-I{build.HEADERS}", source, "-o", program, "-ldl", "-pthread"], check=True)
+    with tempfile.TemporaryDirectory() as folder, measured_hsm() as hsm:
+        program = compile_signer(Path(folder))
         subprocess.run([*COMMAND, "serve"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
-        soft = next(line.split(" = ")[1] for line in settings.read_text().splitlines() if line.startswith("library"))
         user, password = hsm.credentials
         ours = Program(program, build.build(), f"{user}:{password.decode()}", hsm.environment)
-        theirs = Program(program, soft, variables["SOFTHSM2_PIN"], {**hsm.environment, **variables})
-        for (kind, threads), limit in _LIMITS.items():
-            rates = [(ours.rate(kind, threads), theirs.rate(kind, threads)) for _ in range(_ROUNDS)]
-            ratio = median(one for one, _ in rates) / median(other for _, other in rates)
-            missed += ratio < limit
-            print(f"{kind:4} {threads} threads: {ratio:.2f} of SoftHSM2's rate, at least {limit}", flush=True)
+        with softhsm2_signer(program, hsm.environment) as theirs:
+            for (kind, threads), limit in _LIMITS.items():
+                rates = [(ours.rate(kind, threads), theirs.rate(kind, threads)) for _ in range(_ROUNDS)]
+                ratio = median(one for one, _ in rates) / median(other for _, other in rates)
+                missed += ratio < limit
+                print(f"{kind:4} {threads} threads: {ratio:.2f} of SoftHSM2's rate, at least {limit}", flush=True)
         ours.end()
-        theirs.end()
         subprocess.run([*COMMAND, "serve", "--stop"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
     return min(missed, 1)
 

@@ -1,6 +1,7 @@
 """Variables and configuration files of C programs, as people set and save them."""
 
 import os
+import re
 import shutil
 from pathlib import Path
 
@@ -68,6 +69,23 @@ def test_the_availability_check_needs_two_hsms(module, start, tmp_path):
     program = start(CLOUDHSM_CONFIG_FILENAME=str(file))
     with refused(ReturnCode.FUNCTION_FAILED):
         program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True})
+
+
+def test_the_remedy_for_one_hsm_changes_the_file_of_c_programs(module, start, tmp_path):
+    variables = {"CLOUDHSM_CONFIG_FILENAME": str(tmp_path / "own.cfg"), "HSMBRIDGE_AS_AWS": "true"}
+    command.answer(command.run(module.daemon.home, variables, "configure", "--pkcs11", "--log-file", tmp_path / "log"))
+    template = {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True}
+    program = start(**variables)
+    with refused(ReturnCode.FUNCTION_FAILED):
+        program.generate_key(MechanismType.AES_KEY_GEN, template)
+    program.code("C_Finalize", 0)
+
+    (log,) = tmp_path.glob("log.*")
+    (remedy,) = re.findall(r"C_GenerateKey: 0x00000006 .* `hsmbridge (configure [^`]*)`", log.read_text())
+    command.answer(command.run(module.daemon.home, variables, *remedy.split()))
+    program = start(**variables)
+    key = program.generate_key(MechanismType.AES_KEY_GEN, template)
+    assert program.code("C_DestroyObject", program.session, key) == 0
 
 
 def test_servers_that_are_all_switched_off_are_refused():

@@ -1,0 +1,110 @@
+"""The configure tools of a tree."""
+
+import os
+
+import pytest
+
+from client.trees import COMPONENTS
+
+
+def server(host: str, port: int = 2223) -> dict[str, object]:
+    return {"hostname": host, "port": port, "enable": True}
+
+
+@pytest.mark.parametrize("name", COMPONENTS)
+def test_a_tool_writes_the_file_of_aws_and_no_other(new_tree, name):
+    others = {other: new_tree.content(other) for other in COMPONENTS if other != name}
+    new_tree.config(name).unlink()
+    before = os.umask(0o077)
+    try:
+        new_tree.configure(
+            name, "-a", "10.0.0.1", "10.0.0.2", CLOUDHSM_CONFIG_FILENAME="other", HSMBRIDGE_CONFIG="other"
+        )
+    finally:
+        os.umask(before)
+
+    cluster = {"hsm_ca_file": str(new_tree.ca), "servers": [server("10.0.0.1"), server("10.0.0.2")]}
+    assert new_tree.content(name) == {
+        "clusters": [{"type": "hsm1", "cluster": cluster}],
+        "logging": {
+            "log_type": "term" if name == "dyn" else "file",
+            "log_file": f"{new_tree.root}/run/cloudhsm-{name}.log",
+            "log_level": "info",
+            "log_interval": "daily",
+        },
+    }
+    assert new_tree.config(name).stat().st_mode & 0o777 == 0o644
+    assert {other: new_tree.content(other) for other in others} == others
+
+
+def test_calls_with_one_option_each_add_up_without_a_cluster(new_tree, tmp_path):
+    for name in ("client.crt", "client.key"):
+        (tmp_path / name).touch()  # a script fills them later
+    new_tree.configure("pkcs11", "--disable-key-availability-check")
+    new_tree.configure("pkcs11", "--server-client-cert-file", "client.crt", "--server-client-key-file", "client.key")
+    new_tree.configure("pkcs11", "--enable-ecdh-without-kdf", "--enable-certificate-storage")
+    new_tree.configure("pkcs11", "--log-level", "warn", "--log-file", "/missing/log")
+    assert new_tree.cluster("pkcs11")["servers"] == [server("%%HSM_IP_ADDRESS%%")]
+
+    new_tree.configure("pkcs11", "--cluster-id", "blue", "-a", "10.0.0.1")
+    cluster = new_tree.cluster("pkcs11")
+    assert list(cluster) == ["client_cert_path", "client_key_path", "hsm_ca_file", "cluster_id", "servers", "options"]
+    assert cluster["client_key_path"] == str(tmp_path / "client.key")
+    assert cluster["options"] == {
+        "disable_key_availability_check": True,
+        "enable_certificate_storage": True,
+        "enable_ecdh_without_kdf": True,
+    }
+    assert new_tree.content("pkcs11")["logging"]["log_file"] == "/missing/log"
+
+
+@pytest.mark.parametrize(
+    ("name", "options", "message"),
+    [
+        ("cli", ("-a", "10.0.0.1", "-a", "10.0.0.2"), "cannot be used multiple times"),
+        ("cli", ("-a10.0.0.1", "-a10.0.0.2"), "cannot be used multiple times"),
+        ("jce", ("--enable-certificate-storage",), "No such option"),
+        ("pkcs11", ("--enable-clear-key-extraction-in-software",), "No such option"),
+        ("jce", ("--enable-implicit-import",), "No such option"),
+        ("jce", ("-a", ""), "is not an address"),
+    ],
+)
+def test_wrong_usage_changes_nothing(new_tree, name, options, message):
+    before = new_tree.content(name)
+    ran = new_tree.run(f"configure-{name}", *options)
+    assert ran.returncode == 2
+    assert message in ran.stderr
+    assert new_tree.content(name) == before
+
+
+def test_a_cluster_is_looked_up_at_the_endpoint(new_tree, cluster):
+    variables = {name: value for name, value in cluster.variables.items() if name.startswith("AWS_")}
+    new_tree.configure("jce", "--cluster-id", "another", "-a", "10.0.0.1")
+    new_tree.configure("jce", "--cluster-id", cluster.identifier, **variables)
+    assert new_tree.cluster("jce")["cluster_id"] == cluster.identifier
+    assert new_tree.cluster("jce")["servers"] == [server("127.0.0.1", cluster.port)]
+
+    unknown = new_tree.run("configure-jce", "--cluster-id", "cluster-bbbbbbbbbbb", **variables)
+    assert unknown.returncode == 1
+    assert "knows no HSM of the cluster cluster-bbbbbbbbbbb" in unknown.stderr
+
+
+def test_without_an_endpoint_only_the_configured_cluster_is_known(tree, cluster):
+    before = tree.content("jce")
+    tree.configure("jce", "--cluster-id", cluster.identifier, "--region", "eu-west-1")
+    ran = tree.run("configure-jce", "--cluster-id", "cluster-bbbbbbbbbbb")
+    assert ran.returncode == 1
+    assert "never asks the real AWS" in ran.stderr
+    assert tree.content("jce") == before
+
+
+def test_several_clusters_are_changed_with_subcommands(new_tree):
+    new_tree.configure("cli", "add-cluster", "--cluster-id", "blue", "-a", "10.0.0.1")
+    new_tree.configure("cli", "add-cluster", "--cluster-id", "green", "-a", "10.0.0.2")
+    assert [entry["cluster"]["cluster_id"] for entry in new_tree.content("cli")["clusters"]] == ["blue", "green"]
+    assert "has several clusters" in new_tree.run("configure-cli", "-a", "10.0.0.3").stderr
+    assert "has the cluster blue already" in new_tree.run("configure-cli", "add-cluster", "--cluster-id", "blue").stderr
+
+    new_tree.configure("cli", "remove-cluster", "--cluster-id", "blue")
+    assert new_tree.cluster("cli")["hsm_ca_file"] == str(new_tree.ca)
+    assert new_tree.cluster("cli")["servers"] == [server("10.0.0.2")]
