@@ -142,7 +142,7 @@ def test_other_keys_are_made_and_used_in_software(tree, tmp_path):
     assert "PRIVATE KEY" in succeeds(tree, "genpkey -engine cloudhsm -algorithm ED25519")
     (tmp_path / "data").write_text("text")
     for algorithm in ("RSA", "EC -pkeyopt ec_paramgen_curve:P-256"):
-        succeeds(tree, f"genpkey -algorithm {algorithm} -out key.pem -quiet")
+        succeeds(tree, f"genpkey -algorithm {algorithm} -out key.pem")
         succeeds(tree, "pkey -in key.pem -pubout -out public.pem")
         succeeds(tree, _SIGN)
         succeeds(tree, _VERIFY)
