@@ -1,33 +1,37 @@
 # AWS's own API with the console, KMS and CloudHSM, whose first cluster is ready: see docs/containers.md.
 FROM docker.io/library/debian:trixie-slim AS build
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends \
-    ca-certificates gcc libc6-dev maven openjdk-21-jdk-headless python3-venv
+ && apt-get install --yes --no-install-recommends binutils ca-certificates maven openjdk-21-jdk-headless python3-venv
+COPY bridge/runtime/requirements.txt /
+RUN python3 -m venv /tools && /tools/bin/pip install --no-cache-dir --requirement /requirements.txt
+ENV PATH=/tools/bin:$PATH
 COPY . /source
-ENV PATH=/opt/hsmbridge/bin:$PATH
-# Of botocore's 400 service models, those that are served stay. Debugging symbols and self-tests go.
-RUN python3 -m venv /opt/hsmbridge \
- && pip install --no-cache-dir '/source[aws]' \
- && pip uninstall --yes pip \
- && cd /opt/hsmbridge/lib/python3*/site-packages \
- && served=$(python3 -c 'from bridge.aws.service_names import SERVICES; print(*SERVICES, sep="|")') \
- && find botocore/data -mindepth 1 -maxdepth 1 -type d -regextype egrep ! -regex ".*/($served)" -exec rm -r {} + \
- && rm -r Cryptodome/SelfTest \
- && find . -name '*.so' -exec strip --strip-unneeded {} +
+WORKDIR /source
+# Other images load the C libraries, so they are compiled for an old glibc.
+RUN CC="python3 -m ziglang cc -target $(uname -m)-linux-gnu.2.17 -s" \
+    _PYTHON_HOST_PLATFORM="manylinux_2_17_$(uname -m)" hatchling build --target wheel --directory /wheel \
+ && python3 -m bridge.runtime.build /wheel/*.whl /runtime \
+ && /runtime/bin/hsmbridge install-client --shared
 ARG PROJECT_URL=https://placeholder.invalid/hsmbridge
-RUN mvn --quiet --batch-mode --file /source/java/pom.xml deploy -Dmaven.javadoc.skip -Dhome="$PROJECT_URL" \
+RUN mvn --quiet --batch-mode --file java/pom.xml deploy -Dmaven.javadoc.skip -Dhome="$PROJECT_URL" \
     -Drevision="$(python3 -c 'import bridge; print(bridge.__version__)')" \
-    -DaltDeploymentRepository=image::file:///opt/hsmbridge/share/hsmbridge/maven
+    -DaltDeploymentRepository=image::file:///usr/share/hsmbridge/maven
 
 FROM docker.io/library/debian:trixie-slim
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends python3 tini \
+ && apt-get install --yes --no-install-recommends tini \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt /var/log/* \
- && install -d -m 1777 /data
-COPY --from=build /opt/hsmbridge /opt/hsmbridge
+ && install -d -m 1777 /data /client \
+ && ln -s cloudhsm/runtime /opt/hsmbridge
+# The tree that stands in for AWS's client. The server runs on the Python in it.
+COPY --from=build /opt/cloudhsm /opt/cloudhsm
+COPY --from=build /usr/share/hsmbridge /usr/share/hsmbridge
 COPY --from=build /source/bridge/jvm/hsmbridge.jar /
+ENV PATH=/opt/cloudhsm/runtime/bin:/opt/cloudhsm/bin:$PATH PYTHONDONTWRITEBYTECODE=1
+# The tree that each start configures. With /client, the start copies it into a volume there.
+ENV HSMBRIDGE_CLIENT=/opt/cloudhsm
 # Any user can have the volume. What the server writes there is for its owner only.
-ENV PATH=/opt/hsmbridge/bin:$PATH HSMBRIDGE_HOME=/data/hsmbridge TMPDIR=/data PYTHONDONTWRITEBYTECODE=1
+ENV HSMBRIDGE_HOME=/data/hsmbridge TMPDIR=/data
 # The console then shows commands as they are typed outside.
 ENV HSMBRIDGE_CONTAINER=1
 USER 1000:1000

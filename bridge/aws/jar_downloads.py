@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import re
-import sys
 from pathlib import Path
 
 from starlette.requests import Request
@@ -15,7 +14,7 @@ from starlette.types import Scope
 
 from bridge import __version__
 
-MAVEN = Path(sys.prefix, "share/hsmbridge/maven")  # the Containerfile puts the repository there
+MAVEN = Path("/usr/share/hsmbridge/maven")  # the Containerfile puts the repository there
 
 EARLIER_VERSIONS = ("0.2.0",)
 """The versions that builds may have from the repositories of earlier images."""

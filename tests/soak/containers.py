@@ -3,7 +3,7 @@
 import os
 import shutil
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -26,9 +26,13 @@ def podman(*arguments: str | Path, check: bool = True) -> str:
     return ran.stdout
 
 
+def has_image(name: str) -> bool:
+    return subprocess.run([*_PODMAN, "image", "exists", name], check=False).returncode == 0
+
+
 def build_image(folder: Path) -> str:
     """Build the image, on a stand-in for its base unless that is here; return its name."""
-    if subprocess.run([*_PODMAN, "image", "exists", BASE], check=False).returncode:
+    if not has_image(BASE):
         base = folder / "base"
         subprocess.run(["debootstrap", "--variant=minbase", "trixie", base], stdout=subprocess.DEVNULL, check=True)
         # The image needs this machine's own CAs to reach packages.
@@ -38,19 +42,28 @@ def build_image(folder: Path) -> str:
             shutil.copy("/etc/pip.conf", base / "etc")
         subprocess.run(["tar", "-C", base, "-cf", folder / "base.tar", "."], check=True)
         podman("import", folder / "base.tar", BASE)
-    podman("build", "--layers=false", "--isolation=chroot", "--network=host", "--pull=never", "--tag", IMAGE, ROOT)
-    return IMAGE
+    return build(IMAGE, ROOT)
+
+
+def build(name: str, folder: Path) -> str:
+    """Build an image from images that are here, and return its name. Docker's format keeps a health check."""
+    options = ("--format=docker", "--layers=false", "--isolation=chroot", "--network=host", "--pull=never")
+    podman("build", *options, "--tag", name, folder)
+    return name
 
 
 @contextmanager
-def docker(folder: Path) -> Iterator[dict[str, str]]:
+def docker(
+    folder: Path, settings: str = 'netns = "slirp4netns"\n', inside: Sequence[str] = ()
+) -> Iterator[dict[str, str]]:
     """Serve Docker's API, and return the variables for its clients, with a command ``docker``.
 
-    Ports are published by slirp4netns.
+    By default, ports are published by slirp4netns. ``settings`` continue containers.conf, and ``inside`` is the prefix
+    of the server's command.
     """
     configuration = folder / "containers.conf"
     engine = '[engine]\nruntime = "runc"\ncgroup_manager = "cgroupfs"\n'
-    configuration.write_text(f'{_CONFIGURATION.read_text()}netns = "slirp4netns"\n{engine}')
+    configuration.write_text(f"{_CONFIGURATION.read_text()}{settings}{engine}")
     command = folder / "bin/docker"
     command.parent.mkdir()
     command.write_text(f'#!/bin/sh\nCONTAINERS_CONF={configuration} exec podman --storage-driver vfs "$@"\n')
@@ -58,7 +71,7 @@ def docker(folder: Path) -> Iterator[dict[str, str]]:
     path = f"{command.parent}:{os.environ['PATH']}"
     address = f"unix://{folder}/docker.sock"
     service = subprocess.Popen(
-        ["podman", "--storage-driver", "vfs", "system", "service", "--time=0", address],
+        [*inside, "podman", "--storage-driver", "vfs", "system", "service", "--time=0", address],
         env={**os.environ, "CONTAINERS_CONF": str(configuration)},
     )
     try:

@@ -9,6 +9,7 @@ import pytest
 from needs import needs
 from server.daemon import until
 
+from bridge import __version__
 from soak.containers import BASE, CONTAINER, FOR_THE_IMAGE, Network, network, podman
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "curl")]
@@ -91,3 +92,27 @@ def test_the_image_is_small_and_has_no_secret(image):
         "ls /data; test ! -e /source; command -v java gcc pip; find / -xdev -name '*.key' -o -xdev -name env.sh",
     )
     assert found == ""
+
+
+def test_the_image_has_one_python_which_is_that_of_the_tree(image):
+    look = """
+    find / -xdev -name 'python3*' ! -type d
+    command -v hsmbridge python3 cloudhsm-cli
+    /opt/hsmbridge/bin/hsmbridge --version
+    find /opt/cloudhsm -name '*.pom'
+    """
+    found = podman("run", "--rm", "--pull=never", "--network=none", "--user=0", "--entrypoint=bash", image, "-c", look)
+    assert found.splitlines() == [
+        "/opt/cloudhsm/runtime/bin/python3",
+        "/opt/cloudhsm/runtime/bin/hsmbridge",
+        "/opt/cloudhsm/runtime/bin/python3",
+        "/opt/cloudhsm/bin/cloudhsm-cli",
+        f"hsmbridge, version {__version__}",
+    ]
+
+
+def test_the_container_is_healthy_and_serves_the_jars(cable, image):
+    start(cable, image)
+    podman("healthcheck", "run", NAME)
+    for path in ("hsmbridge.jar", f"maven/io/hsmbridge/hsmbridge/{__version__}/hsmbridge-{__version__}.jar"):
+        assert cable.outside(f"curl -fs --noproxy '*' http://{CONTAINER}:4566/{path} | head -c 2") == "PK"
