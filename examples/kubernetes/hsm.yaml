@@ -56,6 +56,10 @@ spec:
             # The host name for clients, which is the name of the Service.
             - name: HSMBRIDGE_HOST
               value: hsm
+            # The identifier that applications give to configure-jce --cluster-id. Only the first start chooses it:
+            # remove this for a volume that already has a cluster.
+            - name: HSMBRIDGE_CLUSTER_ID
+              value: cluster-abcdefghijk
           envFrom:
             - secretRef:
                 name: hsm

@@ -5,6 +5,8 @@ from pathlib import Path
 
 import yaml
 
+from bridge.aws.jar_downloads import MAVEN
+
 ROOT = Path(__file__).parents[2]
 IMAGE = (ROOT / "Containerfile").read_text()
 OBJECTS = {each["kind"]: each for each in yaml.safe_load_all((ROOT / "examples/kubernetes/hsm.yaml").read_text())}
@@ -41,3 +43,20 @@ def test_the_probes_request_a_page_that_needs_no_login(visitor):
 
 def test_there_is_no_default_password():
     assert [value for name, value in OBJECTS["Secret"]["stringData"].items() if "PASSWORD" in name] == ["", ""]
+
+
+def test_the_application_gets_the_volume_that_the_init_container_fills():
+    pod = yaml.safe_load((ROOT / "examples/kubernetes/app.yaml").read_text())["spec"]
+    (installer,) = pod["initContainers"]
+    (application,) = pod["containers"]
+    (volume,) = pod["volumes"]
+    into = installer["command"][installer["command"].index("--into") + 1]
+
+    assert installer["image"] == CONTAINER["image"]
+    assert installer["volumeMounts"] == [{"name": volume["name"], "mountPath": into}]
+    assert application["volumeMounts"] == [{"name": volume["name"], "mountPath": "/opt/cloudhsm"}]
+
+
+def test_the_image_puts_the_maven_repository_where_the_server_looks():
+    assert f"image::file://{MAVEN}\n" in IMAGE
+    assert f"COPY --from=build {MAVEN.parent} {MAVEN.parent}\n" in IMAGE

@@ -43,6 +43,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
   private static final String AS_AWS = "HSMBRIDGE_AS_AWS";
 
   private final List<String> twin = new ArrayList<>();
+  private final ClientMounts clients = new ClientMounts(this);
   private String user = "app";
   private final String password = UUID.randomUUID().toString().replace("-", "");
   private String authority;
@@ -76,6 +77,11 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
     return withEnv("HSMBRIDGE_HSMS", Integer.toString(count));
   }
 
+  /** Sets the identifier of the cluster, such as {@code cluster-abcdefghijk}; by default it is random. */
+  public HsmBridgeContainer withClusterId(String id) {
+    return withEnv("HSMBRIDGE_CLUSTER_ID", id);
+  }
+
   /** Refuses what AWS is known to refuse. */
   public HsmBridgeContainer withAsAws() {
     return "limits".equals(getEnvMap().get(AS_AWS)) ? this : withEnv(AS_AWS, "true");
@@ -98,6 +104,27 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
       twin.add(inside);
     }
     return twin.isEmpty() ? this : withEnv(TWIN, String.join(":", twin));
+  }
+
+  /**
+   * Puts hsmbridge's client in the place of AWS's, at {@code /opt/cloudhsm} of another container.
+   *
+   * <p>The application's start then starts this container if necessary, and connects it to the application's network.
+   * The application gets hsmbridge's jar added to its {@code JAVA_TOOL_OPTIONS}. Unless it has its own, it also gets
+   * {@code OPENSSL_ENGINES}, AWS's endpoints, an access key and a region. Give it {@link #getUser()} and
+   * {@link #getPassword()} in the way that production does.
+   *
+   * @param application a container that is not started yet
+   * @return {@code application}
+   * @throws IllegalStateException if the application is already started
+   */
+  public <T extends GenericContainer<?>> T mountClientIn(T application) {
+    if (application.getContainerId() != null) {
+      throw new IllegalStateException("The application is already started: call mountClientIn before start.");
+    }
+    application.dependsOn(this);
+    application.withCreateContainerCmdModifier(clients::addTo);
+    return application;
   }
 
   /** Returns the output of {@code hsmbridge report}: the features used that AWS refuses or lacks. */
@@ -135,7 +162,13 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
     }
   }
 
-  private String runInContainer(String... command) {
+  @Override
+  protected void containerIsStopped(InspectContainerResponse info) {
+    clients.removeVolumes();
+  }
+
+  /** Returns the output of a command; throws an unchecked exception if it fails. */
+  String runInContainer(String... command) {
     try {
       ExecResult result = execInContainer(command);
       if (result.getExitCode() != 0) {
