@@ -31,12 +31,8 @@ services:
       AWS_SECRET_ACCESS_KEY: test
       JAVA_TOOL_OPTIONS: -Xbootclasspath/a:/opt/cloudhsm/lib/cloudhsm-jce.jar
     volumes:
-      - type: volume
-        source: client
-        target: /opt/cloudhsm
-        volume:
-          # Otherwise Docker fills the empty volume with AWS's client from the image.
-          nocopy: true
+      # Without nocopy, the empty volume is filled with AWS's client from the image.
+      - client:/opt/cloudhsm:nocopy
 
 volumes:
   client:
