@@ -8,7 +8,13 @@ permissions:
   contents: read
 jobs:
   packages:
-    runs-on: ubuntu-latest
+    strategy:
+      matrix:
+        # Only the client's tree must be built on its own kind of processor.
+        include:
+          - {system: ubuntu-latest, name: packages, path: dist}
+          - {system: ubuntu-24.04-arm, name: client-arm, path: dist/client}
+    runs-on: ${{ matrix.system }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
@@ -17,7 +23,7 @@ jobs:
         with: {distribution: temurin, java-version: 21}
       - run: make packages PROJECT_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-artifact@v4
-        with: {name: packages, path: dist}
+        with: {name: "${{ matrix.name }}", path: "${{ matrix.path }}"}
   image:
     strategy:
       matrix:

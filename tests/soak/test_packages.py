@@ -1,8 +1,12 @@
 """The published packages, installed on an empty machine."""
 
+import json
 import os
+import platform
 import re
+import shutil
 import subprocess
+import tarfile
 from pathlib import Path
 
 import pytest
@@ -10,9 +14,11 @@ from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk
+from bridge.runtime import MARKER
+from bridge.runtime.contents import SITE_PACKAGES, regular_files
 from soak.containers import BASE, FOR_THE_IMAGE, ROOT, podman
 
-pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs("mvn", "unzip")]
+pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs("mvn", "objdump", "unzip")]
 
 INSTALL = """
 exec 2>&1
@@ -25,6 +31,39 @@ python3 -m venv /new
 export PATH=/new/bin:$PATH HSM_USER=alice HSM_PASSWORD=$(od -An -N8 -tx8 /dev/urandom | tr -d ' ')
 HSMBRIDGE_ADMIN_PASSWORD=$HSM_PASSWORD hsmbridge init
 python3 -c 'import ctypes, sys; print("loaded", ctypes.CDLL(sys.argv[1]).C_Initialize(None))' "$(hsmbridge pkcs11)"
+"""
+
+# With the shell's own commands only. The last one shows that the root has no others.
+WITHOUT_PYTHON = """
+exec 2>&1
+export PATH=/opt/cloudhsm/bin:/opt/cloudhsm/runtime/bin HSMBRIDGE_HOME=/data/hsm
+export HSMBRIDGE_ADMIN_PASSWORD=password-of-admin HSM_USER=alice HSM_PASSWORD=password-of-alice
+hsmbridge init
+hsmbridge key generate-symmetric aes --label data --key-length-bytes 32
+hsmbridge keys
+hsmbridge certs create
+hsmbridge certs client app
+hsmbridge serve --listen 127.0.0.1:2223
+(
+  unset HSMBRIDGE_HOME HSMBRIDGE_ADMIN_PASSWORD HSM_USER HSM_PASSWORD
+  configure-cli -a 127.0.0.1 --hsm-ca-cert /data/hsm/certs/ca.crt
+  app=/data/hsm/certs/clients/app
+  configure-cli --client-cert-hsm-tls-file $app/client.crt --client-key-hsm-tls-file $app/client.key
+  echo over TLS:
+  CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=alice:password-of-alice cloudhsm-cli key list
+)
+hsmbridge serve --stop
+echo /bin/* /usr/bin/*
+"""
+
+IMPORT_ALL = """
+import importlib, pkgutil, bridge
+for module in pkgutil.walk_packages(bridge.__path__, "bridge."):
+    if not module.name.endswith(("__main__", "_timer")) and ".pkcs11.lib" not in module.name:
+        try:
+            importlib.import_module(module.name)
+        except Exception as error:
+            print(module.name, getattr(error, "name", None) or type(error).__name__)
 """
 
 
@@ -55,3 +94,89 @@ def test_the_maven_artifacts_are_complete(dist):
     for name in ("hsmbridge", "hsmbridge-testcontainers"):
         stem = f"{dist}/maven/io/hsmbridge/{name}/{__version__}/{name}-{__version__}"
         assert all(Path(f"{stem}{end}.sha1").exists() for end in (".pom", ".jar", "-sources.jar", "-javadoc.jar"))
+
+
+@pytest.fixture(scope="module")
+def archive(dist: Path) -> Path:
+    return dist / f"client/hsmbridge-client-{__version__}-linux-{platform.machine()}.tar.gz"
+
+
+@pytest.fixture(scope="module")
+def runtime(archive: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The archive's runtime in another place than /opt, with new times."""
+    folder = tmp_path_factory.mktemp("unpacked")
+    subprocess.run(["tar", "-C", folder, "--touch", "-xf", archive], check=True)
+    return folder / "opt/cloudhsm/runtime"
+
+
+def test_the_archive_is_for_root_to_change_and_for_all_to_read(archive):
+    with tarfile.open(archive) as packed:
+        members = [member for member in packed if not member.issym()]
+    unpacked = sum(member.size for member in members)
+    print(f"{archive.stat().st_size / 1e6:.0f} MB packed, {unpacked / 1e6:.0f} MB unpacked")
+
+    assert [member.name for member in members if not f"{member.name}/".startswith("opt/cloudhsm/")] == []
+    assert {(member.uid, member.gid) for member in members} == {(0, 0)}
+    assert [member.name for member in members if member.mode & 0o022] == ["opt/cloudhsm/run"]
+    assert [member.name for member in members if not member.mode & 0o004] == []
+
+
+def copy_glibc_and_sh(root: Path) -> None:
+    """Copy this machine's shell, its dynamic linker and the libraries of glibc."""
+    loaded = re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", "/bin/sh"], text=True))
+    (libc,) = (Path(file) for file in loaded if file.endswith("/libc.so.6"))
+    others = [
+        libc.with_name(name) for name in ("libdl.so.2", "libm.so.6", "libpthread.so.0", "librt.so.1", "libutil.so.1")
+    ]
+    for file in map(Path, ("/bin/sh", *loaded, *others)):
+        target = root / file.relative_to("/")
+        target.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(file, target)
+
+
+@needs("root", "mount", "podman", "runc")
+def test_the_archive_needs_only_glibc_and_sh(archive, tmp_path):
+    root = tmp_path / "root"
+    copy_glibc_and_sh(root)
+    subprocess.run(["tar", "-C", root, "-xf", archive], check=True)
+    # As in an image that configures the client as the application's user.
+    (root / "data").mkdir()
+    subprocess.run(["chown", "-R", "1001", root / "data", root / "opt/cloudhsm/etc"], check=True)
+
+    printed = podman(
+        *("run", "--rm", "--network=none", "--user=1001:1001", "--passwd=false", "--cap-drop=all"),
+        *("--rootfs", root, "/bin/sh", "-euc", WITHOUT_PYTHON),
+    )
+
+    assert re.search(r"(?m)^0x\w+ +data ", printed), printed
+    assert '"label": "data"' in printed.partition("over TLS:")[2]
+    assert printed.endswith("\n/bin/sh /usr/bin/*\n")
+
+
+def test_the_runtime_lacks_only_what_the_developers_and_a_jvm_need(runtime):
+    before = regular_files(runtime)
+    times = [file.stat().st_mtime_ns for file in before]
+
+    printed = subprocess.check_output([runtime / "bin/python3", "-Ic", IMPORT_ALL], text=True)
+
+    reasons = {line.split()[1] for line in printed.splitlines()}
+    assert reasons <= {"NoJdk", "boto3", "jks", "pyasn1", "pytest"}, printed
+    # Python has found all bytecode, and has taken none for stale.
+    assert regular_files(runtime) == before
+    assert [file.stat().st_mtime_ns for file in before] == times
+
+
+def test_all_that_the_runtime_carries_has_its_licence(runtime):
+    wheels = [
+        re.search(r"(?m)^Name: (.*)", file.read_text())[1] for file in runtime.glob(f"{SITE_PACKAGES}/*/METADATA")
+    ]
+    package_of = {"libbz2": "bzip2", "libcrypto": "openssl", "libssl": "openssl", "libgcc_s": "libgcc"}
+    package_of |= {"libsqlite3": "libsqlite", "libz": "libzlib"}
+    libraries = [file.name.partition(".")[0] for file in runtime.glob("lib/*.so*")]
+    carried = {"python", *wheels, *(package_of.get(name, name) for name in libraries)}
+
+    assert {"cryptography", "hsmbridge", "openssl"} <= carried
+    assert json.loads((runtime / MARKER).read_text())["packages"].keys() == carried
+    assert [
+        name for name in carried if not any(file.stat().st_size for file in runtime.glob(f"licenses/{name}/*"))
+    ] == []
