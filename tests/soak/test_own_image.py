@@ -84,7 +84,7 @@ def test_compose_mounts_the_tree(host, image, signer, strict):
     assert status == "0\n", printed
     assert SIGNED.search(printed.stdout)
     assert SIGNATURE_IN_REPORT.search(report), report
-    assert ("strict" in mode) == (strict == "true"), mode
+    assert ("The HSM is strict" in mode) == (strict == "true"), mode
 
 
 @pytest.fixture(scope="module")
