@@ -68,6 +68,7 @@ class Options(NamedTuple):
     foreground: bool = False  # the clusters' daemons also log to standard error
     as_aws: Strictness = Strictness.OFF  # LIMITS implies realistic
     any_principal: bool = False
+    ready: bool = False  # its users expect a cluster that answers at once
 
 
 def create_services(home: Path, records: Records, trail: TrailFile, options: Options) -> Mapping[str, Service]:
@@ -148,7 +149,7 @@ class _Server:
         self._lock.write_pid()
         address = Address(*self._listener.getsockname()[:2])
         interfaces = Interfaces(self._home, address, self._options)
-        if self._options.hsm_ports:
+        if self._options.hsm_ports or self._options.ready:
             _run_tasks(interfaces.timer_tasks)  # so the HSMs are reachable as soon as the server is
         self._lock.write_record(self._server_info(address))
         _log.info("serving", extra={"home": str(self._home), "listen": str(address)})

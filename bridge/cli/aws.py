@@ -165,7 +165,7 @@ def aws(
     else:
         from bridge.aws import server
 
-        settings = server.Options(**options, as_aws=as_aws, any_principal=any_principal)
+        settings = server.Options(**options, as_aws=as_aws, any_principal=any_principal, ready=ready)
         launcher = server.launcher(default_home(), settings)
         if options["foreground"]:
             # With --ready the clients are on other machines, and use `login`.

@@ -15,6 +15,7 @@ from bridge.cli.openssl_config import ENGINE, PROVIDER, TEMPLATES, folder_withou
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.rules import RULES
 from bridge.quoting import printable
+from bridge.runtime import own_command
 from bridge.store import default_home
 from bridge.text import setting
 
@@ -131,6 +132,6 @@ def _log_line(logging: Mapping[str, str], folder: Path, home: Path) -> str:
 
 
 def _start_daemon(home: Path) -> None:
-    command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand"]
+    command = [*own_command(), "serve", "--on-demand"]
     if status := subprocess.run(command, env={**os.environ, HOME: str(home)}, check=False).returncode:
         sys.exit(status)  # it has printed the reason

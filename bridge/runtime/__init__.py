@@ -11,3 +11,9 @@ def runtime_folder() -> Path | None:
     """Return the runtime that runs this process; None if it is another Python."""
     prefix = Path(sys.prefix)
     return prefix if (prefix / MARKER).is_file() else None
+
+
+def own_command() -> list[str]:
+    """Return the command that runs hsmbridge once more. If this Python ignores the user's variables, so does that."""
+    isolation = ["-I"] if sys.flags.isolated else []
+    return [sys.executable, *isolation, "-m", "bridge.cli"]

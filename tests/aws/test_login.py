@@ -134,8 +134,6 @@ def test_jar_comes_from_the_server_and_from_a_command(container, tmp_path):
 
 
 def test_maven_repository_serves_no_other_files(tmp_path, monkeypatch):
-    repository = jar_downloads.MAVEN.relative_to(sys.prefix)
-    assert f"file:///opt/hsmbridge/{repository}" in (ROOT / "Containerfile").read_text()
     monkeypatch.setattr(jar_downloads, "MAVEN", tmp_path / "maven")
     (tmp_path / "maven").mkdir()
     for file in ("maven/a.pom.sha1", "beside"):

@@ -5,12 +5,12 @@ from __future__ import annotations
 import logging
 import os
 import subprocess
-import sys
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from bridge.engine.strict_mode import Strictness
+from bridge.runtime import own_command
 from bridge.server.home_lock import is_served
 from bridge.server.listeners import Address
 from bridge.server.stop_and_wait import stop_if_on_demand, wait_until_answering
@@ -51,7 +51,7 @@ class Daemons:
                     set_strictness(home, self._as_aws)
 
     def _start(self, home: Path, address: Address | None) -> None:
-        command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand", "--idle-exit", str(_IDLE_EXIT_SECONDS)]
+        command = [*own_command(), "serve", "--on-demand", "--idle-exit", str(_IDLE_EXIT_SECONDS)]
         command += ["--listen", str(address)] if address else []
         environment = {**os.environ, "HSMBRIDGE_HOME": str(home)}
         if self._foreground:
