@@ -28,7 +28,7 @@ def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -
         return []
     try:
         import botocore.session
-        from botocore.exceptions import BotoCoreError, ClientError
+        from botocore.exceptions import BotoCoreError, ClientError, NoCredentialsError
     except ImportError:
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
@@ -41,6 +41,9 @@ def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -
         region = region or os.environ.get("AWS_REGION") or session.get_config_variable("region") or _LAST_REGION
         client = session.create_client("cloudhsmv2", region, endpoint_url=endpoint)
         answer = client.describe_clusters(Filters={"clusterIds": [cluster]})
+    except NoCredentialsError:
+        remedy = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, as `hsmbridge aws login` prints them"
+        raise HsmError(ReturnCode.FUNCTION_FAILED, f"Unable to locate credentials for {endpoint}: {remedy}.") from None
     except (BotoCoreError, ClientError, ValueError) as error:
         raise HsmError(ReturnCode.FUNCTION_FAILED, f"{endpoint} does not describe {cluster}: {error}") from None
     # Several HSMs of a cluster can share the address that other machines reach.

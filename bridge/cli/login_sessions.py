@@ -201,6 +201,9 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
         raise click.UsageError(f"{prefix + _ROLE} must be admin or crypto-user, not {text!r}.")
     role = Role(text.lower())
     if not (pin := os.environ.get(prefix + _PIN)):
+        if tree_cli():  # AWS's cloudhsm-cli knows no other variable, and asks only in interactive mode
+            remedy = f"set {prefix + _ROLE}, and {prefix + _PIN} to user:password"
+            raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, f"This command needs a login: {remedy}.")
         return _own_credentials(role)
     name, colon, password = pin.partition(":")
     if not name or not colon:

@@ -48,7 +48,8 @@ class Configuration(ConfigFile):
     @override
     def error(self, problem: str) -> HsmError:
         remedy = f"Correct it, or remove it and write a new one with `{for_shell(self.component.tool)} -a ADDRESS`."
-        return HsmError(ReturnCode.FUNCTION_FAILED, f"The configuration file {self.path} {problem}. {remedy}")
+        clause = problem.replace("`hsmbridge configure ", f"`{for_shell(self.component.tool)} ")
+        return HsmError(ReturnCode.FUNCTION_FAILED, f"The configuration file {self.path} {clause}. {remedy}")
 
     def log(self) -> Log:
         """Return the component's log; raises as :meth:`check`."""
@@ -64,7 +65,8 @@ class Configuration(ConfigFile):
     def target(self, identifier: str | None) -> Target:
         """Return a cluster, or for None the only one; raises ``ARGUMENTS_BAD``, and as :meth:`targets`."""
         clusters = self._checked_clusters()
-        if identifier is None and len(clusters) == 1:
+        # After `-a` alone the file has no identifier to compare with.
+        if len(clusters) == 1 and (identifier is None or "cluster_id" not in clusters[0]):
             return self._target(clusters[0])
         if identifier is not None and (cluster := self.find(identifier)) is not None:
             return self._target(cluster)
@@ -78,13 +80,13 @@ class Configuration(ConfigFile):
 
     def _checked_clusters(self) -> list[Entry]:
         if not self.exists:
-            raise HsmError(ReturnCode.FUNCTION_FAILED, self.component.advice("no_file", self.path))
+            raise HsmError(ReturnCode.FUNCTION_FAILED, self.component.config_advice("no_file", self.path))
         self.check()
         return self.clusters() or [{}]
 
     def _target(self, cluster: Entry) -> Target:
         if not has_address(cluster):
-            raise HsmError(ReturnCode.FUNCTION_FAILED, self.component.advice("no_address", self.path))
+            raise HsmError(ReturnCode.FUNCTION_FAILED, self.component.config_advice("no_address", self.path))
         try:
             servers = tuple(Address(host, port) for host, port in enabled_servers(cluster))
         except ValueError as error:

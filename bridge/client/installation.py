@@ -16,7 +16,7 @@ from pathlib import Path
 
 from bridge import __version__
 from bridge.client.configuration import default_cluster, default_logging
-from bridge.client.tree import COMPONENTS, Component, Tree
+from bridge.client.tree import COMPONENTS, Component, Tree, is_our_script
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.rules import RULES
 from bridge.pkcs11 import build
@@ -34,8 +34,6 @@ _JAR = Path(__file__).parents[1] / "jvm/hsmbridge.jar"
 _RUNTIME = "runtime"
 _PROGRAM_FOLDERS = ("bin", "java", "lib", _RUNTIME)
 _SCRIPTS = ["bin/cloudhsm-cli", *(RULES["tree.tool"] % name for name in COMPONENTS)]
-
-_HEAD_BYTES = 128  # of a script, with its signature
 
 _READABLE = 0o644
 _EXECUTABLE = 0o755
@@ -89,7 +87,8 @@ class Installation:
             self._write_jar()
             self._copy_libraries()
             self._write_configuration()
-            self._make_folder(self.folder / "run", _LOG_FOLDER)
+            if self.is_shared or not (self.folder / "run").exists():  # an owner may have closed it
+                self._make_folder(self.folder / "run", _LOG_FOLDER)
 
     def write_setting(self, path: Path, content: bytes) -> None:
         """Create or replace a file of etc/, named by its path below the prefix; raises OSError."""
@@ -108,14 +107,14 @@ class Installation:
             ) from None
 
     def _require_no_real_client(self) -> None:
-        if Tree(self.folder).marker.exists():
+        if Tree(self.folder).sdk_version() or is_our_script(self.folder / RULES["tree.relay"]):
             # AWS's packages may have been installed over the tree since.
             scripts = (self.folder / name for name in _SCRIPTS)
-            found = [path for path in scripts if path.exists() and not _is_our_script(path)]
+            found = [path for path in scripts if path.exists() and not is_our_script(path)]
         else:
             # A CA alone may be a team's own, put there first. A configuration file may lead to production.
             programs = [path for name in _PROGRAM_FOLDERS for path in sorted((self.folder / name).glob("*"))]
-            found = programs or sorted(self.folder.glob(RULES["tree.config"] % "*"))
+            found = [*programs, *self.folder.glob(RULES["tree.config"] % "*"), *self.folder.glob(RULES["tree.marker"])]
         if found:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
@@ -224,8 +223,3 @@ class Installation:
                 each.chmod(_EXECUTABLE)
         if mode is not None and os.geteuid() in (0, folder.stat().st_uid):
             folder.chmod(mode)
-
-
-def _is_our_script(path: Path) -> bool:
-    with path.open("rb") as file:
-        return RULES["tree.signature"].encode() in file.read(_HEAD_BYTES)

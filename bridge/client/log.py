@@ -30,7 +30,8 @@ class Log:
         line = f"{time} ERROR [{os.getpid()}] {call}: {printable(reason)}\n"
         if self.file is not None:
             try:
-                _append(self._dated(self.file, now), line)
+                # All users can write to run/. Only a name without a date may be a link, such as /dev/stdout.
+                _append(self._dated(self.file, now), line, 0 if self.interval == "never" else os.O_NOFOLLOW)
                 return
             except OSError:
                 line = f"{self.component.advice('log', self.file)}\n{line}"
@@ -41,9 +42,9 @@ class Log:
         return Path(f"{file}{start.strftime(_SUFFIXES[self.interval])}")
 
 
-def _append(file: Path, line: str) -> None:
+def _append(file: Path, line: str, flags: int) -> None:
     """Write a line with one call, so that the lines of several programs do not mix."""
-    descriptor = os.open(file, os.O_WRONLY | os.O_APPEND | os.O_CREAT, OWNER_ONLY)
+    descriptor = os.open(file, os.O_WRONLY | os.O_APPEND | os.O_CREAT | flags, OWNER_ONLY)
     try:
         os.write(descriptor, line.encode(errors="replace"))
     finally:

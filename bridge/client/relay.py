@@ -6,16 +6,18 @@ one, so the relay needs no file, and serves forked workers also after they have 
 last process has closed its end. ``bridge/pkcs11/native/tree/relay.c`` is the other side.
 
 A request begins with a line. ``describe`` is answered with lines of fields, separated by tabs: ``log``, ``version``,
-and then ``slot`` for each cluster or else ``error``. A slot's number begins a connection to its cluster.
+and then ``slot`` for each cluster or else ``error``. A slot's name begins a connection to its cluster.
 """
 
 from __future__ import annotations
 
+import hashlib
 import os
 import select
 import socket
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -25,15 +27,43 @@ from bridge.client.log import Log
 from bridge.client.target import Target
 from bridge.client.tree import Component, Tree
 from bridge.contract.protocol_frames import encode_refusal
-from bridge.engine.errors import HsmError
+from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.slot_options import SlotOptions
 from bridge.process_privacy import forget_secrets
 from bridge.quoting import printable
 
 _DESCRIBE = b"describe\n"
-_MAX_LINE_BYTES = 16
+_NAME_LENGTH = 24
 _CHUNK_BYTES = 64 * 1024  # more than a TLS record, so that nothing stays in OpenSSL's buffer unseen by poll
 _HELLO_NUMBER = 1
+_SPIN_SECONDS = 0.0003  # about as long as a quick request takes
+_ALONE_SECONDS = 0.01
+
+
+class _Traffic:
+    """Waits for the messages of all connections.
+
+    Waking up twice for each request costs an eighth of the rate, so a connection polls for a moment before it sleeps.
+    It does so only while no other connection is busy, whose thread would have to wait for it.
+    """
+
+    def __init__(self) -> None:
+        self._last: select.poll | None = None
+        self._alone_from = 0.0
+
+    def wait(self, connection: select.poll) -> list[tuple[int, int]]:
+        """Return the descriptors of a connection that can be read, with their events."""
+        now = time.perf_counter()
+        if self._last is not connection:
+            self._last = connection
+            self._alone_from = now + _ALONE_SECONDS
+
+        end = now + _SPIN_SECONDS if now > self._alone_from else now
+        while time.perf_counter() < end:
+            if ready := connection.poll(0):
+                return ready
+            os.sched_yield()
+        return connection.poll()
 
 
 class Relay:
@@ -42,9 +72,10 @@ class Relay:
     def __init__(self, component: Component, file: Path | None) -> None:
         self._component = component
         self._file = file
-        # A slot keeps its cluster when the file changes, so that a running program never moves to another.
-        self._targets: list[Target] = []
-        self._lock = threading.Lock()
+        # A slot's name is a hash of its cluster. So a running program never moves to another cluster: neither if the
+        # file changes, nor if a new relay takes the place of this one.
+        self._targets: dict[bytes, Target] = {}
+        self._traffic = _Traffic()
 
     def run(self, control: socket.socket) -> None:
         """Serve requests until the control socket is closed; the connections that are open then go on."""
@@ -59,17 +90,19 @@ class Relay:
         # After an OSError one side is gone, and the other sees its connection end.
         with library, suppress(OSError):
             with library.makefile("rb", buffering=0) as stream:
-                line = stream.readline(_MAX_LINE_BYTES)
+                line = stream.readline(_NAME_LENGTH + 1)
             if line == _DESCRIBE:
                 library.sendall(os.fsencode("".join(f"{each}\n" for each in self._describe())))
-            elif line.strip().isdigit() and int(line) < len(self._targets):
-                _connect(library, self._targets[int(line)])
+            else:
+                _connect(library, self._targets.get(line.strip()), self._traffic)
 
     def _describe(self) -> Iterator[str]:
         """Read the file anew, and yield the lines that describe it."""
         default_file = None if self._component.name == "dyn" else self._component.log
         log = Log(self._component, default_file, "daily")
         try:
+            if flaw := self._component.flaw():
+                raise HsmError(ReturnCode.FUNCTION_FAILED, flaw)
             configuration = Configuration(self._component, self._file)
             log = configuration.log()
             lines = [self._slot(configuration, target) for target in configuration.targets()]
@@ -82,26 +115,26 @@ class Relay:
         yield from lines
 
     def _slot(self, configuration: Configuration, target: Target) -> str:
-        with self._lock:
-            if target not in self._targets:
-                self._targets.append(target)
-            number = self._targets.index(target)
+        name = hashlib.sha256(ascii(target).encode()).hexdigest()[:_NAME_LENGTH]
+        self._targets[name.encode()] = target
 
         cluster = next(each for each in configuration.clusters() if each.get("cluster_id") == target.identifier)
         options = SlotOptions.of(configuration, cluster)
         further = [*options.configuration, f"component={self._component.name}", *target.switches]
-        return f"slot\t{number}\t{','.join(options.behavior)}\t{','.join(further)}"
+        return f"slot\t{name}\t{','.join(options.behavior)}\t{','.join(further)}"
 
 
-def _connect(library: socket.socket, target: Target) -> None:
+def _connect(library: socket.socket, target: Target | None, traffic: _Traffic) -> None:
     """Carry a connection to a cluster. If there is none, refuse the library's ``hello`` with the reason."""
     hello = library.recv(_CHUNK_BYTES)
     try:
+        if target is None:
+            raise HsmError(ReturnCode.DEVICE_REMOVED, "The configuration has changed: start the program again.")
         server, _ = target.dial()
         with server:
             library.sendall(_first_answer(server, hello, target))
             server.settimeout(None)
-            _copy(library, server)
+            _copy(library, server, traffic)
     except HsmError as error:
         library.sendall(encode_refusal(_HELLO_NUMBER, error.code, error.message))
 
@@ -120,7 +153,7 @@ def _first_answer(server: socket.socket, hello: bytes, target: Target) -> bytes:
     return answer
 
 
-def _copy(library: socket.socket, server: socket.socket) -> None:
+def _copy(library: socket.socket, server: socket.socket, traffic: _Traffic) -> None:
     """Copy bytes in both directions until one side ends."""
     routes = {library.fileno(): (library.recv, server.sendall), server.fileno(): (server.recv, library.sendall)}
     waiting = select.poll()
@@ -128,7 +161,7 @@ def _copy(library: socket.socket, server: socket.socket) -> None:
         waiting.register(descriptor, select.POLLIN)
 
     while True:
-        for descriptor, _ in waiting.poll():
+        for descriptor, _ in traffic.wait(waiting):
             receive, send = routes[descriptor]
             data = receive(_CHUNK_BYTES)
             if not data:

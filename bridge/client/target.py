@@ -61,8 +61,7 @@ class Target:
             except UnicodeError:  # from the codec for host names
                 reasons.append(f"{server}: this is not a host name")
 
-        advice = self.component.advice
-        remedy = advice("foreign_ca", self.ca) if is_foreign else advice("no_answer", self.file)
+        remedy = self.component.advice("foreign_ca", self.ca) if is_foreign else self.silence().message
         raise HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy} Tried {'; '.join(reasons)}.")
 
     def connect(self) -> RemoteSession:
@@ -80,12 +79,12 @@ class Target:
             raise
 
     def silence(self) -> HsmError:
-        """Return the error for a server that accepts a connection, and then does not answer."""
-        return HsmError(ReturnCode.DEVICE_REMOVED, self.component.advice("no_answer", self.file))
+        """Return the error for servers that do not answer."""
+        return HsmError(ReturnCode.DEVICE_REMOVED, self.component.config_advice("no_answer", self.file))
 
     def rejection(self) -> HsmError:
         """Return the error for a server that ends a new connection: in TLS 1.3, that is how it refuses a client."""
-        return HsmError(ReturnCode.DEVICE_REMOVED, self.component.advice("no_certificate", self.file))
+        return HsmError(ReturnCode.DEVICE_REMOVED, self.component.config_advice("no_certificate", self.file))
 
     def _file_error(self, error: UnusableFile) -> HsmError:
         if error.path == self.ca:

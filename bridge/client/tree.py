@@ -12,6 +12,17 @@ from bridge.quoting import for_shell
 COMPONENTS = rule_list("tree.components")
 NO_ADDRESS = RULES["tree.no_address"]
 
+_HEAD_BYTES = 128  # of a script, with its signature
+
+
+def is_our_script(path: Path) -> bool:
+    """Return whether ``hsmbridge install-client`` has written a file; False if it cannot be read."""
+    try:
+        with path.open("rb") as file:
+            return RULES["tree.signature"].encode() in file.read(_HEAD_BYTES)
+    except OSError:
+        return False
+
 
 @dataclass(frozen=True)
 class Tree:
@@ -29,9 +40,12 @@ class Tree:
         """The CA that its components trust, unless their files name another."""
         return self.root / RULES["tree.ca"]
 
-    def sdk_version(self) -> str:
-        """Return the version of AWS's client that the tree stands for, such as 5.18.1."""
-        return str(json.loads(self.marker.read_bytes())["sdk-version"])
+    def sdk_version(self) -> str | None:
+        """Return the version of AWS's client that the tree stands for, such as 5.18.1; None without a valid marker."""
+        try:
+            return str(json.loads(self.marker.read_bytes())["sdk-version"])
+        except (OSError, ValueError, LookupError, TypeError):
+            return None
 
 
 @dataclass(frozen=True)
@@ -55,6 +69,23 @@ class Component:
     def tool(self) -> Path:
         """Its configure tool."""
         return self.tree.root / (RULES["tree.tool"] % self.name)
+
+    def flaw(self) -> str | None:
+        """Return a message if the tree is damaged, or AWS's package has replaced this component; otherwise None.
+
+        Copies of our scripts and libraries outlive that, and must not follow AWS's file to production.
+        """
+        if self.tree.sdk_version() and is_our_script(self.tool):
+            return None
+        return (
+            f"{self.tree.root} is not a whole client of hsmbridge, and the files of AWS's client are never read. "
+            "Make it anew with `hsmbridge install-client`."
+        )
+
+    def config_advice(self, error: str, file: Path) -> str:
+        """Return :meth:`advice` about a configuration file, which may be another than the one that the tool writes."""
+        advice = self.advice(error, file)
+        return advice if file == self.config else f"{advice} That writes {self.config}: copy it, or name no other file."
 
     def advice(self, error: str, file: Path) -> str:
         """Return the message of a rule ``error.*`` that names a file and the configure tool."""

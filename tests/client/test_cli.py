@@ -25,6 +25,16 @@ def test_only_the_addresses_in_its_file_choose_the_cluster(tree, cluster, strict
     assert tree.cli("cluster hsm-info") != first
 
 
+def test_a_file_without_identifier_serves_a_command_that_names_one(tree, cluster):
+    tree.config("cli").unlink()
+    tree.configure("cli", "-a", cluster.address)
+    assert tree.cli(f"user list --cluster-id {cluster.identifier}")["users"]
+
+
+def test_only_the_variables_of_aws_log_in(tree):
+    assert "CLOUDHSM_PIN to user:password" in tree.cli_refusal("key list", CLOUDHSM_PIN="")
+
+
 def test_another_file_can_be_named(tree, tmp_path):
     tree.config("cli").rename(tmp_path / "other.cfg")
     assert tree.cli("user list --config other.cfg")["users"]

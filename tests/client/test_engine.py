@@ -153,6 +153,9 @@ def test_other_keys_are_made_and_used_in_software(tree, tmp_path):
 def test_a_reference_is_never_used_in_software(tree, tmp_path, kind):
     key = make_key(tree, kind)
     assert "Set CLOUDHSM_PIN" in refusal(tree, _SIGN, CLOUDHSM_PIN="")
+    assert "Set CLOUDHSM_PIN" in refusal(
+        tree, "req -engine cloudhsm -newkey rsa:2048 -nodes -keyout new.pem -subj /CN=a", CLOUDHSM_PIN=""
+    )
     assert "C_Login" in refusal(tree, _SIGN, CLOUDHSM_PIN="nobody:wrong-password")
     tree.cli(f"key delete --filter key-reference={key}")
     assert f"refers to the key {key}, which this user does not have" in refusal(tree, _SIGN)

@@ -3,10 +3,12 @@
 import json
 import os
 import shutil
+import socket
 from pathlib import Path
 
 import pytest
 from aws.container import Container
+from aws.served import Served
 from cli.command import process, run
 
 from client.trees import COMPONENTS, Tree
@@ -72,6 +74,29 @@ def test_a_real_client_that_was_installed_over_the_tree_is_not_overwritten(new_t
     tool.write_bytes(b"\x7fELF")
     assert "may be AWS's real client" in install(new_tree.root).stderr
     assert tool.read_bytes() == b"\x7fELF"
+
+
+def test_a_folder_with_a_file_of_the_markers_name_is_no_tree(tmp_path):
+    (tmp_path / "project").mkdir()
+    (tmp_path / "project/hsmbridge.json").write_text('{"mine": 1}')
+    assert "has hsmbridge.json, which hsmbridge did not put there" in install(tmp_path / "project").stderr
+
+
+def test_a_damaged_tree_says_how_to_repair_it(new_tree):
+    (new_tree.root / "hsmbridge.json").write_text("")
+    (new_tree.root / "run").chmod(0o700)
+    assert "Make it anew with `hsmbridge install-client`" in new_tree.run("cloudhsm-cli", "--version").stderr
+    assert Tree(new_tree.root).ok("cloudhsm-cli", "--version") == "cloudhsm-cli 5.18.1\n"
+    assert modes(new_tree.root)["run"] == 0o700
+
+
+def test_a_cluster_answers_as_soon_as_its_server_has_started_again(new_tree, tmp_path_factory):
+    with Served(tmp_path_factory.mktemp("h"), "--ready") as server:
+        new_tree.use(server)
+        server.run("--stop")
+        server.start("--ready")
+        (address,) = new_tree.cluster("cli")["servers"]
+        socket.create_connection((address["hostname"], address["port"])).close()
 
 
 def test_a_ca_may_be_there_first(tmp_path):

@@ -54,6 +54,11 @@ def test_a_tree_without_servers_fails_as_that_of_aws(new_tree, component, start)
     assert f"{new_tree.config(component)} is not there" in failure(start(new_tree))
 
 
+def test_a_file_of_the_real_client_is_not_followed(tree, component, start):
+    (tree.root / f"bin/configure-{component}").write_bytes(b"\x7fELF")  # AWS's package was installed over the tree
+    assert "the files of AWS's client" in failure(start(tree))
+
+
 def test_a_wrong_address(tree, component, start):
     port = free_port()
     tree.set_address(component, port)

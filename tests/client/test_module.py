@@ -140,6 +140,16 @@ def test_the_relay_hides_its_memory_and_ends_with_its_program(tree, programs):
     until(lambda: not is_alive(second), "it ends")
 
 
+def test_a_running_program_never_moves_to_another_cluster(tree, strict, programs):
+    with running(tree, programs) as step:
+        tree.use(strict)
+        (relay,) = relays(tree)
+        os.kill(relay, signal.SIGKILL)
+        until(lambda: not is_alive(relay), "it has ended")
+        assert step("random") == DEVICE_REMOVED
+    assert "The configuration has changed" in tree.log("pkcs11")
+
+
 def test_a_program_may_close_the_descriptors_of_the_library(tree, programs):
     assert codes(tree, programs, "again sign") == ["0x0", "0x0"]
 

@@ -77,9 +77,8 @@ def test_weak_hashes_are_a_switch_in_fips_mode(new_tree, strict, classes):
     assert outcomes(new_tree, classes, "SHA1") == ["signed"]
 
 
-def test_a_program_with_its_own_server_gets_the_default_ca_and_the_switches(new_tree, cluster, classes):
-    shutil.copy(cluster.ca, new_tree.ca)
-    new_tree.configure("jce", "--enable-clear-key-extraction-in-software")
+def test_a_program_with_its_own_server_gets_the_settings_of_the_file(new_tree, cluster, classes):
+    new_tree.configure("jce", "--hsm-ca-cert", cluster.ca, "--enable-clear-key-extraction-in-software")
     assert outcomes(new_tree, classes, "clear", options=(f"-Dport={cluster.port}",)) == ["bytes"]
 
 

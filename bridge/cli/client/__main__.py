@@ -13,18 +13,21 @@ def main(root: str, program: str, *arguments: str) -> None:
     """Run ``cloudhsm-cli`` or a configure tool, and exit."""
     hide_variables()
     warnings.simplefilter("ignore")  # they are meant for programmers
-    tree = Tree(Path(root).resolve())
+    name = "cli" if program == "cloudhsm-cli" else program.removeprefix("configure-")
+    component = Component(Tree(Path(root).resolve()), name)
+    if flaw := component.flaw():
+        sys.exit(f"{program}: {flaw}")
 
     # Each program imports only its own modules, so that it starts quickly.
     with watched_output():
         if program == "cloudhsm-cli":
             from bridge.cli.client import cloudhsm_cli
 
-            cloudhsm_cli.run(Component(tree, "cli"), arguments)
+            cloudhsm_cli.run(component, arguments)
         else:
             from bridge.cli.client import configure
 
-            configure.run(Component(tree, program.removeprefix("configure-")), arguments)
+            configure.run(component, arguments)
 
 
 if __name__ == "__main__":

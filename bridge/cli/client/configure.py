@@ -95,8 +95,8 @@ def _tool(component: Component) -> click.Group:
         editor.write()
 
     @tool.command("remove-cluster", help="Remove a cluster from the file. Its HSMs and its keys stay.")
-    @_cluster_option("The cluster.", required=True)
-    def remove_cluster(cluster_id: str) -> None:
+    @_cluster_option("The cluster; by default the one without identifier.", required=False)
+    def remove_cluster(cluster_id: str | None) -> None:
         editor = Editor(component)
         editor.remove_cluster(cluster_id)
         editor.write()

@@ -36,7 +36,7 @@ def _sdk_version(option: str | None, folder: Path) -> str:
     """Return the version that the option or the variable names, or else that of the tree that is there."""
     text = option or setting(_VERSION_VARIABLE).strip()
     if not text:
-        return Tree(folder).sdk_version() if os.path.exists(Tree(folder).marker) else SDK_VERSION
+        return Tree(folder).sdk_version() or SDK_VERSION
     if not re.fullmatch(r"5\.[0-9]{1,2}\.[0-9]{1,3}", text):
         where = "--sdk-version" if option else _VERSION_VARIABLE
         message = f"{where} is a version of AWS's client SDK 5, such as {SDK_VERSION}, not {text!r}."

@@ -23,7 +23,7 @@ enum { ANSWER_SECONDS = 60 };
 
 /* The address and options of a slot's HSM. */
 typedef struct {
-    char socket[104];  /* of a daemon, or of a relay to one that is elsewhere; in a tree, the relay's number for it */
+    char socket[104];  /* of a daemon, or of a relay to one that is elsewhere; in a tree, the relay's name for it */
     char cluster[256]; /* its identifier; empty for the HSM of the home */
     char options[256]; /* options from the configuration, for the daemon */
     char more[256];    /* further options, which an older daemon may ignore */

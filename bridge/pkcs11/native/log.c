@@ -44,8 +44,8 @@ void configure_log(char *fields) {
     configured.is_set = true;
 }
 
-static int open_for_appending(const char *file) {
-    return open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+static int open_for_appending(const char *file, int flags) {
+    return open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | flags, 0600);
 }
 
 int open_log(void) {
@@ -53,7 +53,7 @@ int open_log(void) {
     char target[4096];
     if (!setting(NAME, target, sizeof target)) return -1;
     if (strcmp(target, "stderr") == 0) return STDERR_FILENO;
-    return path_setting(NAME, target, sizeof target) ? open_for_appending(target) : -1;
+    return path_setting(NAME, target, sizeof target) ? open_for_appending(target, 0) : -1;
 }
 
 void close_log(int log) {
@@ -92,7 +92,8 @@ static int open_configured_log(time_t now) {
     char suffix[32], file[sizeof configured.file + sizeof suffix];
     write_suffix(now, suffix, sizeof suffix);
     joined(file, sizeof file, configured.file, suffix);
-    int log = open_for_appending(file);
+    /* All users can write to a tree's run/. Only a name without a date may be a link, such as /dev/stdout. */
+    int log = open_for_appending(file, *suffix ? O_NOFOLLOW : 0);
     if (log >= 0) return log;
 
     if (!atomic_exchange(&configured.has_advised, true)) write_line(STDERR_FILENO, configured.advice);

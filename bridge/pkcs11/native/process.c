@@ -14,7 +14,14 @@
 
 bool make_socket_pair(int ends[2]) {
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return false;
-    for (int end = 0; end < 2; end++) fcntl(ends[end], F_SETFD, FD_CLOEXEC);
+    for (int end = 0; end < 2; end++) {
+        fcntl(ends[end], F_SETFD, FD_CLOEXEC);
+        /* The program may have closed its standard error, and log lines must not go into a connection. */
+        int higher = ends[end] <= STDERR_FILENO ? fcntl(ends[end], F_DUPFD_CLOEXEC, STDERR_FILENO + 1) : -1;
+        if (higher < 0) continue;
+        close(ends[end]);
+        ends[end] = higher;
+    }
     return true;
 }
 

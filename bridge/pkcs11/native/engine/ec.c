@@ -115,7 +115,7 @@ static int generate(EC_KEY *ec) {
            openssl.EC_KEY_oct2key(ec, key.value + HEAD_BYTES, key.length - HEAD_BYTES, NULL);
 }
 
-const EC_KEY_METHOD *new_ec_method(bool generates) {
+const EC_KEY_METHOD *new_ec_method(void) {
     EC_KEY_METHOD *method = openssl.EC_KEY_METHOD_new(openssl.EC_KEY_OpenSSL());
     if (!method) return NULL;
     /* OpenSSL's function for signatures in DER calls the one for their two numbers. */
@@ -123,6 +123,6 @@ const EC_KEY_METHOD *new_ec_method(bool generates) {
     openssl.EC_KEY_METHOD_get_sign(method, &sign_in_der, &prepare, NULL);
     openssl.EC_KEY_METHOD_set_sign(method, sign_in_der, prepare, sign);
     openssl.EC_KEY_METHOD_set_compute_key(method, agree);
-    if (generates) openssl.EC_KEY_METHOD_set_keygen(method, generate);
+    openssl.EC_KEY_METHOD_set_keygen(method, generate);
     return method;
 }

@@ -18,10 +18,10 @@ typedef struct {
 static int initialize(ENGINE *engine) {
     (void)engine;
     if (log_in()) return 1;
-    /* `openssl` goes on without an engine that fails here. It would sign with a reference as if that were a key, and
-     * end with 0. So references stay with our methods, which try the login again. */
-    openssl.RSA_set_default_method(new_rsa_method(false));
-    openssl.EC_KEY_set_default_method(new_ec_method(false));
+    /* `openssl` goes on without an engine that fails here. It would sign with a reference as if that were a key, or
+     * make a key in software, and end with 0. So our methods stay in use, and try the login again. */
+    openssl.RSA_set_default_method(new_rsa_method());
+    openssl.EC_KEY_set_default_method(new_ec_method());
     return 0;
 }
 
@@ -51,8 +51,8 @@ EXPORTED int bind_engine(ENGINE *engine, const char *identifier, const Loader *l
     (void)identifier; /* a configuration file may call the engine as it likes */
     if (!find_libcrypto(loader->static_state) || !stay_loaded()) return 0;
 
-    const RSA_METHOD *rsa = new_rsa_method(true);
-    const EC_KEY_METHOD *ec = new_ec_method(true);
+    const RSA_METHOD *rsa = new_rsa_method();
+    const EC_KEY_METHOD *ec = new_ec_method();
     return rsa && ec && openssl.ENGINE_set_id(engine, IDENTIFIER) &&
            openssl.ENGINE_set_name(engine, "CloudHSM OpenSSL Engine") &&
            openssl.ENGINE_set_init_function(engine, initialize) && openssl.ENGINE_set_RSA(engine, rsa) &&

@@ -3,6 +3,6 @@
 
 #include "libcrypto.h"
 
-/* Each returns a new method, or NULL without memory. With `generates`, it makes new keys in the HSM too. */
-const RSA_METHOD *new_rsa_method(bool generates);
-const EC_KEY_METHOD *new_ec_method(bool generates);
+/* Each returns a new method, or NULL without memory. */
+const RSA_METHOD *new_rsa_method(void);
+const EC_KEY_METHOD *new_ec_method(void);

@@ -68,11 +68,11 @@ static int generate(RSA *rsa, int bits, BIGNUM *public_exponent, void *progress)
            openssl.RSA_set0_crt_params(rsa, number(ONE, 1), number(ONE, 1), number(ONE, 1));
 }
 
-const RSA_METHOD *new_rsa_method(bool generates) {
+const RSA_METHOD *new_rsa_method(void) {
     RSA_METHOD *method = openssl.RSA_meth_dup(openssl.RSA_PKCS1_OpenSSL());
     if (!method) return NULL;
     openssl.RSA_meth_set_priv_enc(method, sign);
     openssl.RSA_meth_set_priv_dec(method, decrypt);
-    if (generates) openssl.RSA_meth_set_keygen(method, generate);
+    openssl.RSA_meth_set_keygen(method, generate);
     return method;
 }

@@ -159,12 +159,12 @@ static bool describe(const char *tree, char *text, size_t size) {
 }
 
 static bool read_slot(char *fields, Place *place) {
-    const char *number = strsep(&fields, "\t");
+    const char *name = strsep(&fields, "\t");
     const char *behavior = strsep(&fields, "\t");
     char own[64] = "";
     setting("HSMBRIDGE_PKCS11", own, sizeof own);
     *place = (Place){0};
-    return fields && joined(place->socket, sizeof place->socket, number, "") &&
+    return fields && joined(place->socket, sizeof place->socket, name, "") &&
            snprintf(place->options, sizeof place->options, "%s,%.128s", own, behavior) > 0 &&
            joined(place->more, sizeof place->more, fields, "");
 }

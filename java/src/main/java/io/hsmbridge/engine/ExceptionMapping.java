@@ -93,8 +93,8 @@ public final class ExceptionMapping {
   public static InvalidKeySpecException notExtractable() {
     return new InvalidKeySpecException(
         "The HSM does not return this key in clear. It does so only while clear extraction is on (`hsmbridge"
-            + " configure --enable-clear-key-extraction-in-software`), and for keys with EXTRACTABLE true and"
-            + " WRAP_WITH_TRUSTED false.");
+            + " configure --enable-clear-key-extraction-in-software`, or that option of configure-jce), and for keys"
+            + " with EXTRACTABLE true and WRAP_WITH_TRUSTED false.");
   }
 
   /** Maps a refusal to return the raw secret of a key agreement. */

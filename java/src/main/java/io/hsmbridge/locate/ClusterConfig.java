@@ -37,11 +37,6 @@ public record ClusterConfig(String identifier, Path hsmCa, Path clientCertificat
         first(retry, other.retry), other.switches);
   }
 
-  /** Adds the switches of another cluster to a program's configuration. */
-  ClusterConfig withSwitchesOf(ClusterConfig other) {
-    return orElse(new ClusterConfig(null, null, null, null, List.of(), null, null, null, other.switches));
-  }
-
   /** Disables the availability check and retries if the file does, unless the program has set them. */
   ClusterConfig orDisabledBy(ClusterConfig file) {
     Boolean check = Boolean.FALSE.equals(file.availabilityCheck) ? Boolean.FALSE : null;

@@ -40,8 +40,9 @@ final class TreeLocator {
     try {
       this.file = tree.exists() && !Files.notExists(path) ? ConfigFile.read(path, "") : null;
     } catch (IOException e) {
-      throw new IOException(e.getMessage() + " Correct it, or remove it and write a new one with `"
-          + Quoting.forShell(tree.file("tool")) + " -a ADDRESS`.", e);
+      String tool = "`" + Quoting.forShell(tree.file("tool")) + " ";
+      throw new IOException(e.getMessage().replace("`hsmbridge configure ", tool)
+          + " Correct it, or remove it and write a new one with " + tool + "-a ADDRESS`.", e);
     }
   }
 
@@ -76,9 +77,9 @@ final class TreeLocator {
   private ClusterConfig configuration(ClusterConfig wanted) throws IOException, ProviderInitializationException {
     ClusterConfig entry = file == null ? null : file.cluster(wanted.identifier());
     if (!wanted.servers().isEmpty()) {
-      // The switches are the client's, also for a cluster that only the program knows.
-      ClusterConfig first = file == null ? null : file.cluster(null);
-      return entry != null ? wanted.orElse(entry) : first != null ? wanted.withSwitchesOf(first) : wanted;
+      // What the configure tool writes is the client's, and so holds for a cluster that only the program knows too.
+      ClusterConfig settings = entry != null || file == null ? entry : file.cluster(null);
+      return settings == null ? wanted : wanted.orElse(settings);
     }
 
     if (!tree.exists()) {
