@@ -16,6 +16,7 @@ SAMPLES = {
     "str": "a text",
     "int": 403,
     "Path": Path("home"),
+    "Path | None": Path("ca.crt"),
     "Mapping[str, str]": {"a fault": "a member"},
     "_Failure": _UNREACHABLE,
 }
@@ -25,8 +26,10 @@ SAMPLES = {
 def exceptions() -> set[type[BaseException]]:
     """Return the classes of all modules."""
     names = [found.name for found in pkgutil.walk_packages(bridge.__path__, "bridge.")]
-    # The PKCS#11 module is a shared library, but none for Python.
-    modules = [importlib.import_module(name) for name in names if not name.endswith(("__main__", "_pkcs11"))]
+    # The PKCS#11 modules and the OpenSSL engine are shared libraries, but none for Python.
+    modules = [
+        importlib.import_module(name) for name in names if not name.endswith(("__main__", "_pkcs11", "_openssl_engine"))
+    ]
     kinds = {kind for module in modules for kind in vars(module).values() if isinstance(kind, type)}
     return {kind for kind in kinds if issubclass(kind, BaseException) and kind.__module__.startswith("bridge.")}
 

@@ -8,7 +8,7 @@ import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from bridge.engine import ReturnCode, Role, users
+from bridge.engine import HsmError, ReturnCode, Role, users
 from bridge.store import create_unactivated_home, open_home
 from engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_openssl
 from engine.keys import new_aes, public_info, refused, software_rsa
@@ -130,8 +130,9 @@ def test_a_new_hsm_is_activated_once(tmp_path):
         with refused(ReturnCode.PIN_LEN_RANGE):
             session.activate(b"short")
         assert session.activate(NEW).role is ADMIN
-        with refused(ReturnCode.ACTION_PROHIBITED, "Cluster has already been activated"):
+        with pytest.raises(HsmError, match=r"^Cluster has already been activated$") as again:
             hsm.open_session().activate(b"another-password")
+        assert again.value.code is ReturnCode.ACTION_PROHIBITED
         session.login(ADMIN, "admin", NEW)
         assert [(user.role, user.number) for user in session.users()] == [(ADMIN, 1), (Role.APPLIANCE_USER, 2)]
         assert session.create_user(CRYPTO_USER, "alice", NEW).number == 3

@@ -81,7 +81,8 @@ class Fuzzer:
         self.answers[message[1]] += 1
         if message[1] not in _ANSWERS:
             self.problems.append(f"the answer is {message[1:]} to the frame {frame[:2000].hex()}")
-        if message[1] and not message[2].endswith("."):
+        # Scripts compare one of AWS's texts, which has no full stop.
+        if message[1] and not message[2].endswith((".", "Cluster has already been activated")):
             self.problems.append(f"{message[2]!r} is not a sentence")
 
     def _frame(self) -> bytes:
