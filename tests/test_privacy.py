@@ -139,9 +139,10 @@ def servers(home: Path) -> Iterator[set[int]]:
         until(lambda: all(list(home.glob(made)) for made in (STARTERS | SERVERS).values()), "all serve")
         until(lambda: can_be_opened(living()) == {ordinary.pid}, "none can be opened")
 
-        pids = living() - {ordinary.pid}
-        assert {int(lock.read_text()) for lock in home.rglob("serve.lock")} < pids
-        yield pids
+        # A daemon is missing from the list if the process that started it ends while the list is read.
+        daemons = {int(lock.read_text()) for lock in home.rglob("serve.lock")}
+        until(lambda: daemons < living() - {ordinary.pid}, "all daemons are listed")
+        yield (living() | daemons) - {ordinary.pid}
 
 
 def secrets_in(name: str, pids: set[int]) -> list[str]:
