@@ -65,7 +65,8 @@ def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
     """Return the local AWS API's records of a kind, ``cluster`` or ``hsm``, by identifier."""
     # A user may have no home, or one that cannot be opened.
     with suppress(HsmError):
-        if os.path.exists(file := default_home() / SERVICE / "state.db"):
+        file = default_home() / SERVICE / "state.db"
+        if os.path.exists(file):
             from bridge.aws.resource_database import Records  # few commands need it
 
             with closing(Records(file)) as records:

@@ -32,6 +32,16 @@ def default_logging(component: Component) -> Entry:
     }
 
 
+def default_log(component: Component) -> Log:
+    """Return the log of a component whose file cannot be used."""
+    return _log_of(component, default_logging(component), component.config.parent)
+
+
+def _log_of(component: Component, settings: Entry, folder: Path) -> Log:
+    file = folder / settings["log_file"] if settings["log_type"] == "file" else None
+    return Log(component, file, settings["log_interval"])
+
+
 def has_address(cluster: Entry) -> bool:
     """Return whether a cluster's entry names a server, and not only the placeholder of a new file."""
     return any(server.get("hostname") != NO_ADDRESS for server in cluster.get("servers", []))
@@ -55,8 +65,7 @@ class Configuration(ConfigFile):
         """Return the component's log; raises as :meth:`check`."""
         self.check()
         settings = default_logging(self.component) | self.content.get("logging", {})
-        file = self.path.parent / settings["log_file"] if settings["log_type"] == "file" else None
-        return Log(self.component, file, settings["log_interval"])
+        return _log_of(self.component, settings, self.path.parent)
 
     def targets(self) -> list[Target]:
         """Return all clusters. Raises ``FUNCTION_FAILED`` unless there is one at least, and each has an address."""
@@ -68,15 +77,19 @@ class Configuration(ConfigFile):
         # After `-a` alone the file has no identifier to compare with.
         if len(clusters) == 1 and (identifier is None or "cluster_id" not in clusters[0]):
             return self._target(clusters[0])
-        if identifier is not None and (cluster := self.find(identifier)) is not None:
-            return self._target(cluster)
-
         if identifier is None:
             message = f"{self.path} has several clusters: choose one with --cluster-id. They are {self.names()}."
-        else:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+        return self._target(self.require_cluster(identifier))
+
+    def require_cluster(self, identifier: str | None) -> Entry:
+        """Return the entry that :meth:`find` returns; raises ``ARGUMENTS_BAD`` if there is none."""
+        cluster = self.find(identifier)
+        if cluster is None:
             add = f"{for_shell(self.component.tool)} add-cluster --cluster-id {for_shell(identifier)}"
             message = f"{self.path} has no cluster {identifier}, but {self.names()}. Add it with `{add}`."
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+        return cluster
 
     def _checked_clusters(self) -> list[Entry]:
         if not self.exists:

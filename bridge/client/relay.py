@@ -22,8 +22,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.client.configuration import Configuration
-from bridge.client.log import Log
+from bridge.client.configuration import Configuration, default_log
 from bridge.client.target import Target
 from bridge.client.tree import Component, Tree
 from bridge.contract.protocol_frames import encode_refusal
@@ -98,8 +97,7 @@ class Relay:
 
     def _describe(self) -> Iterator[str]:
         """Read the file anew, and yield the lines that describe it."""
-        default_file = None if self._component.name == "dyn" else self._component.log
-        log = Log(self._component, default_file, "daily")
+        log = default_log(self._component)
         try:
             if flaw := self._component.flaw():
                 raise HsmError(ReturnCode.FUNCTION_FAILED, flaw)

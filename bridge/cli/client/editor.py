@@ -31,11 +31,7 @@ class Editor(Configuration, ConfigEditor):
             return self.add_cluster(None)
         if len(clusters) == 1:
             return clusters[0]
-        if (found := self.find(identifier)) is not None:
-            return found
-        add = f"{for_shell(self.component.tool)} add-cluster --cluster-id {for_shell(identifier)}"
-        message = f"{self.path} has no cluster {identifier}, but {self.names()}. Add it with `{add}`."
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+        return self.require_cluster(identifier)
 
     def new_cluster(self, identifier: str) -> Entry:
         """Return the entry for a further cluster; it takes the place of a new file's placeholder."""

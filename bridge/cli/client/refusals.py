@@ -5,8 +5,7 @@ from __future__ import annotations
 import click
 
 from bridge.cli.hsm_selection import connection
-from bridge.client.configuration import Configuration
-from bridge.client.log import Log
+from bridge.client.configuration import Configuration, default_log
 from bridge.client.tree import Component
 from bridge.contract.remedies import for_component
 from bridge.engine.errors import HsmError
@@ -17,7 +16,7 @@ def log_refusal(component: Component, message: str) -> str:
     try:
         log = Configuration(component, connection().config).log()
     except HsmError:  # this may be the refusal itself
-        log = Log(component, component.log, "daily")
+        log = default_log(component)
 
     reworded = for_component(component.name, message)
     context = click.get_current_context()
