@@ -23,7 +23,7 @@ def allows_any_principal() -> bool:
 
 @dataclass(eq=False)
 class Additions:
-    """One server's uses of the additions in :mod:`bridge.engine.additions_beyond_aws`. Thread-safe."""
+    """One server's uses of the additions in :mod:`bridge.engine.additions`. Thread-safe."""
 
     tally: Tally = NO_TALLY
     strictness: Strictness = Strictness.OFF

@@ -12,7 +12,7 @@ from bridge.cli import hsm_selection
 from bridge.cli.command_table import COMMANDS
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Session
-from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.strict_mode import strictness_from_env, use_addition
 from bridge.store.home_layout import home_strictness, require_home

@@ -9,7 +9,7 @@ import click
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import hsm_home, hsm_options, named_cluster
 from bridge.cli.json_envelope import print_envelope, refusals_in_json
-from bridge.engine.additions_beyond_aws import DOORS
+from bridge.engine.additions.table import DOORS
 from bridge.production.report import collect, folders_of, report_of
 from bridge.production.report_formats import lines
 from bridge.store import default_home, require_home
@@ -65,8 +65,7 @@ def _table() -> Iterator[str]:
         yield from (f"## {door[0].upper()}{door[1:]}", "")
         yield from ("| row | the program | AWS | effect | known | what to do |", "| --- " * 6 + "|")
         for row in rows:
-            source = f"[fact](../{row.source})" if "/" in row.source else row.source
-            known = ", ".join(filter(None, (row.evidence, source)))
+            known = f"[{row.evidence}]({row.source})" if row.source else row.evidence.value
             name = f'<a id="{row.name}"></a>{row.name}'
             yield f"| {' | '.join((name, row.use, row.at_aws, row.effect, known, row.remedy))} |"
         yield ""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any, TypeVar
 
-from bridge.engine.additions_beyond_aws import FORBIDDEN
+from bridge.engine.additions.table import FORBIDDEN
 from bridge.engine.attribute_templates import class_name
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass
 from bridge.engine.errors import HsmError, ReturnCode

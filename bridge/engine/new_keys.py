@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 
-from bridge.engine.additions_beyond_aws import FORBIDDEN
+from bridge.engine.additions.table import FORBIDDEN
 from bridge.engine.attribute_templates import Provenance, complete
 from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.audit_records import Entry

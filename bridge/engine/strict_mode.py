@@ -6,7 +6,8 @@ from collections import deque
 from collections.abc import Iterator
 from enum import StrEnum
 
-from bridge.engine.additions_beyond_aws import ADDITIONS, Effect, Evidence
+from bridge.engine.additions.rows import Effect, Evidence
+from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.text import TRUE_WORDS, setting, strip_bom_and_newline
 from bridge.typing_override import override

@@ -10,7 +10,8 @@ from typing import Any
 
 from bridge.cluster.faults_and_rate_limits import RATES
 from bridge.engine import KeyType
-from bridge.engine.additions_beyond_aws import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
+from bridge.engine.additions.rows import Effect, Evidence
+from bridge.engine.additions.table import ADDITIONS, DEPRECATED, FORBIDDEN
 from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.store.errors import translate_errors

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.additions.table import ADDITIONS
 from bridge.production.report import collect, report_of
 from bridge.production.report_formats import lines
 from bridge.store.private_files import replace_file

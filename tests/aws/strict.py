@@ -6,7 +6,7 @@ from contextlib import AbstractContextManager, closing, contextmanager, nullcont
 from aws.customer import Customer
 from aws.kms import refused
 from bridge.aws.addition_reporting import Additions
-from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
 from bridge.store.use_counts import Uses, clear_uses, read_uses
 

@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_pri
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from server.daemon import running
 
-from bridge.engine.additions_beyond_aws import DOORS
+from bridge.engine.additions.table import DOORS
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home_layout import set_strictness
 from bridge.store.use_counts import FOLDER, clear_uses, read_uses

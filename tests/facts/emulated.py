@@ -16,7 +16,8 @@ from click.testing import CliRunner
 
 from bridge.cli import cli
 from bridge.cli.config_editor import ConfigEditor
-from bridge.engine.additions_beyond_aws import DOORS, Effect
+from bridge.engine.additions.rows import Effect
+from bridge.engine.additions.table import DOORS
 from bridge.store.use_counts import read_uses
 from bridge.testing.hsm import TemporaryHsm
 

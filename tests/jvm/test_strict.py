@@ -6,7 +6,7 @@ from pathlib import Path
 from server.daemon import running
 from short_lived import QUICK_START
 
-from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk, jar_path
 from bridge.store.use_counts import Use, read_uses
 from jvm.conftest import Runner, environment_of

@@ -15,7 +15,7 @@ from facts.fact import HERE
 from server.daemon import changed_settings, running
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.additions_beyond_aws import ADDITIONS, DOORS
+from bridge.engine.additions.table import ADDITIONS, DOORS
 from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.store.home_layout import set_strictness

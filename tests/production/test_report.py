@@ -18,7 +18,7 @@ from store.tampering import new_home
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
-from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import Use, collect, report_of
@@ -122,7 +122,7 @@ def test_programs_work_where_nothing_can_be_counted(home):
 def test_the_report_names_row_evidence_and_place(home):
     run_program(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
     printed = run(home, {}, "report").stdout
-    assert printed.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen: tests/facts/java/")
+    assert printed.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
     assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred)\n" in printed
     assert "\x1b" not in printed
     (finding,) = answer(run(home, {}, "report", "--json"))["refused"]

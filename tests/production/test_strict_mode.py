@@ -19,7 +19,8 @@ from store.tampering import new_home
 
 from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.additions_beyond_aws import ADDITIONS, DEPRECATED, Effect, Evidence
+from bridge.engine.additions.rows import Effect, Evidence
+from bridge.engine.additions.table import ADDITIONS, DEPRECATED
 from bridge.engine.connection_permissions import Door
 from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.key_usage_checks import _NOT_IN_FIPS
@@ -293,12 +294,12 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     known = row.effect is Effect.REFUSE and row.evidence is not Evidence.INFERRED
     expected = [ON, LIMITS] if known else [LIMITS] if row.effect is Effect.LIMIT else []
     assert refusing == {(strictness, row.code, True) for strictness in expected}
-    assert "/" not in row.source or (ROOT / row.source).is_file()
+    assert not row.fact or (ROOT / "tests/facts" / row.fact).is_file()
 
 
 def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     files = [*ROOT.glob("bridge/**/*.py"), *ROOT.glob("java/src/main/**/*.java")]
-    source = "".join(file.read_text() for file in files if file != ROOT / "bridge/engine/additions_beyond_aws.py")
+    source = "".join(file.read_text() for file in files if file.parent != ROOT / "bridge/engine/additions")
     named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, )*"([\w-]+)"', source))
     assert {"hsm1", "rate"} <= named | DEPRECATED.keys() <= ADDITIONS.keys()
     left = (ROOT / "docs/additions.md").read_text().partition("check them yourself:")[2].partition(".")[0]

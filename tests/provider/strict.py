@@ -5,7 +5,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from bridge.engine.additions_beyond_aws import ADDITIONS, Effect
+from bridge.engine.additions.rows import Effect
+from bridge.engine.additions.table import ADDITIONS
 from bridge.store.use_counts import Use, read_uses
 from provider.conftest import PASSWORD, Jvm
 from provider.jca import java, pin

@@ -13,7 +13,7 @@ from engine.keys import software_rsa
 from bridge.cli.config_editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
 from provider.certificates import chain_for
 from provider.ciphers import DECRYPT, ENCRYPT, SECRET_KEY, UNWRAP, cipher, gcm, oaep, secret

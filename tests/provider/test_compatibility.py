@@ -6,7 +6,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from bridge.engine.additions_beyond_aws import ADDITIONS, DOORS
+from bridge.engine.additions.table import ADDITIONS, DOORS
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.jvm import jar_path
 from provider.conftest import Jvm

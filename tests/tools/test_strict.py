@@ -4,7 +4,8 @@ from pathlib import Path
 
 from cli import command
 
-from bridge.engine.additions_beyond_aws import ADDITIONS, Effect
+from bridge.engine.additions.rows import Effect
+from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk
 from bridge.store.use_counts import read_uses
 from tools.conftest import STORE

@@ -1,0 +1,46 @@
+"""The form of a row."""
+
+from enum import StrEnum
+from typing import NamedTuple
+
+from bridge.engine.errors import ReturnCode
+
+
+class Effect(StrEnum):
+    """The effect of an addition in production."""
+
+    REFUSE = "refuse"
+    LIMIT = "limit"
+    NEED = "need"  # production needs a type, a mode or a setting
+    TELL = "tell"  # it can only be reported
+
+
+class Evidence(StrEnum):
+    """The evidence for AWS's behaviour."""
+
+    SEEN = "seen"
+    DOCUMENTED = "documented"
+    INFERRED = "inferred"
+    UNKNOWN = "unknown"
+
+
+class Addition(NamedTuple):
+    """A row of the table.
+
+    Attributes:
+        use: the program's action.
+        source: the address of the page that says or shows what AWS does; empty if there is none.
+        fact: the program in tests/facts that tries it on a real cluster; empty if there is none.
+        text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
+    """
+
+    name: str
+    effect: Effect
+    evidence: Evidence
+    use: str
+    at_aws: str
+    remedy: str
+    source: str = ""
+    fact: str = ""
+    text: str = ""
+    code: ReturnCode = ReturnCode.FUNCTION_NOT_SUPPORTED

@@ -1,0 +1,30 @@
+"""All rows, by door and by name."""
+
+from collections.abc import Mapping
+
+from bridge.engine.additions import aws, clients, cluster, command_line, jce, keystore, pkcs11
+from bridge.engine.additions.rows import Addition
+
+DOORS: Mapping[str, tuple[Addition, ...]] = {
+    "JCE": (*jce.ROWS, *keystore.ROWS),
+    "PKCS#11": pkcs11.ROWS,
+    "command line": command_line.ROWS,
+    "every client": clients.ROWS,
+    "cluster": cluster.ROWS,
+    "AWS's API": aws.ROWS,
+}
+
+FORBIDDEN = "this HSM's type or mode has refused it"
+"""The detail of a need that the test's HSM did not meet."""
+
+ADDITIONS: Mapping[str, Addition] = {row.name: row for rows in DOORS.values() for row in rows}
+
+DEPRECATED: Mapping[str, str] = {
+    "hsm1": "hsm1.medium: support ended on 31 March 2026",
+    "hsm1-new": "hsm1.medium: AWS makes no new clusters of it",
+    "sdk3": "Client SDK 3: support has ended",
+    "sdk3-tools": "Client SDK 3: support has ended",
+    "fips-triple-des": "Triple DES: FIPS mode only decrypts with it, since 2024",
+    "fips-pkcs1-encryption": "RSA PKCS#1 v1.5 encryption: FIPS mode refuses it, since 2024",
+}
+"""The rows for features that AWS has deprecated (user guide, "compliance-dep-notif")."""
