@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import click
 
@@ -14,7 +15,8 @@ from bridge.production.report import collect, folders_of, report_of
 from bridge.production.report_formats import lines
 from bridge.store import default_home, require_home
 from bridge.store.errors import translate_errors
-from bridge.store.home_layout import SERVICE, clusters_in
+from bridge.store.home_layout import CLUSTERS, SERVICE, clusters_in
+from bridge.store.retired_uses import retired_clusters
 from bridge.store.use_counts import clear_uses
 
 WOULD_FAIL = 3
@@ -45,10 +47,8 @@ def report(context: click.Context, rate: int | None, as_json: bool, check: bool,
         click.echo("\n".join(_table()))
         return
     with refusals_in_json(as_json):
-        home = default_home() if named_cluster() is None else hsm_home()
+        home = _reported_home()
         with translate_errors(home):
-            if not clusters_in(home) and not (home / SERVICE).is_dir():
-                require_home(home)
             for folder in folders_of(home) if clear else ():
                 clear_uses(folder)
         found = report_of(collect(home), rate)
@@ -58,6 +58,21 @@ def report(context: click.Context, rate: int | None, as_json: bool, check: bool,
         click.echo("\n".join(lines(found)))
     if check and not clear and found["verdict"] in ("fails", "empty"):
         context.exit(WOULD_FAIL)
+
+
+def _reported_home() -> Path:
+    """Return the home that the options select; that of a cluster which has lost its HSMs no longer exists."""
+    home = default_home()
+    cluster = named_cluster()
+    if cluster is not None:
+        if cluster in retired_clusters(home):
+            return home / CLUSTERS / cluster
+        home = hsm_home()
+
+    with translate_errors(home):
+        if not clusters_in(home) and not (home / SERVICE).is_dir():
+            require_home(home)
+    return home
 
 
 def _table() -> Iterator[str]:

@@ -16,6 +16,7 @@ from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import SERVICE, clusters_in
+from bridge.store.retired_uses import retired_folders
 from bridge.store.use_counts import Use, read_uses
 
 __all__ = ["Report", "Use", "collect", "folders_of", "report_of"]
@@ -40,8 +41,8 @@ SECTIONS = {
 
 
 def folders_of(home: Path) -> list[Path]:
-    """Return the folders with the counts of a home: its own, its clusters' and that of AWS's API."""
-    return [home, *clusters_in(home).values(), home / SERVICE]
+    """Return the folders with a home's counts: its own, its clusters', also deleted ones', and that of AWS's API."""
+    return [home, *clusters_in(home).values(), *retired_folders(home), home / SERVICE]
 
 
 def collect(home: Path) -> Counter[Use]:

@@ -28,6 +28,7 @@ from bridge.store.home_summary import Device
 from bridge.store.passphrase import KEY_BYTES
 from bridge.store.private_files import draft_of, make_folder, replace_file, sync
 from bridge.store.record_format import SETTINGS_NAME, encode
+from bridge.store.retired_uses import retire_uses
 from bridge.store.sqlite_connections import DATABASE
 
 
@@ -109,12 +110,13 @@ class Homes:
                 hsm_lifecycle.remove(opened, hsm)
 
     def drop(self, cluster: str) -> None:
-        """Delete a cluster's home atomically."""
+        """Delete a cluster's home atomically; the report keeps its uses."""
         folder = self.folder(cluster)
         if folder == self.home:
             raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{folder} holds other clusters too: remove it yourself.")
         with translate_errors(folder):
             if folder.exists():
+                retire_uses(folder)
                 draft = draft_of(folder)
                 folder.rename(draft)
                 sync(folder.parent)
