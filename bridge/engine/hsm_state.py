@@ -18,6 +18,7 @@ from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.quorum import Token
+from bridge.engine.session_key_count import SessionKeyCount
 from bridge.engine.session_state import Presence
 from bridge.engine.settings import MtlsEnforcement, Settings
 from bridge.engine.storage_interface import Changes, Storage, Transaction
@@ -43,6 +44,7 @@ class State(Locking):
             is unreachable.
         peers: the rest of the cluster; None if the HSM is used alone.
         tally: counts what programs use.
+        session_keys: counts the session keys that take room in this HSM.
         uncounted_failures: wrong passwords that could not be written to the storage.
         notify: called under this state's lock when the membership changes.
     """
@@ -63,6 +65,7 @@ class State(Locking):
         renew_locks_in_forks(self)
         self.generation = 0
         self._keys = TokenKeys()
+        self.session_keys = SessionKeyCount()
         self._users: dict[tuple[Role, str], User] = {}
         self._settings = Settings()
         self._tokens: dict[int, Token] = {}
@@ -178,6 +181,11 @@ class State(Locking):
             return self.profile.asymmetric_keys if asymmetric else self.profile.keys
         with self.lock:
             return self._keys.count(asymmetric)
+
+    def count_with_session_keys(self, asymmetric: bool = False) -> int:
+        """Return the number of token keys and session keys, or of asymmetric ones; faults do not change it."""
+        with self.lock:
+            return self._keys.count(asymmetric) + self.session_keys.count(asymmetric)
 
     @property
     def enforces_mtls(self) -> bool:

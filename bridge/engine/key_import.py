@@ -29,7 +29,8 @@ class KeyImport(Part):
             if SECRET_VALUES & template.keys():
                 _require_implicit_import(self._hsm.settings)
                 self._context.use_addition("software-key-in-init")
-            return self._import([{**template, Attribute.TOKEN: False}], entry)[0]
+            # The garbage collector decides how long such a key lives, so it must not fill the HSM.
+            return self._import([{**template, Attribute.TOKEN: False}], entry, take_room=False)[0]
 
     def import_keys(self, templates: Iterable[Attributes]) -> list[int]:
         """Import all keys or none, and return their handles; the templates are consumed one by one.
@@ -40,9 +41,10 @@ class KeyImport(Part):
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             return self._import(templates, entry)
 
-    def _import(self, templates: Iterable[Attributes], entry: Entry) -> list[int]:
+    def _import(self, templates: Iterable[Attributes], entry: Entry, *, take_room: bool = True) -> list[int]:
         user = self._context.crypto_user()
-        return add_keys(self._context, user, [self._parse_import(user, given) for given in templates], entry)
+        keys = [self._parse_import(user, given) for given in templates]
+        return add_keys(self._context, user, keys, entry, take_room=take_room)
 
     def _parse_import(self, user: str, given: Attributes) -> HsmObject:
         key = import_value(given)

@@ -19,7 +19,7 @@ MAX_CLIENTS = 900  # sessions of a daemon: AWS's client connections per cluster 
 MAX_PKCS11_SESSIONS = 1024  # per program; pkcs11/native/library.h has the same number
 MAX_UNUSED_IVS = 4096  # made in advance for AES-GCM; the oldest is dropped
 
-# Number of token keys ("limits"). Each half of a key pair counts as one key.
+# Number of keys ("limits"). Each half of a key pair counts as one key. Only AWS's limits refuse session keys.
 MAX_KEYS = 16_666
 MAX_ASYMMETRIC_KEYS = 3_333
 MAX_KEYS_HSM1 = 3_300

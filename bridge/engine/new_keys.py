@@ -48,14 +48,21 @@ def new_key(
     return HsmObject(handle or context.hsm.next_handle(), user, attributes, encode(key))
 
 
-def add_keys(context: Context, user: str, objects: Sequence[HsmObject], entry: Entry) -> list[int]:
-    """Add session keys and token keys, all or none, audit that, and return their handles."""
+def add_keys(
+    context: Context, user: str, objects: Sequence[HsmObject], entry: Entry, *, take_room: bool = True
+) -> list[int]:
+    """Add session keys and token keys, all or none, audit that, and return their handles.
+
+    ``take_room`` is false for session keys that the program did not ask for: they do not count towards AWS's quota.
+    """
     entry.set_new_keys(objects)
     token = [obj for obj in objects if obj.attributes[Attribute.TOKEN]]
     own = [obj for obj in objects if not obj.attributes[Attribute.TOKEN]]
     # Also without session keys: it refuses if the login ended while the keys were made.
-    context.session.put(user, own)
+    context.session.put(user, own, context.hsm.session_keys if take_room else None)
     try:
+        if own and take_room:
+            _check_quota(context, own, uncounted=())
         if token:
             with context.transaction(entry) as transaction:
                 put_keys(context, transaction, token)
@@ -77,12 +84,37 @@ def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmOb
     for owner in {obj.owner for obj in objects}:
         context.require_copies(owner)
     require_room(objects, context.hsm.count, context.hsm.profile)
-    if context.hsm.count(False) + len(objects) > MAX_KEYS_HSM1:
-        context.use_addition("hsm2m-only", "keys")
+    # A session key that becomes persistent has its room already.
+    new = [obj for obj in objects if context.session.get(obj.handle) is None]
+    _check_quota(context, new, uncounted=new)
     users = crypto_users(context)
     for obj in objects:
         _require_users(obj, users)
         transaction.put(obj)
+
+
+def _check_quota(context: Context, new: Sequence[HsmObject], uncounted: Sequence[HsmObject]) -> None:
+    """Record that new keys exceed AWS's quota, which covers session keys too; with AWS's limits, refuse them.
+
+    ``uncounted`` are those of them that the HSM does not count yet.
+    """
+    hsm = context.hsm
+    profile = hsm.profile
+    total = hsm.count_with_session_keys() + len(uncounted)
+    if total > profile.keys:
+        context.use_addition("full-hsm", f"{profile.keys:,} keys")
+    elif total > MAX_KEYS_HSM1:
+        context.use_addition("hsm2m-only", "keys")
+
+    # Counting the asymmetric keys builds an index, which an HSM with few keys can do without.
+    if total > profile.asymmetric_keys and _count_asymmetric(new):
+        asymmetric = hsm.count_with_session_keys(asymmetric=True) + _count_asymmetric(uncounted)
+        if asymmetric > profile.asymmetric_keys:
+            context.use_addition("full-hsm", f"{profile.asymmetric_keys:,} asymmetric keys")
+
+
+def _count_asymmetric(objects: Sequence[HsmObject]) -> int:
+    return sum(obj.object_class is not ObjectClass.SECRET_KEY for obj in objects)
 
 
 def crypto_users(context: Context) -> set[str]:
@@ -113,7 +145,7 @@ def _require_users(obj: HsmObject, names: Collection[str]) -> None:
 
 def require_room(new: Sequence[HsmObject], count: Callable[[bool], int], profile: Profile) -> None:
     """Refuse token keys beyond the HSM's capacity; ``count`` returns the number of all, or of asymmetric, keys."""
-    pairs = sum(obj.object_class is not ObjectClass.SECRET_KEY for obj in new)
+    pairs = _count_asymmetric(new)
     for asymmetric, added, limit, kind in (
         (False, len(new), profile.keys, "persistent keys"),
         (True, pairs, profile.asymmetric_keys, "persistent asymmetric keys, counting each half of a pair"),
@@ -122,8 +154,8 @@ def require_room(new: Sequence[HsmObject], count: Callable[[bool], int], profile
             raise HsmError(
                 ReturnCode.DEVICE_MEMORY,
                 f"An HSM of the type {profile.hsm_type} holds at most {limit:,} {kind}; this one has {stored:,}. "
-                "Delete keys that nobody needs any more (`hsmbridge key delete`), or make session keys (TOKEN=false), "
-                "which do not count.",
+                "Delete keys that nobody needs any more (`hsmbridge key delete`), or keep keys wrapped outside the "
+                "HSM (`hsmbridge key wrap`) and unwrap each only while you use it.",
             )
 
 

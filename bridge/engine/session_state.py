@@ -11,6 +11,7 @@ from typing import Protocol
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.objects import HsmObject
+from bridge.engine.session_key_count import SessionKeyCount
 from bridge.engine.strict_mode import PendingUses
 from bridge.engine.users import Actor
 from bridge.typing_override import override
@@ -47,6 +48,7 @@ class SessionState(Locking):
         self.before_login = PendingUses()
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}
+        self._counted_in: dict[int, SessionKeyCount] = {}
         self._challenge: bytes | None = None
         renew_locks_in_forks(self)
 
@@ -85,6 +87,9 @@ class SessionState(Locking):
         self._presence.leave(user)
         self.user = None
         self._keys.clear()
+        for handle, count in self._counted_in.items():
+            count.discard(handle)
+        self._counted_in.clear()
         self._bump_version()
 
     def is_logged_in_elsewhere(self, user: Actor) -> bool:
@@ -106,18 +111,27 @@ class SessionState(Locking):
         with self._lock:
             return list(self._keys.values())
 
-    def put(self, user: str, objects: Sequence[HsmObject]) -> None:
-        """Add or replace session keys; raises ``USER_NOT_LOGGED_IN`` if that user's login has ended."""
+    def put(self, user: str, objects: Sequence[HsmObject], count: SessionKeyCount | None = None) -> None:
+        """Add or replace session keys; raises ``USER_NOT_LOGGED_IN`` if that user's login has ended.
+
+        ``count`` is that of the HSM where the keys take room until they are removed.
+        """
         with self._lock:
             if self.user is None or self.user.name != user:
                 raise not_logged_in()
             self._keys.update((obj.handle, obj) for obj in objects)
+            if count is not None:
+                for obj in objects:
+                    count.add(obj)
+                    self._counted_in[obj.handle] = count
             self._bump_version()
 
     def remove(self, handle: int) -> None:
         """Remove a session key, if it still exists."""
         with self._lock:
             self._keys.pop(handle, None)
+            if (count := self._counted_in.pop(handle, None)) is not None:
+                count.discard(handle)
             self._bump_version()
 
     def key_lock(self) -> AbstractContextManager[object]:

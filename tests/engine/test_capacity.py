@@ -55,7 +55,7 @@ def test_secret_keys_beyond_the_limit_are_refused(small):
     keys = [new_aes(small, TOKEN=True) for _ in range(SMALL.keys)]
     before = small.find({})
     for _ in range(2):
-        with refused(ReturnCode.DEVICE_MEMORY, "hsm2m.medium", "6 persistent keys", "has 6", "key delete", "TOKEN"):
+        with refused(ReturnCode.DEVICE_MEMORY, "hsm2m.medium", "6 persistent keys", "has 6", "key delete", "wrap"):
             new_aes(small, TOKEN=True)
     assert small.find({}) == before == sorted(keys)
     small.destroy(keys[0])

@@ -3,6 +3,7 @@
 from bridge.engine import limits
 from bridge.engine.additions.rows import Addition, Effect, Evidence
 from bridge.engine.additions.sources import guide
+from bridge.engine.errors import ReturnCode
 
 _NON_FIPS = "Run the cluster in NON_FIPS mode"
 
@@ -41,6 +42,16 @@ ROWS = (
         at_aws="an HSM may not have it yet",
         remedy="Retry",
         source=guide("manage-key-sync"),
+    ),
+    Addition(
+        name="full-hsm",
+        effect=Effect.LIMIT,
+        evidence=Evidence.DOCUMENTED,
+        use="has more session keys and persistent keys than an HSM holds",
+        at_aws="no new keys, for any program",
+        remedy="Destroy each session key after its use",
+        source=guide("bp-hsm-key-management"),
+        code=ReturnCode.DEVICE_MEMORY,
     ),
     Addition(
         name="ecdh-plain-bytes",
