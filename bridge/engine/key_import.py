@@ -29,8 +29,7 @@ class KeyImport(Part):
             if SECRET_VALUES & template.keys():
                 _require_implicit_import(self._hsm.settings)
                 self._context.use_addition("software-key-in-init")
-            # The garbage collector decides how long such a key lives, so it must not fill the HSM.
-            return self._import([{**template, Attribute.TOKEN: False}], entry, take_room=False)[0]
+            return self._import([{**template, Attribute.TOKEN: False}], entry, is_implicit=True)[0]
 
     def import_keys(self, templates: Iterable[Attributes]) -> list[int]:
         """Import all keys or none, and return their handles; the templates are consumed one by one.
@@ -41,10 +40,14 @@ class KeyImport(Part):
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             return self._import(templates, entry)
 
-    def _import(self, templates: Iterable[Attributes], entry: Entry, *, take_room: bool = True) -> list[int]:
+    def _import(self, templates: Iterable[Attributes], entry: Entry, *, is_implicit: bool = False) -> list[int]:
         user = self._context.crypto_user()
         keys = [self._parse_import(user, given) for given in templates]
-        return add_keys(self._context, user, keys, entry, take_room=take_room)
+        # It is not known what AWS does with the software key of an operation.
+        if not is_implicit and any(key.key_type is KeyType.ML_DSA for key in keys):
+            self._context.use_addition("ml-dsa-import", "import")
+        # The garbage collector decides how long an operation's key lives, so it must not fill the HSM.
+        return add_keys(self._context, user, keys, entry, take_room=not is_implicit)
 
     def _parse_import(self, user: str, given: Attributes) -> HsmObject:
         key = import_value(given)

@@ -42,7 +42,10 @@ class SettingsManagement(Part):
     @operation(quick=True)
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
         """Record the use of a row of ``ADDITIONS``, and raise if the strict mode refuses it; needs no login."""
-        self._context.use_addition(name, detail, place)
+        # Older jars send the name of each KeyFactory for ML-DSA, which AWS has. The engine notices imports itself.
+        is_factory = name == "ml-dsa-import" and detail.upper().startswith(("ML-DSA", "OID.", "2.16."))
+        if not is_factory:
+            self._context.use_addition(name, detail, place)
 
     def hsm_info(self) -> dict[str, object]:
         """Describe the HSM with the fields of ``cluster hsm-info``."""

@@ -6,18 +6,19 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 from bridge.engine.attribute_templates import UNWRAPPED, apply_template, derived_provenance
-from bridge.engine.attributes import Attribute, Attributes, ObjectClass, key_type_of, template
+from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, key_type_of, template
 from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.hsm_types_and_modes import Mode
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.key_import_checks import import_value, parse_unwrapped
 from bridge.engine.key_ownership import require_owner
 from bridge.engine.key_sharing import with_access
 from bridge.engine.key_usage_checks import check_usage
+from bridge.engine.mechanisms import MechanismType
 from bridge.engine.new_keys import add_keys, new_key, put_keys
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_flags import operation
-from bridge.engine.parameters import Ecdh, Parameter
+from bridge.engine.parameters import Ecdh, Iv, Parameter
 from bridge.engine.quorum import NO_QUORUM, Approval, KeyQuorum, Service
 from bridge.engine.quorum.approval_checks import with_approvals
 from bridge.engine.secret_keys import derived_length
@@ -98,6 +99,7 @@ class Wrapping(Part):
             unwrap = check_usage(self._context, obj, Attribute.UNWRAP, number, parameter)
             self._context.count("unwrap", obj)
             attributes = apply_template(given, obj, Attribute.UNWRAP_TEMPLATE)
+            self._record_unwrap_additions(obj, number, parameter, attributes)
             token = {**self._context.rules.defaults, **attributes}.get(Attribute.TOKEN, False)
             # Before the transaction, in which no handles can be allocated.
             new_handle = self._hsm.next_handle()
@@ -119,6 +121,18 @@ class Wrapping(Part):
             if not entry.recorded:
                 add_keys(self._context, user, [new], entry)
             return new.handle
+
+    def _record_unwrap_additions(
+        self, unwrapping: HsmObject, number: int, parameter: Parameter | None, attributes: Attributes
+    ) -> None:
+        """Record what AWS would not unwrap; the strict mode may refuse it."""
+        has_zero_iv = number == MechanismType.AES_CBC and isinstance(parameter, Iv) and parameter.iv == bytes(16)
+        if has_zero_iv and self._hsm.profile.hsm_type is HsmType.HSM2M_MEDIUM:
+            self._context.use_addition("cbc-unwrap-zero-iv")
+        if attributes.get(Attribute.KEY_TYPE) == KeyType.ML_DSA:
+            self._context.use_addition("ml-dsa-import", "unwrap")
+        if attributes.get(Attribute.WRAP_WITH_TRUSTED) and Attribute.TRUSTED not in unwrapping.allowed:
+            self._context.use_addition("unwrap-without-trust")
 
     def derive(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> int:
         """Derive a secret key from one of the caller's keys, and return its handle.
@@ -173,6 +187,8 @@ class Wrapping(Part):
             if obj.object_class is not ObjectClass.PUBLIC_KEY:
                 _require_clear_extraction(obj, user, switched_on=self._clear_extraction)
                 self._context.use_addition("clear-keys")
+                if obj.key_type is KeyType.ML_DSA:
+                    self._context.use_addition("ml-dsa-in-clear")
             # Reading a public key is not audited, like reading attributes.
             entry.recorded = obj.object_class is ObjectClass.PUBLIC_KEY
             return obj.material

@@ -26,7 +26,14 @@ def test_every_fact_holds(tmp_path: Path) -> None:
     assert "## Different" not in output
     # AWS accepts the other programs, so any further refused addition would be a wrong row in the table.
     used = re.findall(r"used the addition (\S+) at (\w*)", output)
-    assert used == [("ecdh-plain-key", ""), ("ecdsa-p1363", "NoP1363Format"), ("key-without-label", "KeyWithoutLabel")]
+    assert used == [
+        ("cbc-unwrap-zero-iv", ""),
+        ("ecdh-plain-key", ""),
+        ("ecdsa-p1363", "NoP1363Format"),
+        ("key-without-label", "KeyWithoutLabel"),
+        ("ml-dsa-import", ""),
+        ("software-key-in-init", ""),
+    ]
 
 
 def test_the_compatibility_page_agrees_with_the_facts() -> None:

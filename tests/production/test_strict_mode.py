@@ -12,6 +12,7 @@ import pytest
 from cli.command import ALICE, answer, refusal, run
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 from engine.keys import P256, import_both, new_aes, new_pair, private_info, public_info, refused, software_rsa
 from server.daemon import running
 from server.door import listening
@@ -138,15 +139,27 @@ def test_plain_ecdh_needs_its_setting_in_the_strict_mode(home, log_in):
     assert rows(home) == {"ecdh-plain-key", "ecdh-plain-bytes"}
 
 
-def test_the_strict_mode_imports_only_public_keys_for_an_operation(home, log_in):
+def test_software_key_of_an_operation_is_named_unless_it_is_public(home, log_in):
     strict = log_in(as_aws=ON)
     assert strict.import_for_use({A.PUBLIC_KEY_INFO: public_info(software_rsa().public_key())})
     assert strict.import_key({A.VALUE: bytes(32)})
     assert rows(home) == set()
-    assert log_in().import_for_use({A.VALUE: bytes(32)})
+    assert strict.import_for_use({A.VALUE: bytes(32)})
     assert rows(home) == {"software-key-in-init"}
-    with refused(ReturnCode.ACTION_PROHIBITED, "Non CloudHsm key is not supported"):
-        strict.import_for_use({A.VALUE: bytes(32)})
+
+
+def test_older_jar_gets_its_key_factory_for_ml_dsa(home, log_in):
+    log_in(as_aws=ON).use_addition("ml-dsa-import", "ML-DSA")
+    assert "ml-dsa-import" not in rows(home)
+
+
+def test_private_ml_dsa_key_in_clear_is_named(home, log_in):
+    log_in("admin").configure(clear_extraction=True)
+    session = log_in()
+    key = session.import_key({A.PRIVATE_KEY_INFO: private_info(MLDSA44PrivateKey.generate()), A.EXTRACTABLE: True})
+    assert "ml-dsa-in-clear" not in rows(home)
+    assert session.export(key)
+    assert "ml-dsa-in-clear" in rows(home)
 
 
 def test_keys_in_clear_need_a_setting(home, log_in):

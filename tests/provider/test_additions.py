@@ -6,9 +6,10 @@ from functools import partial
 from typing import Any, NamedTuple
 
 import pytest
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives import keywrap
+from cryptography.hazmat.primitives.asymmetric import ec, mldsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from engine.keys import software_rsa
+from engine.keys import private_info, public_info, software_rsa
 
 from bridge.cli.config_editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
@@ -16,7 +17,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
 from provider.certificates import chain_for
-from provider.ciphers import DECRYPT, ENCRYPT, SECRET_KEY, UNWRAP, cipher, gcm, oaep, secret
+from provider.ciphers import DECRYPT, ENCRYPT, PRIVATE_KEY, SECRET_KEY, UNWRAP, cipher, gcm, iv, oaep, secret
 from provider.conftest import Account, Jvm, load_store
 from provider.jca import (
     DATA,
@@ -99,6 +100,21 @@ def compressed_point(provider: Any) -> None:
     instance("KeyFactory", "EC", provider).generatePublic(java("java.security.spec.X509EncodedKeySpec")(encoded))
 
 
+def import_ml_dsa(provider: Any) -> None:
+    encoded = public_info(mldsa.MLDSA44PrivateKey.generate().public_key())
+    instance("KeyFactory", "ML-DSA", provider).generatePublic(java("java.security.spec.X509EncodedKeySpec")(encoded))
+
+
+def unwrap_ml_dsa(provider: Any) -> None:
+    wrapped = keywrap.aes_key_wrap_with_padding(bytes(32), private_info(mldsa.MLDSA44PrivateKey.generate()))
+    cipher("AESWrap/ECB/ZeroPadding", UNWRAP, aes(provider), None, provider).unwrap(wrapped, "ML-DSA", PRIVATE_KEY)
+
+
+def unwrap_with_cbc(provider: Any, start: bytes, **given: object) -> None:
+    spec = java(f"{PROVIDER}.spec.IvUnwrapKeySpec")(iv(start), attributes(**given))
+    cipher("AES/CBC/NoPadding", UNWRAP, aes(provider), spec, provider).unwrap(bytes(32), "AES", SECRET_KEY)
+
+
 def while_registered(program: Program, position: int = 99) -> Program:
     """Return a program for which the provider is in the JVM's list."""
 
@@ -139,11 +155,13 @@ CASES = [
     Case(
         "software-key-in-init",
         lambda provider: cipher("AES/GCM/NoPadding", ENCRYPT, secret(bytes(16)), None, provider),
-        INVALID_KEY,
-        "Non CloudHsm key is not supported for this cipher operation",
     ),
     Case("ml-dsa-set-names", partial(instance, "KeyPairGenerator", "ML-DSA-65")),
-    Case("ml-dsa-import", partial(instance, "KeyFactory", "ML-DSA")),
+    Case("ml-dsa-set-names", partial(instance, "KeyFactory", "ML-DSA-65")),
+    Case("ml-dsa-import", import_ml_dsa, "java.security.spec.InvalidKeySpecException"),
+    Case("ml-dsa-import", unwrap_ml_dsa, INVALID_KEY),
+    Case("cbc-unwrap-zero-iv", lambda provider: unwrap_with_cbc(provider, bytes(16)), INVALID_KEY),
+    Case("unwrap-without-trust", lambda provider: unwrap_with_cbc(provider, b"1" * 16, WRAP_WITH_TRUSTED=True)),
     Case("names-by-oid", partial(instance, "Signature", "OID.1.2.840.10045.4.3.2")),
     Case("short-names", partial(instance, "MessageDigest", "SHA1")),
     Case("short-names", lambda provider: cipher("AES", ENCRYPT, aes(provider), None, provider)),
@@ -197,14 +215,19 @@ CASES = [
     Case(
         "more-key-specs",
         lambda provider: instance("KeyFactory", "EC", provider).getKeySpec(
-            new_ec_pair(provider, DERIVE=True).getPublic(), java("java.security.spec.ECPublicKeySpec")
+            generate("EC", "SunEC").getPrivate(),
+            java("java.security.spec.ECPrivateKeySpec"),
+        ),
+    ),
+    Case(
+        "more-key-specs",
+        lambda provider: instance("KeyFactory", "EdDSA", provider).generatePrivate(
+            java("java.security.spec.EdECPrivateKeySpec")(
+                java("java.security.spec.NamedParameterSpec").ED25519, bytes(32)
+            )
         ),
     ),
     Case("one-label-for-a-pair", pair_by_label),
-    Case(
-        "large-cipher",
-        lambda provider: cipher("AES/CBC/NoPadding", ENCRYPT, aes(provider), None, provider).doFinal(bytes(16_288)),
-    ),
 ]
 
 
@@ -253,6 +276,45 @@ def test_aws_spec_for_unwrapping_is_not_an_addition(jvm, providers):
         key = one.unwrap(wrapped, "AES", SECRET_KEY)
     assert uses == []
     assert load_store(provider).getKey("by OAEP", None).equals(key)
+
+
+@pytest.mark.parametrize(
+    ("name", "spec", "parameters"),
+    [
+        ("AES/GCM/NoPadding", "GCMUnwrapKeySpec", lambda: gcm(b"1" * 12)),
+        ("AES/CBC/NoPadding", "IvUnwrapKeySpec", lambda: iv(b"1" * 16)),
+        ("AESWrap/ECB/NoPadding", "IvUnwrapKeySpec", lambda: iv(b"\xa6" * 8)),
+        ("AESWrap/ECB/NoPadding", "IvUnwrapKeySpec", lambda: None),
+    ],
+)
+def test_aws_specs_give_an_iv_and_attributes(jvm, providers, name, spec, parameters):
+    provider = providers("true")
+    in_the_jdk = name.replace("AESWrap/ECB", "AES/KW")
+    wrapped = cipher(in_the_jdk, ENCRYPT, secret(bytes(32)), parameters(), "SunJCE").doFinal(bytes(32))
+    profile = choice("KeyAttributePermissiveProfile", "KEY_CREATION")
+    given = java(f"{PROVIDER}.attributes.KeyAttributesMap")(profile)
+    given.put(choice("KeyAttribute", "LABEL"), "unwrapped")
+
+    with recording(jvm.home) as uses:
+        one = cipher(name, UNWRAP, aes(provider), java(f"{PROVIDER}.spec.{spec}")(parameters(), given), provider)
+        key = one.unwrap(wrapped, "AES", SECRET_KEY)
+
+    assert uses == []
+    assert load_store(provider).getKey("unwrapped", None).equals(key)
+
+
+def test_documented_names_and_uses_are_no_additions(jvm, providers):
+    provider = providers("true")
+    with recording(jvm.home) as uses:
+        pair = instance("KeyPairGenerator", "EdDSA", provider).generateKeyPair()
+        sign("EdDSA", pair.getPrivate(), provider=provider)
+        lattice = instance("KeyPairGenerator", "ML-DSA", provider)
+        given = attributes(MLDSA_ALGORITHM=choice("MldsaAlgorithm", "MlDsa44"))
+        lattice.initialize(pair_attributes(given, given))
+        for name, key in (("EdDSA", pair.getPublic()), ("ML-DSA", lattice.generateKeyPair().getPublic())):
+            instance("KeyFactory", name, provider).getKeySpec(key, java("java.security.spec.X509EncodedKeySpec"))
+        cipher("AES/CBC/NoPadding", ENCRYPT, aes(provider), None, provider).doFinal(bytes(64_000))
+    assert uses == []
 
 
 def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], quorum_key: QuorumKey) -> None:  # noqa: F811

@@ -6,7 +6,7 @@ import jpype
 import pytest
 
 from provider.jca import INVALID_PARAMETER, java, refused
-from provider.maps import attributes, new_secret
+from provider.maps import attributes, new_secret, null
 
 ATTRIBUTES = "com.amazonaws.cloudhsm.jce.provider.attributes"
 ADD_ATTRIBUTE = "com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException"
@@ -134,7 +134,7 @@ def test_null_maps_count_as_empty():
     assert pair_class(None, None).equals(empty)
     builder = java(f"{ATTRIBUTES}.KeyPairAttributesMapBuilder")()
     assert builder.withPublic(None).withPrivate(None).build().equals(empty)
-    assert java(f"{ATTRIBUTES}.KeyAttributesMap")(None).equals(attributes())
+    assert java(f"{ATTRIBUTES}.KeyAttributesMap")(null(f"{ATTRIBUTES}.KeyAttributesMap")).equals(attributes())
 
 
 def test_pair_sets_and_gets_single_attributes():

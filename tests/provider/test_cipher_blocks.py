@@ -27,7 +27,7 @@ from provider.ciphers import (
     secret,
     valid_length,
 )
-from provider.jca import java, refused
+from provider.jca import INVALID_KEY, NO_ALGORITHM, instance, java, refused
 
 pytestmark = pytest.mark.usefixtures("jvm")
 ALL = pytest.mark.parametrize("transformation", SOME_BLOCKS)
@@ -99,13 +99,7 @@ def test_empty_data_gives_only_padding(transformation):
     assert encrypted == bytes(cipher(transformation, ENCRYPT, key, spec, "SunJCE").doFinal())
     assert len(encrypted) == (block(transformation) if pads(transformation) else 0)
     assert decrypt(transformation, key, encrypted, spec) == b""
-    decrypter = cipher(transformation, DECRYPT, key, spec)
-    if pads(transformation):
-        # Other than SunJCE: an empty ciphertext lacks its padding, which Wycheproof's vectors call invalid.
-        with refused(BLOCK_SIZE):
-            decrypter.doFinal()
-    else:
-        assert bytes(decrypter.doFinal()) == b""
+    assert decrypt(transformation, key, b"", spec) == b""
 
 
 @ALL
@@ -167,3 +161,37 @@ def test_ecb_has_no_iv(transformation):
     assert one.getIV() is None
     assert one.getParameters() is None
     assert one.getBlockSize() == block(transformation)
+
+
+@pytest.mark.parametrize("transformation", [name for name in BLOCKS if name.endswith("PKCS5Padding")])
+def test_empty_padded_ciphertext_gives_no_data(transformation):
+    key = secret(noise(24), transformation.partition("/")[0])
+    one = cipher(transformation, DECRYPT, key, iv_for(transformation))
+    assert bytes(one.doFinal()) == b""
+    assert bytes(one.doFinal(encrypt(transformation, key, b"data", iv_for(transformation)))) == b"data"
+    assert bytes(one.doFinal()) == b""
+
+
+@pytest.mark.parametrize(
+    ("transformation", "advice"),
+    [
+        ("AES/CBC/PKCS7Padding", "With AES/CBC, use one of: NoPadding, PKCS5Padding."),
+        ("aes/gcm/PKCS5Padding", "use one of: NoPadding."),
+        ("RSA/ECB/OAEPWithSHA3-256AndMGF1Padding", "OAEPWithSHA-256ANDMGF1Padding"),
+    ],
+)
+def test_unknown_padding_is_blamed(transformation, advice):
+    with refused("javax.crypto.NoSuchPaddingException", transformation.rpartition("/")[2], advice):
+        instance("Cipher", transformation)
+
+
+def test_unknown_mode_is_blamed():
+    with refused(NO_ALGORITHM) as caught:
+        instance("Cipher", "AES/CFB/NoPadding")
+    assert caught.value.getCause().getMessage() == "AES has no mode CFB in the HSM. Use one of: CBC, ECB, CTR, GCM."
+
+
+def test_mode_without_a_padding_never_becomes_ecb():
+    # Newer JDKs refuse the name themselves.
+    with pytest.raises((java(INVALID_KEY), java(NO_ALGORITHM))):
+        cipher("AES/CBC/ ", ENCRYPT, secret(noise(16)))

@@ -21,18 +21,20 @@ def seal(key: Any, data: bytes, aad: bytes = b"", spec: Any = None) -> tuple[byt
     return bytes(one.getIV()), result
 
 
-@pytest.mark.parametrize("spec", [None, b"", bytes(12)])
-def test_iv_and_parameters_appear_after_encryption(spec):
+@pytest.mark.parametrize("spec", [None, b"", noise(12)])
+def test_iv_is_zeros_until_the_encryption_ends(spec):
     one = cipher(GCM, ENCRYPT, secret(KEY), None if spec is None else gcm(spec))
-    assert one.getIV() is None
-    assert one.getParameters() is None
+    assert bytes(one.getIV()) == bytes(12)
+    assert bytes(one.getParameters().getParameterSpec(gcm(b"").getClass()).getIV()) == bytes(12)
     encrypted = bytes(one.doFinal(b"data"))
-    assert bytes(one.getIV()) not in (b"", spec)
+    assert bytes(one.getIV()) not in (b"", bytes(12), spec)
     parameters = one.getParameters()
     assert parameters.getAlgorithm() == "GCM"
     specification = parameters.getParameterSpec(java("javax.crypto.spec.GCMParameterSpec").class_)
     assert (specification.getTLen(), bytes(specification.getIV())) == (128, bytes(one.getIV()))
     assert decrypt(GCM, secret(KEY), encrypted, parameters) == b"data"
+    one.init(ENCRYPT, secret(KEY))
+    assert bytes(one.getIV()) == bytes(12)
 
 
 def test_cipher_decrypts_repeatedly_without_init():

@@ -97,6 +97,16 @@ def test_unwrap_spec_combines_attributes_and_iv(account):
         cipher(GCM, WRAP, secret(KEK), both(gcm(b""), given))
 
 
+def test_aes_wrap_takes_only_the_default_iv():
+    one = cipher(AES_WRAP[0], UNWRAP, secret(KEK), iv(b"\xa6" * 8))
+    assert export_by_wrap(one.unwrap(keywrap.aes_key_wrap(KEK, noise(16)), "AES", SECRET_KEY)) == noise(16)
+    cipher(AES_WRAP[1], WRAP, secret(KEK), iv(b"\xa6" * 8))
+    with refused(INVALID_PARAMETER, "only the default IV"):
+        cipher(AES_WRAP[0], UNWRAP, secret(KEK), iv(bytes(8)))
+    with refused(INVALID_PARAMETER, "has no parameters"):
+        cipher(AES_WRAP[2], UNWRAP, secret(KEK), iv(b"\xa6" * 8))
+
+
 def test_attributes_that_contradict_the_call_are_refused():
     types = java("com.amazonaws.cloudhsm.jce.provider.attributes.KeyType")
     one = cipher("AESWrap/ECB/ZeroPadding", UNWRAP, secret(KEK), attributes(KEY_TYPE=types.AES))

@@ -95,13 +95,15 @@ def test_each_link_names_an_addition():
 
 
 def test_algorithm_is_an_addition_if_it_has_a_link(jvm, new_user_name):
-    lax, strict = provider_in_mode(None, "false"), provider_in_mode(new_user_name(), "true")
+    strict = provider_in_mode(new_user_name(), "true")
     for row in rows("Algorithms 2"):
         kind, links = word(row["type"]), linked_additions(row["algorithms"])
         factory = java(FACTORIES[kind])
+        # A provider sends each name once, and two types can share a name.
+        provider = provider_in_mode(None, "false") if links else strict
         for name in algorithms(row["algorithms"]):
             with recording(jvm.home) as uses:
-                factory.getInstance(name, lax if links else strict)
+                factory.getInstance(name, provider)
             assert [use.name for use in uses] == links, (kind, name)
     keys = {name: java(FACTORIES["KeyGenerator"]).getInstance(name, strict).generateKey() for name in ("AES", "DESede")}
     keys["RSA"] = generate("RSA", strict).getPublic()
@@ -222,5 +224,13 @@ def test_java_uses_the_names_of_the_table_of_additions():
     texts = {name for source in sources if "ddition" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
     named = {name for name in texts if "-" in name or name in ADDITIONS} - {"key-usage"}
     assert named <= ADDITIONS.keys()
-    by_the_engine = {"ecdh-plain-key", "software-key-in-init", "clear-keys"}
+    by_the_engine = {
+        "cbc-unwrap-zero-iv",
+        "clear-keys",
+        "ecdh-plain-key",
+        "ml-dsa-import",
+        "ml-dsa-in-clear",
+        "software-key-in-init",
+        "unwrap-without-trust",
+    }
     assert {row.name for row in DOORS["JCE"]} - named == by_the_engine

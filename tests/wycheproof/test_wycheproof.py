@@ -18,7 +18,8 @@ from wycheproof.vectors import Malformed, Test, read
 RUNNER = Path(__file__).with_name("run.py")
 VECTORS = Path(__file__).parent.parent / "vectors" / "wycheproof"
 COPIED = {
-    "aes_cbc_pkcs5_test.json": "passed 216  failed 0  not applicable 0",
+    "aes_cbc_pkcs5_test.json": "passed 213  failed 0  not applicable 3 "
+    "(an empty ciphertext, which gives no data as in the JDK: 3)",
     "aes_cmac_test.json": "passed 311  failed 0  not applicable 0",
     "aes_gcm_test.json": "passed 316  failed 0  not applicable 0",
     "aes_kwp_test.json": "passed 254  failed 0  not applicable 0",

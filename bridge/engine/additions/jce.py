@@ -1,6 +1,5 @@
 """The additions of the JCE provider's algorithms and keys."""
 
-from bridge.engine import limits
 from bridge.engine.additions.rows import Addition, Effect, Evidence
 from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
@@ -8,6 +7,7 @@ from bridge.engine.errors import ReturnCode
 _NO_ALGORITHM = "NoSuchAlgorithmException"
 _NO_CLASS = "the class does not exist"
 _LISTED = guide("java-lib-supported_5")
+_MIGRATION = guide("java-lib-migrate_to_sdk5")
 
 ROWS = (
     Addition(
@@ -24,7 +24,7 @@ ROWS = (
         name="ml-dsa-set-names",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
-        use="asks for the key pair generator `ML-DSA-44`, -65 or -87",
+        use="asks for the key pair generator or key factory `ML-DSA-44`, -65 or -87",
         at_aws=_NO_ALGORITHM,
         remedy="Use `ML-DSA`, and name the set in the attributes",
         source=_LISTED,
@@ -32,11 +32,21 @@ ROWS = (
     Addition(
         name="ml-dsa-import",
         effect=Effect.REFUSE,
-        evidence=Evidence.INFERRED,
-        use="imports ML-DSA keys",
-        at_aws=_NO_ALGORITHM,
-        remedy="Generate them in the HSM",
+        evidence=Evidence.DOCUMENTED,
+        use="imports or unwraps ML-DSA keys",
+        at_aws="refused: they can only be generated",
+        remedy="Generate them in the HSM, and verify others' signatures in software",
         source=_LISTED,
+        fact="java/MlDsaImport.java",
+    ),
+    Addition(
+        name="ml-dsa-in-clear",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="reads a private ML-DSA key in clear",
+        at_aws="`getEncoded()` has no format for it",
+        remedy="Use the key in the HSM",
+        source=guide("get-encoded-take-out-private-keys"),
     ),
     Addition(
         name="names-by-oid",
@@ -105,7 +115,28 @@ ROWS = (
         evidence=Evidence.INFERRED,
         use="uses `UnwrapParameterSpec`",
         at_aws=_NO_CLASS,
-        remedy="Use `OAEPUnwrapKeySpec` for OAEP; otherwise give an IV or attributes, not both",
+        remedy="Use `GCMUnwrapKeySpec`, `IvUnwrapKeySpec` or `OAEPUnwrapKeySpec`",
+        source=_MIGRATION,
+    ),
+    Addition(
+        name="cbc-unwrap-zero-iv",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="unwraps with AES/CBC and an IV of zeros",
+        at_aws="refused by an hsm2m.medium",
+        remedy="Have the key wrapped with a random IV, or with `AESWrap`",
+        source=guide("ki-hsm2m-medium"),
+        fact="java/CbcUnwrapWithZeroIv.java",
+        code=ReturnCode.MECHANISM_PARAM_INVALID,
+    ),
+    Addition(
+        name="unwrap-without-trust",
+        effect=Effect.TELL,
+        evidence=Evidence.INFERRED,
+        use="unwraps a key with `WRAP_WITH_TRUSTED` by a key that is not trusted",
+        at_aws="may be refused: the JCE's page asks for a trusted key to unwrap too",
+        remedy="Have an admin mark the unwrapping key as trusted",
+        source=guide("java-lib-attributes_5"),
     ),
     Addition(
         name="approvals-in-java",
@@ -129,13 +160,12 @@ ROWS = (
     Addition(
         name="software-key-in-init",
         effect=Effect.REFUSE,
-        evidence=Evidence.UNKNOWN,
+        evidence=Evidence.INFERRED,
         use="uses a private or secret key that is not in the HSM",
-        at_aws="`wrap` refuses such keys; others may",
-        remedy="Import the key first, with a `KeyFactory` or `SecretKeyFactory`",
-        fact="java/WrapOfSoftwareKey.java",
-        text="Non CloudHsm key is not supported for this cipher operation",
-        code=ReturnCode.ACTION_PROHIBITED,
+        at_aws="client SDK 3 imported it until the HSM was full; SDK 5 refuses to wrap it, and may refuse other uses",
+        remedy="Import the key once, with a `KeyFactory` or `SecretKeyFactory`",
+        source=guide("ki-jce-sdk"),
+        fact="java/SoftwareKeyInInit.java",
     ),
     Addition(
         name="clear-keys",
@@ -177,9 +207,9 @@ ROWS = (
         name="more-key-specs",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
-        use="uses `DESedeKeySpec`, `getKeySpec` or compressed EC points",
+        use="uses a `KeySpec` that AWS does not list, compressed EC points, or `getKeySpec` of a private or secret key",
         at_aws="InvalidKeySpecException",
-        remedy="Use a `KeyAttributesMap`",
+        remedy="Import with a `KeyAttributesMap`, X.509 or PKCS#8, and uncompressed points; export with `getEncoded()`",
         source=_LISTED,
     ),
     Addition(
@@ -193,13 +223,5 @@ ROWS = (
         text="There are too many operations happening at the same time: "
         "Reached max number of sessions in session pool: 1000",
         code=ReturnCode.FUNCTION_FAILED,
-    ),
-    Addition(
-        name="large-cipher",
-        effect=Effect.TELL,
-        evidence=Evidence.UNKNOWN,
-        use=f"passes a cipher more than {limits.MAX_AES_BYTES_PKCS11:,} bytes in one call",
-        at_aws="PKCS#11 refuses that; the JCE may",
-        remedy="Try it with a cluster, or split the data",
     ),
 )

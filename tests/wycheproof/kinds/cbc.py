@@ -18,9 +18,12 @@ class Cbc(Kind):
         if algorithm != "AES-CBC-PKCS5":
             raise NotApplicable(f"cipher {algorithm}")
 
+    def check(self, test: Test) -> None:
+        if not test.hex("ct"):
+            raise NotApplicable("an empty ciphertext, which gives no data as in the JDK")
+
     def refusals(self, test: Test) -> set[str]:
-        ciphertext = test.hex("ct")
-        whole = bool(ciphertext) and len(ciphertext) % _BLOCK == 0
+        whole = len(test.hex("ct")) % _BLOCK == 0
         return {"BadPaddingException"} if whole else {"IllegalBlockSizeException"}
 
     def run(self, test: Test, keys: Keys) -> None:

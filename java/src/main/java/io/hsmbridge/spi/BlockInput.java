@@ -12,7 +12,6 @@ final class BlockInput implements CipherInput {
   /** The maximum size of one call, which limits the memory of engine and connection; a multiple of the block size. */
   private static final int MAX_PIECE = 1 << 18;
 
-  private static final int MAX_PKCS11_DATA = 16_272;
   private static final byte[] NOTHING = new byte[0];
 
   private final BlockCipher cipher;
@@ -56,7 +55,6 @@ final class BlockInput implements CipherInput {
 
   @Override
   public void update(byte[] data, int offset, int length, ByteBuffer output) {
-    reportIfLarge(length);
     int size = updateSize(length);
     if (pending.length == 0 && size == length && length <= MAX_PIECE) {
       // Nothing is buffered before or after, as when a program writes large whole blocks.
@@ -89,13 +87,12 @@ final class BlockInput implements CipherInput {
 
   @Override
   public byte[] finish(byte[] data, int offset, int length) {
-    reportIfLarge(length);
     byte[] ivBefore = iv;
     byte[] all = afterPending(data, offset, length);
     int sent = mode == BlockMode.CTR ? pending.length : 0;
     try {
-      // With padding, even empty data has a last block, which the engine adds or requires.
-      if (all.length > sent || pads()) {
+      // With padding, even empty data is encrypted to a block. An empty ciphertext gives no data, as in SunJCE.
+      if (all.length > sent || pads() && encrypting) {
         byte[] result = run(all, all.length, cipher.finalMechanism);
         return sent == 0 ? result : Arrays.copyOfRange(result, sent, result.length);
       }
@@ -113,12 +110,6 @@ final class BlockInput implements CipherInput {
     pending = NOTHING;
     iv = firstIv;
     engineCalled = false;
-  }
-
-  private void reportIfLarge(int length) {
-    if (length > MAX_PKCS11_DATA) {
-      cipher.connection.useAddition("large-cipher", cipher.transformation.name());
-    }
   }
 
   private boolean pads() {

@@ -83,6 +83,17 @@ final class CipherServices {
 
   private CipherServices() {}
 
+  /** Lists the modes of an algorithm such as {@code AES}, or the paddings of a mode such as {@code AES/CBC}. */
+  static List<String> partsAfter(String start) {
+    String prefix = start + "/";
+    return ROWS.stream()
+        .map(ServiceRow::algorithm)
+        .filter(name -> name.regionMatches(true, 0, prefix, 0, prefix.length()))
+        .map(name -> name.substring(prefix.length()).split("/")[0])
+        .distinct()
+        .toList();
+  }
+
   private static ServiceRow block(
       String name, BlockMode mode, long mechanism, long finalMechanism, Set<Integer> modes, String... aliases) {
     return cipher(name, name.substring(0, name.indexOf('/')), mechanism, modes,

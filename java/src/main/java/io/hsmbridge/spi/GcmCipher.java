@@ -18,7 +18,8 @@ import javax.crypto.spec.GCMParameterSpec;
 
 /**
  * AES in GCM mode (NIST SP 800-38D). The HSM generates a new IV whenever it encrypts or wraps, and ignores one that the
- * caller gives; {@code getIV} returns it after the operation. All tags have the same length.
+ * caller gives; {@code getIV} returns it after the operation, and zeros before, as with AWS. All tags have the same
+ * length.
  */
 final class GcmCipher extends HsmCipher {
 
@@ -37,7 +38,7 @@ final class GcmCipher extends HsmCipher {
 
   @Override
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
-    iv = null;
+    iv = isEncrypting() ? new byte[IV_SIZE] : null;
     if (spec == null) {
       if (!isEncrypting()) {
         throw new InvalidAlgorithmParameterException(

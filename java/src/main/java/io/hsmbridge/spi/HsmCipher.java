@@ -1,6 +1,8 @@
 package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.spec.GCMUnwrapKeySpec;
+import com.amazonaws.cloudhsm.jce.provider.spec.IvUnwrapKeySpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.OAEPUnwrapKeySpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.UnwrapParameterSpec;
 import io.hsmbridge.connection.Connection;
@@ -29,6 +31,7 @@ import java.security.interfaces.RSAKey;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.InvalidParameterSpecException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import javax.crypto.Cipher;
 import javax.crypto.IllegalBlockSizeException;
@@ -47,6 +50,9 @@ abstract class HsmCipher extends DataCipher {
 
   /** Runs after each initialisation. */
   Runnable onInit = () -> {};
+
+  /** The algorithm and mode, such as {@code AES/CBC}, of a transformation that the HSM lacks; else null. */
+  private String withoutPadding;
 
   private int mode;
   private Key callersKey;
@@ -169,6 +175,9 @@ abstract class HsmCipher extends DataCipher {
     restart();
     input = null;
     key = KeyInUse.release(key);
+    if (withoutPadding != null) {
+      throw new InvalidKeyException("The transformation names no padding. " + availablePaddings());
+    }
     transformation.requireMode(opmode);
     mode = opmode;
     requireKind(newKey);
@@ -191,9 +200,13 @@ abstract class HsmCipher extends DataCipher {
     boolean forData = mode == Cipher.ENCRYPT_MODE || mode == Cipher.DECRYPT_MODE;
     input = forData ? newInput() : null;
     onInit.run();
-    if (spec instanceof UnwrapParameterSpec && !(spec instanceof OAEPUnwrapKeySpec)) {
+    if (spec instanceof UnwrapParameterSpec && !isKnownToAws(spec)) {
       connection.useAddition("unwrap-spec", transformation.name());
     }
+  }
+
+  private static boolean isKnownToAws(AlgorithmParameterSpec spec) {
+    return spec instanceof GCMUnwrapKeySpec || spec instanceof IvUnwrapKeySpec || spec instanceof OAEPUnwrapKeySpec;
   }
 
   @Override
@@ -306,14 +319,28 @@ abstract class HsmCipher extends DataCipher {
     }
   }
 
-  /** Refuses every mode, because each whole transformation is a service. */
+  /**
+   * Finds out whether to blame the mode or the padding. Each whole transformation is a service, so JCA calls this only
+   * for one that the HSM lacks, on the cipher with the short name.
+   */
   @Override
   protected final void engineSetMode(String name) throws NoSuchAlgorithmException {
-    throw new NoSuchAlgorithmException(transformation.name() + " has no mode " + name + ".");
+    String algorithm = transformation.name().split("/")[0];
+    withoutPadding = algorithm + "/" + name;
+    if (CipherServices.partsAfter(withoutPadding).isEmpty()) {
+      List<String> modes = CipherServices.partsAfter(algorithm);
+      throw new NoSuchAlgorithmException(
+          algorithm + " has no mode " + name + " in the HSM. Use one of: " + String.join(", ", modes) + ".");
+    }
   }
 
   @Override
   protected final void engineSetPadding(String name) throws NoSuchPaddingException {
-    throw new NoSuchPaddingException(transformation.name() + " has no padding " + name + ".");
+    throw new NoSuchPaddingException("The padding " + name + " is not supported. " + availablePaddings());
+  }
+
+  private String availablePaddings() {
+    return "With " + withoutPadding + ", use one of: " + String.join(", ", CipherServices.partsAfter(withoutPadding))
+        + ".";
   }
 }

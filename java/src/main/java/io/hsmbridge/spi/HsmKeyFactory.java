@@ -16,15 +16,31 @@ import java.security.KeyFactorySpi;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.interfaces.ECPublicKey;
+import java.security.spec.ECPrivateKeySpec;
+import java.security.spec.ECPublicKeySpec;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.KeySpec;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.RSAPrivateCrtKeySpec;
+import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 
 /** Imports private and public keys into the HSM. Without attributes, they become session keys without a label. */
 final class HsmKeyFactory extends KeyFactorySpi {
+
+  /** The specifications that AWS imports (user guide, "java-lib-supported_5"). */
+  private static final List<Class<? extends KeySpec>> LISTED_SPECS =
+      List.of(
+          KeyAttributesMap.class,
+          X509EncodedKeySpec.class,
+          PKCS8EncodedKeySpec.class,
+          RSAPublicKeySpec.class,
+          RSAPrivateCrtKeySpec.class,
+          ECPublicKeySpec.class,
+          ECPrivateKeySpec.class);
 
   private final Connection connection;
   private final KeyEncoder encoder;
@@ -84,7 +100,9 @@ final class HsmKeyFactory extends KeyFactorySpi {
     if (encoded == null) {
       throw ExceptionMapping.notExtractable();
     }
-    connection.useAddition("more-key-specs", "getKeySpec");
+    if (!(key instanceof PublicKey)) {
+      connection.useAddition("more-key-specs", "getKeySpec");
+    }
     try {
       return toSpec(key, encoded, kind);
     } finally {
@@ -135,7 +153,11 @@ final class HsmKeyFactory extends KeyFactorySpi {
       KeyAttributesMap attributes = spec instanceof KeyAttributesMap map ? map : null;
       Map<String, Object> template = AttributeTemplates.forImport(attributes, keyClass, keyType);
       template.put(name, encoded);
-      return KeyObjects.of(connection, connection.engine().importKey(template));
+      HsmKey key = KeyObjects.of(connection, connection.engine().importKey(template));
+      if (LISTED_SPECS.stream().noneMatch(listed -> listed.isInstance(spec))) {
+        connection.useAddition("more-key-specs", spec.getClass().getSimpleName());
+      }
+      return key;
     } catch (HsmException e) {
       throw ExceptionMapping.keySpec(e);
     } finally {

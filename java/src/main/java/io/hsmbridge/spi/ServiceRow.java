@@ -34,12 +34,13 @@ record ServiceRow(
     if (type.equals("AlgorithmParameters")) {
       return "algorithm-parameters";
     }
-    if (algorithm.startsWith("ML-DSA") && type.equals("KeyFactory")) {
-      return "ml-dsa-import";
-    }
-    if (algorithm.startsWith("ML-DSA-") && type.equals("KeyPairGenerator")) {
+    if (algorithm.startsWith("ML-DSA-") && !type.equals("Signature")) {
       return "ml-dsa-set-names";
     }
-    return name.equalsIgnoreCase(algorithm) ? null : name.contains(".") ? "names-by-oid" : "short-names";
+    // AWS documents both EdDSA and Ed25519.
+    if (name.equalsIgnoreCase(algorithm) || name.equalsIgnoreCase("EdDSA")) {
+      return null;
+    }
+    return name.contains(".") ? "names-by-oid" : "short-names";
   }
 }

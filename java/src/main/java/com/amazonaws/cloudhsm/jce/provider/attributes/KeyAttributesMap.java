@@ -23,6 +23,13 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
   /** Creates an empty map. */
   public KeyAttributesMap() {}
 
+  /**
+   * Creates an empty map for a purpose.
+   *
+   * @param profile has no effect here: the HSM checks the attributes when the map is used
+   */
+  public KeyAttributesMap(KeyAttributePermissiveProfile profile) {}
+
   /** Copies a map; null counts as an empty map. */
   public KeyAttributesMap(KeyAttributesMap other) {
     merge(other);

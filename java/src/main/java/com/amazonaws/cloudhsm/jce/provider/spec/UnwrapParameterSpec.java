@@ -5,7 +5,8 @@ import java.security.spec.AlgorithmParameterSpec;
 
 /**
  * Combines a cipher's own parameters, such as an IV, with the attributes of the unwrapped key, for {@code
- * Cipher.init(UNWRAP_MODE, …)}. For a cipher without parameters, a {@link KeyAttributesMap} is enough. Not in AWS.
+ * Cipher.init(UNWRAP_MODE, …)}. For a cipher without parameters, a {@link KeyAttributesMap} is enough. AWS has
+ * only the subclasses: {@link GCMUnwrapKeySpec}, {@link IvUnwrapKeySpec} and {@link OAEPUnwrapKeySpec}.
  */
 public class UnwrapParameterSpec implements AlgorithmParameterSpec {
 
