@@ -41,6 +41,11 @@ class KeyType(IntEnum):
         """The name of the type in messages."""
         return _TITLES.get(self, self.name)
 
+    @property
+    def at_aws(self) -> KeyType:
+        """The type that AWS's clients show: for them, an Ed25519 key is an EC key."""
+        return KeyType.EC if self is KeyType.EC_EDWARDS else self
+
 
 _TITLES: Mapping[int, str] = {
     KeyType.GENERIC_SECRET: "generic secret",

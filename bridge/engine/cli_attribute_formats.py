@@ -83,7 +83,7 @@ def _flags(flags: Sequence[Attribute]) -> dict[str, Field]:
 
 
 FIELDS: Mapping[str, Field] = {
-    "key-type": Field(Attribute.KEY_TYPE, lambda value: _name(KeyType(value)), _one_of(_members(KEY_TYPES))),
+    "key-type": Field(Attribute.KEY_TYPE, lambda value: _name(KeyType(value).at_aws), _one_of(_members(KEY_TYPES))),
     "label": Field(Attribute.LABEL, str, str),
     "id": Field(Attribute.ID, _hex, hex_bytes),
     "check-value": Field(Attribute.CHECK_VALUE, _hex, hex_bytes),

@@ -159,7 +159,9 @@ def parse_unwrapped(template: Attributes, value: bytes) -> Key:
     if object_class != ObjectClass.PRIVATE_KEY:
         raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, "CLASS of a key to unwrap is private or secret key.")
     try:
-        return _require_type(import_private(value), template)
+        key = import_private(value)
+        is_named_as_at_aws = template.get(Attribute.KEY_TYPE) == type_of(key).at_aws
+        return key if is_named_as_at_aws else _require_type(key, template)
     except HsmError as error:
         if error.code is ReturnCode.KEY_SIZE_RANGE:
             raise

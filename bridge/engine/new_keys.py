@@ -38,6 +38,8 @@ def new_key(
     except HsmError:
         context.record_key_kind(facts, FORBIDDEN)
         raise
+    if facts[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS:
+        template = _ed25519_template(template, facts, provenance)
     attributes = complete(
         template,
         facts,
@@ -46,6 +48,18 @@ def new_key(
         now_ms=context.hsm.now_ms(),
     )
     return HsmObject(handle or context.hsm.next_handle(), user, attributes, encode(key))
+
+
+def _ed25519_template(given: Attributes, facts: Attributes, provenance: Provenance) -> Attributes:
+    """Apply AWS's rules: the type may be given as EC, and an imported key only signs ("java-lib-attributes_5")."""
+    template = dict(given)
+    if template.get(Attribute.KEY_TYPE) == KeyType.EC:
+        template[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
+    if provenance.in_template:
+        is_public = facts[Attribute.CLASS] == ObjectClass.PUBLIC_KEY
+        uses = (Attribute.ENCRYPT, Attribute.WRAP) if is_public else (Attribute.DECRYPT, Attribute.UNWRAP)
+        template |= dict.fromkeys(uses, False)
+    return template
 
 
 def add_keys(

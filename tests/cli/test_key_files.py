@@ -19,9 +19,7 @@ def in_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.parametrize(
-    ("name", "kind", "key_type"), [("rsa", "rsa", "rsa"), ("ec", "ec", "ec"), ("ed", "ec", "ec-edwards")]
-)
+@pytest.mark.parametrize(("name", "kind", "key_type"), [("rsa", "rsa", "rsa"), ("ec", "ec", "ec"), ("ed", "ec", "ec")])
 def test_imported_public_key_is_exported_unchanged(cli, stock, name, kind, key_type):
     openssl("pkey", "-in", stock / f"{name}.key", "-pubout", "-out", "peer.pem")
     key = cli.ok(f"key import pem --path peer.pem --label peer --key-type-class {kind}-public")["key"]

@@ -21,7 +21,7 @@ def test_attributes_override_the_defaults(cli):
         ("ec --curve", "ec", "secp256k1", (65, 135)),
         ("ec --curve", "ec", "secp384r1", (97, 185)),
         ("ec --curve", "ec", "secp521r1", (133, 241)),
-        ("ec --curve", "ec-edwards", "ed25519", (32, 48)),
+        ("ec --curve", "ec", "ed25519", (32, 48)),
         ("ml-dsa --mldsa-algorithm", "ml-dsa", "ML-DSA-44", (1312, 54)),
         ("ml-dsa --mldsa-algorithm", "ml-dsa", "ML-DSA-65", (1952, 54)),
         ("ml-dsa --mldsa-algorithm", "ml-dsa", "ML-DSA-87", (2592, 54)),

@@ -11,7 +11,7 @@ from bridge.cli.hsm_selection import tree_cli
 from bridge.cli.key_and_user_json import parse_assignments, parse_value
 from bridge.cli.option_helpers import Decorator, VariadicOption, file_option, options
 from bridge.cli.token_files import read_approval
-from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session
+from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes, Value
 from bridge.engine.objects import describe
 
@@ -78,7 +78,10 @@ class KeyFilter(NamedTuple):
 
     def all(self, session: Session) -> list[int]:
         """Return the handles of the keys that match, in ascending order."""
-        return [found for found in session.find(self.template) if not self.handles or found in self.handles]
+        found = session.find(self.template)
+        if self.template.get(Attribute.KEY_TYPE) == KeyType.EC:  # for AWS, Ed25519 keys have this type too
+            found = sorted({*found, *session.find({**self.template, Attribute.KEY_TYPE: KeyType.EC_EDWARDS})})
+        return [handle for handle in found if not self.handles or handle in self.handles]
 
     def one(self, session: Session) -> int:
         """Return the handle of the only matching key; refuse if there are none or several."""
