@@ -33,8 +33,12 @@ class Additions:
     def __post_init__(self) -> None:
         self._lock = threading.Lock()
         self._windows: dict[Hashable, tuple[float, int]] = {}
-        self.ready_times: dict[str, float] = {}
-        """When AWS would have each new HSM, key store or replica ready. Describing the resource removes its entry."""
+        self._ready_times: dict[str, float] = {}
+
+    @property
+    def is_reported(self) -> bool:
+        """Whether the calls reach the report; hsmbridge's own do not."""
+        return self.tally is not NO_TALLY
 
     def use(self, name: str, detail: str = "", code: str = "", text: str = "") -> None:
         """Record a use. If AWS has an error ``code`` for it, strict mode raises AwsError."""
@@ -52,9 +56,22 @@ class Additions:
             raise AwsError(code, f"{text}. There is no {principal}: {remedy}.")
         self.use("any-principal", principal.partition("::")[2], code, text)
 
-    def is_early(self, identifier: str) -> bool:
-        """Return whether the program uses a resource before AWS would have it ready, without checking its state."""
-        return self.clock() < self.ready_times.get(identifier, 0)
+    def expect(self, change: str, seconds: float) -> None:
+        """Note a change that ends at once here, and takes AWS this long. Its name is often the resource's ID."""
+        now = self.clock()
+        with self._lock:
+            self._ready_times = {name: end for name, end in self._ready_times.items() if end > now}
+            self._ready_times[change] = now + seconds
+
+    def forget(self, *changes: str) -> None:
+        """Note that the program has seen the end of changes."""
+        with self._lock:
+            for change in changes:
+                self._ready_times.pop(change, None)
+
+    def is_early(self, change: str) -> bool:
+        """Return whether AWS would still be making a change whose end the program has not seen."""
+        return self.clock() < self._ready_times.get(change, 0)
 
     def count(self, name: str, detail: str, quota: Hashable, limit: int) -> None:
         """Count a request against a quota of ``limit`` per second, and record a use of ``name`` above it."""

@@ -9,7 +9,9 @@ from ipaddress import IPv4Network
 from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
+from bridge.aws.cloudhsm.waiting import check_cluster, check_hsms_gone
 from bridge.aws.errors import AwsError
+from bridge.aws.kms.key_records import CONNECTED, STORE
 from bridge.aws.resource_database import Record, Records, public_fields, tag_dict, tag_list
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.aws.service_models import regions
@@ -217,10 +219,20 @@ class Ec2(Service):
         with self._records.transaction():
             if self._records.get(SUBNET, call.place, identifier) is None:
                 raise no_subnet(identifier)
+            for hsm in self._records.all(HSM, call.place).values():
+                if hsm["SubnetId"] == identifier:
+                    raise _dependency_error(f"subnet '{identifier}'", hsm["HsmId"])
             for cluster in self._records.all(CLUSTER, call.place).values():
-                if cluster["State"] != "DELETED" and identifier in cluster["SubnetMapping"].values():
-                    raise _dependency_error(f"subnet '{identifier}'", cluster["ClusterId"])
+                if identifier in cluster["SubnetMapping"].values():
+                    self._require_no_key_store(call, cluster)
+                    check_hsms_gone(call, cluster, [identifier])
             self._subnets.delete(call.place, identifier)
+
+    def _require_no_key_store(self, call: Call, cluster: Record) -> None:
+        """Refuse to delete a subnet of a connected key store's cluster: KMS has a network interface in each."""
+        for name, store in self._records.all(STORE, call.place).items():
+            if store.get("CloudHsmClusterId") == cluster["ClusterId"] and store["ConnectionState"] == CONNECTED:
+                raise _dependency_error(f"subnet '{call.params['SubnetId']}'", name)
 
     def delete_vpc(self, call: Call) -> None:
         with self._records.transaction():
@@ -228,6 +240,13 @@ class Ec2(Service):
             for subnet in self._subnets.all(call.place):
                 if subnet["VpcId"] == identifier:
                     raise _dependency_error(f"vpc '{identifier}'", subnet["SubnetId"])
+            for cluster in self._records.all(CLUSTER, call.place).values():
+                if cluster["VpcId"] != identifier:
+                    continue
+                # A cluster's security group is in the VPC.
+                if cluster["State"] != "DELETED":
+                    raise _dependency_error(f"vpc '{identifier}'", cluster["ClusterId"])
+                check_cluster(call, cluster)
             self._records.delete(VPC, call.place, identifier)
 
     def create_tags(self, call: Call) -> None:

@@ -13,6 +13,9 @@ SERVICES: Mapping[str, str] = {
     "cloudwatch": "CLOUDWATCH",
 }
 
+CONFIGURE_AGENT = "hsmbridge-configure"
+"""The word in the user agent of the configure tools, whose call of DescribeClusters is not a script's waiting."""
+
 
 def endpoint_variables(url: str, services: Iterable[str] = SERVICES) -> dict[str, str]:
     """Return the variables that point AWS's clients to a URL."""

@@ -33,6 +33,7 @@ from bridge.quoting import printable
 from bridge.server import home_lock, stop_and_wait
 from bridge.store import default_home
 from bridge.store.home_layout import SERVICE
+from bridge.store.unseen_changes import let_time_pass
 from bridge.store.use_counts import Uses
 from bridge.text import absolute_path, strip_bom_and_newline
 
@@ -366,4 +367,5 @@ def move_clock(time: float) -> None:
     """
     with aws_records() as records, closing(Uses(aws_folder(default_home()))) as uses:
         Clock(records).move(time)
+        let_time_pass(default_home(), time)
         use_addition(uses, Strictness.OFF, "clock")

@@ -8,6 +8,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
+from bridge.aws.service_names import CONFIGURE_AGENT
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
@@ -39,6 +40,7 @@ def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -
         session = botocore.session.get_session()
         # AWS's SDK for Java reads this variable; botocore reads another one, and the profile.
         region = region or os.environ.get("AWS_REGION") or session.get_config_variable("region") or _LAST_REGION
+        session.user_agent_extra = CONFIGURE_AGENT
         client = session.create_client("cloudhsmv2", region, endpoint_url=endpoint)
         answer = client.describe_clusters(Filters={"clusterIds": [cluster]})
     except NoCredentialsError:

@@ -7,7 +7,7 @@ from aws.customer import Customer, session_in
 from aws.kms import connect_store, describe_store
 from bridge.engine import Role
 
-PASSWORD = "kmsPswd-of-the-customer"
+PASSWORD = "kmsPswdOfTheCustomer"
 
 
 def set_password(home: Path, password: str = PASSWORD) -> None:

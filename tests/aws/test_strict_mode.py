@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from aws.account import REGION
-from aws.customer import Customer
+from aws.customer import NEW, Customer
 from aws.key_store import KeyStore
 from aws.kms import NOTHING, new_key, refused
 from aws.strict import recording, refused_if
@@ -19,6 +19,7 @@ from bridge.aws.resource_database import Place
 from bridge.aws.service_interface import Call, Caller
 from bridge.aws.service_models import service_model
 from bridge.engine.strict_mode import Strictness
+from bridge.production.report import report_of
 from bridge.store.use_counts import Use, Uses, clear_uses, read_uses
 
 OFF, ON, LIMITS = Strictness
@@ -37,6 +38,7 @@ def test_program_that_aws_accepts_records_no_addition(customer):
     with recording(customer, LIMITS) as rows:
         subnets = [subnet["SubnetId"] for subnet in ec2.describe_subnets()["Subnets"]]
         created = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
+        assert customer.described(created["ClusterId"])["State"] == "UNINITIALIZED"
         hsm = customer.add_hsm(created["ClusterId"])
         customer.cloudhsm.delete_hsm(ClusterId=created["ClusterId"], HsmId=hsm["HsmId"])
         key = new_key(kms)
@@ -53,7 +55,21 @@ def test_unknown_subnet_is_only_recorded(customer):
     customer.client("ec2").describe_subnets(SubnetIds=["subnet-11111111"])
     with recording(customer, LIMITS) as rows:
         customer.new_cluster()
+        assert report_of(read_uses(customer.folder / "aws"))["may-be-refused"] == []
         assert rows() == {("any-subnet", "subnet-11111111"): 1, ("any-subnet", "subnet-22222222"): 1}
+
+
+@pytest.mark.parametrize(("service", "count"), [("cloudhsm.amazonaws.com", 0), ("kms.amazonaws.com", 1)])
+def test_creating_a_cluster_needs_the_service_linked_role(customer, service, count):
+    condition = {"StringEquals": {"iam:AWSServiceName": service}}
+    statements = [
+        {"Effect": "Allow", "Action": "cloudhsm:*", "Resource": "*"},
+        {"Effect": "Allow", "Action": "iam:CreateServiceLinkedRole", "Resource": "*", "Condition": condition},
+    ]
+    client = customer.client("cloudhsmv2", policy={"Statement": statements}, user="operator")
+    with recording(customer, LIMITS) as rows:
+        client.create_cluster(**NEW)
+        assert rows().get(("service-linked-role", ""), 0) == count
 
 
 @pytest.mark.parametrize("key", ["test", FIRST_ACCOUNT])
@@ -92,7 +108,7 @@ def test_policy_naming_the_connect_action_is_recorded(region, action, count):
         assert rows().get(("connect-action", ""), 0) == count
 
 
-@pytest.mark.parametrize("strictness", [OFF, ON])
+@pytest.mark.parametrize("strictness", [ON, LIMITS])
 def test_new_grant_needs_its_token(region, kms, strictness):
     key, grantee = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
     arn = f"arn:aws:iam::{FIRST_ACCOUNT}:user/grantee"
@@ -110,7 +126,7 @@ def test_new_grant_needs_its_token(region, kms, strictness):
             f"key/{key} because no identity-based policy allows the kms:Encrypt action. Like AWS"
         )
         for tokens in ([], [other]):
-            with refused_if(strictness is ON, "AccessDeniedException", message):
+            with refused_if(strictness is LIMITS, "AccessDeniedException", message):
                 grantee.encrypt(**params, GrantTokens=tokens)
         region.clock.move(5)
         grantee.encrypt(**params)
@@ -242,7 +258,7 @@ def test_using_an_hsm_without_waiting_is_recorded(customer, monkeypatch):
 
     with recording(customer) as rows:
         hsm = create_hsm()
-        anchor = {"TrustAnchorCertificate": customer.authority.certificate, "KeyStorePassword": "of-kmsuser"}
+        anchor = {"TrustAnchorCertificate": customer.authority.certificate, "KeyStorePassword": "ofKmsuser"}
         kms.create_custom_key_store(CustomKeyStoreName="store", CloudHsmClusterId=named["ClusterId"], **anchor)
         customer.cloudhsm.delete_hsm(**named, HsmId=hsm)
         assert rows() == {("hsm-at-once", "CreateCustomKeyStore"): 1, ("hsm-at-once", "DeleteHsm"): 1}

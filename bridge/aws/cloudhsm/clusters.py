@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
+from bridge.aws.authorization import is_permitted
 from bridge.aws.cloudhsm.backup_retention import (
     DEFAULT_RETENTION,
     BackupRetention,
@@ -29,11 +30,13 @@ from bridge.aws.cloudhsm.resource_records import (
     require_ready,
 )
 from bridge.aws.cloudhsm.tags import new_tags
+from bridge.aws.cloudhsm.waiting import Waiting, check_active, check_cluster, check_hsms_gone
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
 from bridge.aws.published_address import published_host
 from bridge.aws.resource_database import Place, Record, public_fields
-from bridge.aws.service_interface import HEADERS, Call
+from bridge.aws.service_interface import HEADERS, Call, Resource
+from bridge.aws.service_names import CONFIGURE_AGENT
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine.hsm_types_and_modes import HsmType
@@ -46,7 +49,7 @@ _RESERVED_ADDRESSES = 4  # at the start of a subnet
 PORTS = "x-hsmbridge-ports"  # header with the clusters' published ports; DescribeClusters has no member for them
 
 
-class Clusters(BackupRetention):
+class Clusters(BackupRetention, Waiting):
     """The operations on clusters and their HSMs."""
 
     def create_cluster(self, call: Call) -> Record:
@@ -86,6 +89,10 @@ class Clusters(BackupRetention):
         for subnet in subnets:
             if subnet.get("_only_named"):
                 call.additions.use("any-subnet", subnet["SubnetId"])
+        # The role stays after a cluster is deleted, but an account's first cluster needs it.
+        if not is_permitted(call, "iam:CreateServiceLinkedRole", _service_linked_role(place)):
+            call.additions.use("service-linked-role")
+        call.additions.expect(identifier, REALISTIC.create_cluster)
         return {"Cluster": self._describe(call, cluster)}
 
     def _source_backup(self, call: Call) -> Record | None:
@@ -117,8 +124,12 @@ class Clusters(BackupRetention):
         ports = ",".join(str(cluster[PORT]) for cluster in listed if PORT in cluster)
         headers = {HEADERS: {PORTS: ports}} if ports else {}
         described = [self._describe(call, cluster) for cluster in listed]
-        for hsm in (hsm for cluster in described for hsm in cluster["Hsms"]):
-            call.additions.ready_times.pop(hsm["HsmId"], None)
+        hsms = [hsm["HsmId"] for cluster in described for hsm in cluster["Hsms"]]
+        if CONFIGURE_AGENT not in call.client.agent:
+            self.note_described(call)
+        elif hsms and all(map(call.additions.is_early, hsms)):
+            # A client's configure tool asks once, and AWS would have no address for it yet.
+            call.additions.use("hsm-at-once", "configure --cluster-id")
         return {"Clusters": described, **more, **headers}
 
     def modify_cluster(self, call: Call) -> Record:
@@ -146,16 +157,25 @@ class Clusters(BackupRetention):
             # Inferred: AWS's model has this state, but no documentation explains it.
             cluster["State"] = "PENDING_ROLLBACK"
         elif cluster["State"] == "ACTIVE":
+            if not is_rollback:
+                self._require_room_to_migrate(call, cluster)
+                check_active(call, cluster)
             cluster |= {"State": "ROLLBACK_IN_PROGRESS" if is_rollback else "MODIFY_IN_PROGRESS", "_due": call.now}
         else:
             raise _wrong_state(cluster, "ACTIVE")
         cluster["_before"], cluster["HsmType"] = cluster["HsmType"], wanted
-        if cluster["State"] == "ROLLBACK_IN_PROGRESS":
+        # AWS loses nothing if the migration is still under way.
+        if cluster["State"] == "ROLLBACK_IN_PROGRESS" and not call.additions.is_early(cluster["ClusterId"]):
             call.additions.use("rollback")
+        self.begin_migration(call, cluster)
         if is_rollback:
             del cluster["HsmTypeRollbackExpiration"]
         else:
             cluster["HsmTypeRollbackExpiration"] = call.now + ROLLBACK_SECONDS
+
+    def _require_room_to_migrate(self, call: Call, cluster: Record) -> None:
+        if len(self.hsms(call.place, cluster)) >= MAX_HSMS:
+            raise invalid(f"A cluster can migrate with at most {MAX_HSMS - 1} HSMs: delete one first.")
 
     def delete_cluster(self, call: Call) -> Record:
         with self.records.transaction():
@@ -170,6 +190,9 @@ class Clusters(BackupRetention):
                 "_due": call.now + self.delays.delete_cluster,
             }
             self.save(CLUSTER, call.place, cluster)
+        check_cluster(call, cluster)
+        check_hsms_gone(call, cluster)
+        call.additions.expect(cluster["ClusterId"], REALISTIC.delete_cluster)
         return {"Cluster": self._describe(call, cluster)}
 
     def initialize_cluster(self, call: Call) -> Record:
@@ -191,6 +214,9 @@ class Clusters(BackupRetention):
             # The cluster can be activated from now on, even if no request moves its state forward.
             self.homes.write_identity(cluster["ClusterId"], {CUSTOMER_CA: params["TrustAnchor"].encode()})
             self.save(CLUSTER, call.place, cluster)
+        if any(call.additions.is_early(hsm["HsmId"]) for hsm in self.hsms(call.place, cluster)):
+            call.additions.use("hsm-at-once", call.operation)
+        self.begin_initialization(call, cluster)
         return {"State": cluster["State"], "StateMessage": cluster["StateMessage"]}
 
     def create_hsm(self, call: Call) -> Record:
@@ -214,7 +240,11 @@ class Clusters(BackupRetention):
             hsm = self.new_hsm(place, cluster, params["AvailabilityZone"], params.get("IpAddress"))
             hsm |= {"State": "CREATE_IN_PROGRESS", "_due": call.now + self.delays.create_hsm}
             self.save(HSM, place, hsm)
-        call.additions.ready_times[hsm["HsmId"]] = call.now + REALISTIC.create_hsm
+        check_active(call, cluster)
+        if state != "ACTIVE":
+            # Before the activation, a cluster has room for one HSM.
+            check_hsms_gone(call, cluster)
+        self.begin_new_hsm(call, cluster, hsm)
         return {"Hsm": public_fields(hsm)}
 
     def new_hsm(self, place: Place, cluster: Record, zone: str, wanted: str | None) -> Record:
@@ -228,7 +258,7 @@ class Clusters(BackupRetention):
 
         They differ if the caller wants one outside 127.0.0.0/8. The last octet is then the same, if it is free.
         """
-        (found,) = self.subnets.find(place, [subnet])
+        (found,) = self._require_subnets(place, [subnet])
         network = IPv4Network(block_of(found))
         hsms = self.records.all(HSM, place).values()
         taken = {each["_address"] for each in hsms}
@@ -275,6 +305,8 @@ class Clusters(BackupRetention):
             self.update(HSM, call.place, hsm, State="DELETE_IN_PROGRESS", _due=call.now + self.delays.delete_hsm)
         if call.additions.is_early(hsm["HsmId"]):
             call.additions.use("hsm-at-once", call.operation)
+        check_cluster(call, cluster)
+        self.begin_hsm_deletion(call, cluster, hsm)
         return {"HsmId": hsm["HsmId"]}
 
     def _published_hsms(self, call: Call, cluster: Record) -> Sequence[Record]:
@@ -290,6 +322,12 @@ class Clusters(BackupRetention):
         hsms = [] if cluster["State"] == "DELETED" else self._published_hsms(call, cluster)
         failed = cluster["State"] == "ACTIVE" and any(hsm["State"] == "DEGRADED" for hsm in hsms)
         return public_fields(cluster | {"Hsms": hsms} | ({"State": "DEGRADED"} if failed else {}))
+
+
+def _service_linked_role(place: Place) -> Resource:
+    service = "cloudhsm.amazonaws.com"
+    arn = f"arn:aws:iam::{place.account}:role/aws-service-role/{service}/AWSServiceRoleForCloudHSM"
+    return Resource(arn, context={"iam:AWSServiceName": service})
 
 
 def _wrong_state(cluster: Record, states: str) -> AwsError:

@@ -108,7 +108,7 @@ class StateTransitions(BackupRetention):
         if "_activated" in cluster:
             self.update(CLUSTER, place, cluster, State="ACTIVE", _activated=None, _due=now)
         else:
-            self.update(CLUSTER, place, cluster, _activated=True, _due=now + self.delays.activate)
+            self.update(CLUSTER, place, cluster, _activated=True, _activated_at=now, _due=now + self.delays.activate)
         return False
 
     def _cluster_active(self, place: Place, cluster: Record, now: float) -> None:

@@ -185,10 +185,10 @@ class BackingHsms:
         secret = self.unseal(store["CustomKeyStoreId"], store["_password"]).decode()
         return Proxy(self._clusters, store["XksProxyConfiguration"], secret, region, call)
 
-    def has_user(self, cluster: str) -> bool:
-        """Return whether a customer's cluster has ``kmsuser``."""
+    def all_have_user(self, cluster: str) -> bool:
+        """Return whether each reachable HSM of a customer's cluster has ``kmsuser``, as KMS requires to connect."""
         with closing(self._clusters.open(cluster)) as opened:
-            return any((user.role, user.name) == (Role.CRYPTO_USER, KMSUSER) for user in opened.open_session().users())
+            return all(hsm.has_user(Role.CRYPTO_USER, KMSUSER) for hsm in opened.reachable_hsms())
 
     def set_login(self, store: str, backing: BackingHsm) -> None:
         self.log_out(store)

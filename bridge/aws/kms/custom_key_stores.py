@@ -6,11 +6,18 @@ import secrets
 from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.cloudhsm.waiting import check_active
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, unsupported
 from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import CONNECTED, EXTERNAL, KEY, STORE
 from bridge.aws.kms.key_specs import ENCAPSULATE, SPECS, SYMMETRIC
+from bridge.aws.kms.key_store_checks import (
+    check_disconnected,
+    check_no_mutual_tls,
+    check_password_form,
+    disconnection,
+)
 from bridge.aws.kms.quotas import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_ready
 from bridge.aws.kms.xks_client import ExternalKey, ProxyError
 from bridge.aws.pagination import kms_page
@@ -74,6 +81,7 @@ class KeyStores(KmsBase):
             message = f"This is not the trust anchor with which {cluster['ClusterId']} was initialized."
             raise AwsError("IncorrectTrustAnchorException", message)
         self._require_hsms(call, cluster)
+        check_password_form(call)
         return {
             "CloudHsmClusterId": cluster["ClusterId"],
             "TrustAnchorCertificate": params["TrustAnchorCertificate"],
@@ -117,6 +125,8 @@ class KeyStores(KmsBase):
             raise AwsError("CloudHsmClusterInvalidConfigurationException", message)
         if len({hsm["AvailabilityZone"] for hsm in hsms if not call.additions.is_early(hsm["HsmId"])}) < MIN_STORE_HSMS:
             call.additions.use("hsm-at-once", call.operation)
+        check_active(call, cluster)
+        check_no_mutual_tls(call, self.clusters.homes, cluster["ClusterId"])
 
     def active_hsms(self, place: Place, cluster: Record) -> list[Record]:
         return [hsm for hsm in self.clusters.hsms(place, cluster) if hsm["State"] == "ACTIVE"]
@@ -142,7 +152,8 @@ class KeyStores(KmsBase):
         if names and not found:
             raise AwsError("CustomKeyStoreNotFoundException", "")
         for store in found:
-            call.additions.ready_times.pop(store["CustomKeyStoreId"], None)
+            if store["ConnectionState"] not in ("CONNECTING", "DISCONNECTING"):
+                call.additions.forget(store["CustomKeyStoreId"], disconnection(store["CustomKeyStoreId"]))
         return kms_page("CustomKeyStores", map(public_fields, found), params, "CustomKeyStoreId")
 
     def update_custom_key_store(self, call: Call) -> Record:
@@ -159,6 +170,7 @@ class KeyStores(KmsBase):
                 store["CustomKeyStoreName"] = name
             if {"CloudHsmClusterId", "KeyStorePassword"} & params.keys():
                 require_store_state(store, "DISCONNECTED")
+                check_disconnected(call, store["CustomKeyStoreId"])
             if identifier := params.get("CloudHsmClusterId"):
                 cluster = self._find_free_cluster(place, identifier, store["CustomKeyStoreId"])
                 if _identity(cluster) != store["_certificate"]:
@@ -167,6 +179,7 @@ class KeyStores(KmsBase):
                 self._require_hsms(call, cluster)
                 store["CloudHsmClusterId"] = identifier
             if password := params.get("KeyStorePassword"):
+                check_password_form(call)
                 store["_password"] = self.hsms.seal(store["CustomKeyStoreId"], password.encode())
                 store.pop("_next", None)
             self.save_store(place, store)
@@ -225,6 +238,7 @@ class KeyStores(KmsBase):
             if own_keys := [key["KeyId"] for key in keys if key.get("CustomKeyStoreId") == identifier]:
                 message = f"{store['CustomKeyStoreName']} has {len(own_keys)} KMS keys, such as {own_keys[0]}."
                 raise AwsError("CustomKeyStoreHasCMKsException", message)
+            check_disconnected(call, identifier)
             self.records.delete(STORE, call.place, identifier)
         return store_event(store)
 

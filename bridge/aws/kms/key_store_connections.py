@@ -8,12 +8,21 @@ from functools import partial
 
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.cloudhsm.waiting import check_active
 from bridge.aws.kms.backing_hsms import KMSUSER, BackingHsm
 from bridge.aws.kms.custom_key_stores import KeyStores, inactive_cluster, is_external, require_store_state, store_event
 from bridge.aws.kms.key_records import CONNECTED, STORE
+from bridge.aws.kms.key_store_checks import (
+    DISCONNECT_SECONDS,
+    check_disconnected,
+    check_no_mutual_tls,
+    check_same_kmsuser,
+    disconnection,
+)
 from bridge.aws.kms.xks_client import ProxyError
 from bridge.aws.resource_database import Place, Record
 from bridge.aws.service_interface import Call
+from bridge.aws.subnets import SUBNET
 from bridge.engine import HsmError, ReturnCode, Role
 
 _log = logging.getLogger(__name__)
@@ -36,15 +45,34 @@ class KeyStoreConnections(KeyStores):
             store = self.find_store(call)
             require_store_state(store, "DISCONNECTED", "CONNECTING", CONNECTED)
             if store["ConnectionState"] == "DISCONNECTED":
-                cluster = self.records.get(CLUSTER, call.place, store.get("CloudHsmClusterId", ""))
-                if cluster is not None and cluster["State"] not in ("ACTIVE", "DELETED"):
-                    raise inactive_cluster(cluster)
+                check_disconnected(call, store["CustomKeyStoreId"])
+                self._check_cluster(call, store)
                 due = call.now + self.clusters.delays.connect_key_store
                 self.save_store(call.place, store | {"ConnectionState": "CONNECTING", "_due": due})
-                call.additions.ready_times[store["CustomKeyStoreId"]] = call.now + REALISTIC.connect_key_store
+                call.additions.expect(store["CustomKeyStoreId"], REALISTIC.connect_key_store)
+        if store["ConnectionState"] == "DISCONNECTED" and not is_external(store):
+            # Outside the transaction, because it hashes the password for each HSM.
+            password = self.hsms.unseal(store["CustomKeyStoreId"], store["_password"])
+            check_same_kmsuser(call, self.clusters.homes, store["CloudHsmClusterId"], password)
         # Connect now unless there is a delay, because the next call would not wait for the server's timer.
         self.update_connections(call, call.now, _LOCK_TIMEOUT)
         return store_event(store)
+
+    def _check_cluster(self, call: Call, store: Record) -> None:
+        """Refuse to connect to a cluster that is not active, and record what would keep AWS from connecting."""
+        cluster = self.records.get(CLUSTER, call.place, store.get("CloudHsmClusterId", ""))
+        if cluster is None or cluster["State"] == "DELETED":
+            return
+        if cluster["State"] != "ACTIVE":
+            raise inactive_cluster(cluster)
+
+        hsms = self.active_hsms(call.place, cluster)
+        if not hsms:
+            return
+        if all(call.additions.is_early(hsm["HsmId"]) for hsm in hsms):
+            call.additions.use("hsm-at-once", call.operation)
+        check_active(call, cluster)
+        check_no_mutual_tls(call, self.clusters.homes, cluster["ClusterId"])
 
     def disconnect_custom_key_store(self, call: Call) -> Record:
         with self.records.transaction():
@@ -52,6 +80,8 @@ class KeyStoreConnections(KeyStores):
             require_store_state(store, "CONNECTING", CONNECTED, "FAILED")
             store.pop("ConnectionErrorCode", None)
             self.save_store(call.place, store | {"ConnectionState": "DISCONNECTING", "_due": call.now})
+        if not is_external(store):
+            call.additions.expect(disconnection(store["CustomKeyStoreId"]), DISCONNECT_SECONDS)
         self.hsms.log_out(store["CustomKeyStoreId"])
         self.update_connections(call, call.now, _LOCK_TIMEOUT)
         return store_event(store)
@@ -89,13 +119,16 @@ class KeyStoreConnections(KeyStores):
             self._finish(place, store, "FAILED", ConnectionErrorCode="CLUSTER_NOT_FOUND")
         elif not self.active_hsms(place, cluster):
             self._finish(place, store, "FAILED", ConnectionErrorCode="INSUFFICIENT_CLOUDHSM_HSMS")
+        elif not all(self.records.get(SUBNET, place, subnet) for subnet in cluster["SubnetMapping"].values()):
+            self._finish(place, store, "FAILED", ConnectionErrorCode="SUBNET_NOT_FOUND")
         else:
             try:
-                self._connect(place, store)
+                if self.hsms.all_have_user(store["CloudHsmClusterId"]):
+                    self._connect(place, store)
+                else:
+                    self._finish(place, store, "FAILED", ConnectionErrorCode="USER_NOT_FOUND")
             except HsmError as error:
                 code = _ERROR_CODES.get(error.code, "INTERNAL_ERROR")
-                if error.code is ReturnCode.PIN_INCORRECT and not self.hsms.has_user(store["CloudHsmClusterId"]):
-                    code = "USER_NOT_FOUND"
                 self._finish(place, store, "FAILED", ConnectionErrorCode=code)
 
     def _connect(self, place: Place, store: Record) -> None:

@@ -81,9 +81,12 @@ class KmsKeys(KeyStores):
 
     def describe_key(self, call: Call) -> Record:
         key = self.find(call, call.params["KeyId"], alias=True)
-        for state in ("creating", "updating"):
-            call.additions.ready_times.pop(f"{key['Arn']} is {state}", None)
-        return {"KeyMetadata": self.key_metadata(key), EVENT: {"resources": event_resources(key)}}
+        metadata = self.key_metadata(key)
+        call.additions.forget(f"{key['Arn']} is creating", f"{key['Arn']} is updating")
+        if "CustomKeyStoreId" in key and metadata["KeyState"] == "Enabled":
+            # Until its store is connected, a key is Unavailable.
+            call.additions.forget(key["CustomKeyStoreId"])
+        return {"KeyMetadata": metadata, EVENT: {"resources": event_resources(key)}}
 
     def get_key_last_usage(self, call: Call) -> Record:
         """The result comes from the CloudTrail log, as far as that goes back."""

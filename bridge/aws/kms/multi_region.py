@@ -49,7 +49,7 @@ class MultiRegion(KmsBase):
             key["MultiRegionConfiguration"]["ReplicaKeys"].append({"Arn": arn, "Region": target.region})
             self.save(key)
             replica = self.reload(key | own)
-        call.additions.ready_times[f"{arn} is creating"] = call.now + PROPAGATION_SECONDS
+        call.additions.expect(f"{arn} is creating", PROPAGATION_SECONDS)
         self.trail.record_service_event(self.source, target, "CreateKey", with_event(replica, {})[EVENT])
         metadata = without(self.key_metadata(replica | {"KeyState": "Creating"}), "CurrentKeyMaterialId")
         response = {"ReplicaKeyMetadata": metadata, "ReplicaPolicy": replica["_policy"]}
@@ -64,7 +64,7 @@ class MultiRegion(KmsBase):
             related = {"MultiRegionKeyType": "PRIMARY", "PrimaryKey": here, "ReplicaKeys": others}
             self.save(new | {"MultiRegionConfiguration": related})
         for each in (here, before["PrimaryKey"]):
-            call.additions.ready_times[f"{each['Arn']} is updating"] = call.now + PROPAGATION_SECONDS
+            call.additions.expect(f"{each['Arn']} is updating", PROPAGATION_SECONDS)
 
     def find_new_primary(self, call: Call) -> Record:
         """Return the replica that UpdatePrimaryRegion promotes."""

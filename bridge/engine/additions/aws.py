@@ -1,9 +1,11 @@
 """The additions of AWS's API, IAM and KMS."""
 
 from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import iam_guide, kms_guide
+from bridge.engine.additions.sources import guide, iam_guide, kms_guide
 
 _THROTTLED = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls"
+
+_KMS_API = "https://docs.aws.amazon.com/kms/latest/APIReference"
 
 ROWS = (
     Addition(
@@ -13,14 +15,24 @@ ROWS = (
         use="moves the clock",
         at_aws="waiting periods take days",
         remedy="Use it in tests only",
+        source=f"{_KMS_API}/API_ScheduleKeyDeletion.html",
     ),
     Addition(
         name="any-subnet",
-        effect=Effect.REFUSE,
+        effect=Effect.NEED,
         evidence=Evidence.INFERRED,
-        use="names a nonexistent subnet",
-        at_aws="CloudHsmInvalidRequestException",
-        remedy="Create the subnet first",
+        use="names a subnet that it did not create",
+        at_aws="CloudHsmInvalidRequestException, unless the account has it",
+        remedy="Make sure that production has the subnet",
+    ),
+    Addition(
+        name="service-linked-role",
+        effect=Effect.NEED,
+        evidence=Evidence.DOCUMENTED,
+        use="creates a cluster without the permission `iam:CreateServiceLinkedRole`",
+        at_aws="the account's first cluster fails",
+        remedy="Allow that action, or create the role AWSServiceRoleForCloudHSM beforehand",
+        source=guide("troubleshooting-create-cluster"),
     ),
     Addition(
         name="test-login",
@@ -36,7 +48,8 @@ ROWS = (
         evidence=Evidence.DOCUMENTED,
         use="allows `cloudhsm:Connect`",
         at_aws="no such action",
-        remedy="Leave it out",
+        remedy="Leave it out of production's policies",
+        source="https://docs.aws.amazon.com/cloudhsm/latest/APIReference/API_Operations.html",
     ),
     Addition(
         name="policy-at-once",
@@ -45,6 +58,7 @@ ROWS = (
         use="uses a new user, role or policy immediately",
         at_aws="IAM needs seconds",
         remedy="Retry",
+        source=iam_guide("troubleshoot"),
     ),
     Addition(
         name="any-principal",
@@ -53,6 +67,7 @@ ROWS = (
         use="names a user or role that does not exist, with `--any-principal`",
         at_aws="MalformedPolicyDocumentException, InvalidArnException",
         remedy="Create the user or role first",
+        source="https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity/kms/IAM-EVAL-29",
         fact="aws/principal_that_is_not_there.py",
     ),
     Addition(
@@ -66,10 +81,10 @@ ROWS = (
     ),
     Addition(
         name="grant-at-once",
-        effect=Effect.REFUSE,
+        effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
         use="uses a new grant without its token",
-        at_aws="AccessDeniedException for seconds, at times minutes",
+        at_aws="possibly AccessDeniedException, for seconds or at times minutes",
         remedy="Send the grant's token",
         source=kms_guide("using-grant-token"),
     ),
@@ -80,7 +95,7 @@ ROWS = (
         use="uses a new replica or primary key immediately",
         at_aws="KMSInvalidStateException for seconds",
         remedy="Wait until DescribeKey reports neither Creating nor Updating",
-        source=kms_guide("key-state"),
+        source=f"{_KMS_API}/API_ReplicateKey.html",
     ),
     Addition(
         name="rsa-aes-for-secrets",
@@ -89,7 +104,7 @@ ROWS = (
         use="imports an AES or HMAC key with `RSA_AES_KEY_WRAP_…`",
         at_aws="for key pairs only",
         remedy="Use `RSAES_OAEP_SHA_256`",
-        source=kms_guide("importing-keys-get-public-key-and-token"),
+        source=f"{_KMS_API}/API_GetParametersForImport.html",
     ),
     Addition(
         name="kms-rate",
@@ -117,8 +132,44 @@ ROWS = (
         evidence=Evidence.DOCUMENTED,
         use="uses a key store right after connecting it",
         at_aws="it takes up to 20 minutes",
-        remedy="Wait until it is CONNECTED",
+        remedy="Call DescribeCustomKeyStores until it is CONNECTED",
         source=kms_guide("connect-keystore"),
+    ),
+    Addition(
+        name="disconnect-at-once",
+        effect=Effect.LIMIT,
+        evidence=Evidence.DOCUMENTED,
+        use="connects, updates or deletes a key store right after disconnecting it",
+        at_aws="CustomKeyStoreInvalidStateException while it is DISCONNECTING",
+        remedy="Call DescribeCustomKeyStores until it is DISCONNECTED",
+        source=f"{_KMS_API}/API_ConnectCustomKeyStore.html",
+    ),
+    Addition(
+        name="key-store-with-mtls",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="has a key store in a cluster that enforces mutual TLS",
+        at_aws="KMS cannot use the cluster",
+        remedy="Run `cluster mtls set-enforcement --level none`, or give KMS a cluster of its own",
+        source=kms_guide("create-keystore"),
+    ),
+    Addition(
+        name="kmsuser-password",
+        effect=Effect.NEED,
+        evidence=Evidence.DOCUMENTED,
+        use="gives KMS a password for `kmsuser` that has special characters",
+        at_aws="it must have letters and digits only",
+        remedy="Choose such a password in production",
+        source=kms_guide("create-keystore"),
+    ),
+    Addition(
+        name="kmsuser-differs",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="connects a key store whose `kmsuser` is locked, or has another password, on some of the HSMs",
+        at_aws="the connection fails with INVALID_CREDENTIALS or USER_LOCKED_OUT",
+        remedy="Disconnect, run `user change-password` while all HSMs run, and update the key store's password",
+        source=kms_guide("fix-keystore"),
     ),
     Addition(
         name="key-pairs-in-key-store",
@@ -136,11 +187,12 @@ ROWS = (
         use="has a proxy that takes more than 250 ms",
         at_aws="KMSInvalidStateException",
         remedy="Make the proxy faster",
+        source=kms_guide("xks-troubleshooting"),
     ),
     Addition(
         name="own-ciphertexts",
         effect=Effect.TELL,
-        evidence=Evidence.DOCUMENTED,
+        evidence=Evidence.INFERRED,
         use="parses KMS's ciphertexts, or sends them to AWS",
         at_aws="InvalidCiphertextException",
         remedy="Use them in tests only",

@@ -5,6 +5,9 @@ from bridge.engine.additions.rows import Addition, Effect, Evidence
 from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
 
+_MEASURED = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/README-CloudHSM.md"
+_ADDING_AN_HSM = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/CLOUDHSM_ADD_HSM_FAQ.md"
+
 ROWS = (
     Addition(
         name="hsm1",
@@ -22,6 +25,7 @@ ROWS = (
         use="creates a new cluster of hsm1.medium",
         at_aws="CloudHsmInvalidRequestException",
         remedy="Use hsm2m.medium",
+        source=_MEASURED,
         fact="aws/hsm1_clusters.py",
         text="Provided HsmType is not supported",
     ),
@@ -52,6 +56,7 @@ ROWS = (
         use="expects a signature within 1 ms",
         at_aws="about 2 ms; a command takes 0.5 s",
         remedy="Test with `hsmbridge fault --slow 2`",
+        source=_MEASURED,
     ),
     Addition(
         name="clients",
@@ -64,20 +69,40 @@ ROWS = (
         code=ReturnCode.SESSION_COUNT,
     ),
     Addition(
+        name="cluster-at-once",
+        effect=Effect.LIMIT,
+        evidence=Evidence.SEEN,
+        use="does not wait for a cluster's next state",
+        at_aws="the call fails: each step takes a minute or more, and ACTIVE comes 80 s after the activation",
+        remedy="Call DescribeClusters until the cluster has that state",
+        source=_MEASURED,
+    ),
+    Addition(
         name="hsm-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.SEEN,
-        use="uses a new HSM immediately",
+        use="uses a new HSM without waiting for it",
         at_aws="it takes 5 to 6 minutes",
-        remedy="Wait until it is ACTIVE",
+        remedy="Call DescribeClusters until the HSM is ACTIVE",
+        source=_ADDING_AN_HSM,
+    ),
+    Addition(
+        name="deleted-hsm-at-once",
+        effect=Effect.LIMIT,
+        evidence=Evidence.SEEN,
+        use="does not wait until a deleted HSM is gone",
+        at_aws="the call fails: the HSM stays for 2 minutes",
+        remedy="Call DescribeClusters until the cluster no longer has the HSM",
+        source=_MEASURED,
     ),
     Addition(
         name="users-while-hsm-starts",
-        effect=Effect.TELL,
+        effect=Effect.LIMIT,
         evidence=Evidence.SEEN,
-        use="creates a user while an HSM is being added",
-        at_aws="the new HSM may never get the user",
-        remedy="Wait until it is ACTIVE",
+        use="changes users or mutual TLS without waiting for a new HSM",
+        at_aws="no error, but the new HSM may never get the change",
+        remedy="First call DescribeClusters until the HSM is ACTIVE",
+        source=_ADDING_AN_HSM,
     ),
     Addition(
         name="no-network",

@@ -1,0 +1,109 @@
+"""Notice a script that does not wait for a cluster or an HSM.
+
+Here a change ends at once; with AWS it takes minutes. A script has waited if DescribeClusters has shown it the end of
+the change, or if as much time has passed as AWS needs. Any other call that depends on the change is recorded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from bridge.aws.cloudhsm.limits_and_delays import DAY, REALISTIC
+from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM, Resources, is_changing
+from bridge.aws.resource_database import Record
+from bridge.aws.service_interface import Call
+from bridge.store.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
+
+
+def _activation(cluster: Record) -> str:
+    return f"{cluster['ClusterId']} is being activated"
+
+
+def _loss(cluster: Record, subnet: str) -> str:
+    return f"{cluster['ClusterId']} is losing an HSM in {subnet}"
+
+
+def check_cluster(call: Call, cluster: Record) -> None:
+    """Record a call that needs the end of a cluster's creation, initialization, migration or deletion."""
+    if call.additions.is_early(cluster["ClusterId"]):
+        call.additions.use("cluster-at-once", call.operation)
+
+
+def check_active(call: Call, cluster: Record) -> None:
+    """Do the same for a call that also needs the state ACTIVE, which AWS shows some time after the activation."""
+    is_just_activated = call.now < cluster.get("_activated_at", 0) + REALISTIC.activate
+    if is_just_activated and call.additions.is_early(_activation(cluster)):
+        call.additions.use("cluster-at-once", call.operation)
+    else:
+        check_cluster(call, cluster)
+
+
+def check_hsms_gone(call: Call, cluster: Record, subnets: Iterable[str] | None = None) -> None:
+    """Record a call that needs the end of the deletion of a cluster's HSMs: of all, or of those in some subnets."""
+    for subnet in cluster["SubnetMapping"].values() if subnets is None else subnets:
+        if call.additions.is_early(_loss(cluster, subnet)):
+            call.additions.use("deleted-hsm-at-once", call.operation)
+            return
+
+
+class Waiting(Resources):
+    """Keeps track of the changes whose end a script has not seen."""
+
+    def begin_initialization(self, call: Call, cluster: Record) -> None:
+        """Expect the script to wait for INITIALIZED, and after the activation for ACTIVE."""
+        call.additions.expect(cluster["ClusterId"], REALISTIC.initialize)
+        call.additions.expect(_activation(cluster), DAY)
+        self._tell_clients(call, cluster, INITIALIZATION, REALISTIC.initialize)
+
+    def begin_migration(self, call: Call, cluster: Record) -> None:
+        """Expect the script to wait until the HSMs have their new type."""
+        seconds = REALISTIC.modify_hsm * len(self.hsms(call.place, cluster))
+        call.additions.expect(cluster["ClusterId"], seconds)
+        self._tell_clients(call, cluster, MIGRATION, seconds)
+
+    def begin_new_hsm(self, call: Call, cluster: Record, hsm: Record) -> None:
+        """Expect the script to wait until an HSM is ACTIVE."""
+        call.additions.expect(hsm["HsmId"], REALISTIC.create_hsm)
+        self._tell_clients(call, cluster, hsm["HsmId"], REALISTIC.create_hsm)
+
+    def begin_hsm_deletion(self, call: Call, cluster: Record, hsm: Record) -> None:
+        """Expect the script to wait until an HSM is gone."""
+        call.additions.expect(_loss(cluster, hsm["SubnetId"]), REALISTIC.delete_hsm)
+        self._unseen(cluster).remove(hsm["HsmId"])
+
+    def note_described(self, call: Call) -> None:
+        """Note the ends of changes that a call of DescribeClusters reveals.
+
+        Only the filter for identifiers narrows this: a script may wait until a list no longer has a cluster.
+        """
+        named = (call.params.get("Filters") or {}).get("clusterIds")
+        hsms = self.records.all(HSM, call.place).values()
+        for identifier, cluster in self.records.all(CLUSTER, call.place).items():
+            if named is None or identifier in named:
+                self._note_seen(call, cluster, [hsm for hsm in hsms if hsm["ClusterId"] == identifier])
+
+    def _note_seen(self, call: Call, cluster: Record, hsms: list[Record]) -> None:
+        ready = [hsm["HsmId"] for hsm in hsms if not is_changing(hsm["State"])]
+        call.additions.forget(*ready)
+
+        if not is_changing(cluster["State"]):
+            call.additions.forget(cluster["ClusterId"])
+            ready += [INITIALIZATION, MIGRATION]
+        if cluster["State"] == "ACTIVE":
+            call.additions.forget(_activation(cluster))
+
+        losing = {hsm["SubnetId"] for hsm in hsms if hsm["State"] == "DELETE_IN_PROGRESS"}
+        for subnet in set(cluster["SubnetMapping"].values()) - losing:
+            call.additions.forget(_loss(cluster, subnet))
+
+        if cluster["State"] != "DELETED":
+            unseen = self._unseen(cluster)
+            for name in unseen.names().intersection(ready):
+                unseen.remove(name)
+
+    def _tell_clients(self, call: Call, cluster: Record, change: str, seconds: float) -> None:
+        if call.additions.is_reported:
+            self._unseen(cluster).add(change, seconds)
+
+    def _unseen(self, cluster: Record) -> UnseenChanges:
+        return UnseenChanges(self.homes.folder(cluster["ClusterId"]))
