@@ -81,6 +81,7 @@ class ForwardingSession(Session, ABC):
     find = forward(Session.find)
     revision = forward(Session.revision)
     labels = forward(Session.labels)
+    public_labels = forward(Session.public_labels)
     attributes = forward(Session.attributes)
     info = forward(Session.info)
 

@@ -63,10 +63,17 @@ class KeySearch(Part):
 
         ``after`` is the last label of the previous page, or empty to begin.
         """
+        return self._label_page(after, of_public_keys=False)
+
+    def public_labels(self, after: str) -> list[str]:
+        """Like :meth:`labels`, for public keys."""
+        return self._label_page(after, of_public_keys=True)
+
+    def _label_page(self, after: str, *, of_public_keys: bool) -> list[str]:
         with self._context.audit_refusals(Opcode.FIND_OBJECTS):
             found = self._search(
                 self._context.viewer(),
-                lambda obj: obj.label > after and obj.object_class is not ObjectClass.PUBLIC_KEY,
+                lambda obj: obj.label > after and (obj.object_class is ObjectClass.PUBLIC_KEY) == of_public_keys,
             )
         labels = sorted({obj.label for obj in found})
         sizes = accumulate(len(label.encode()) for label in labels)

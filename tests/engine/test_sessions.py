@@ -45,6 +45,7 @@ def test_labels_are_returned_sorted_and_in_pages(session, bob, monkeypatch):
     new_aes(bob, LABEL="bob's", TOKEN=True)
     assert session.labels("") == ["a", "pair", "twice", "\U0001f511"]
     assert session.labels("\U0001f511") == []
+    assert session.public_labels("pair") == ["public"]
     monkeypatch.setattr(key_search, "_MAX_LABEL_BYTES", 6)
     assert [session.labels(""), session.labels("pair")] == [["a", "pair"], ["twice"]]
 

@@ -32,6 +32,7 @@ def test_every_fact_holds(tmp_path: Path) -> None:
         ("ecdsa-p1363", "NoP1363Format"),
         ("key-without-label", "KeyWithoutLabel"),
         ("ml-dsa-import", ""),
+        ("one-label-for-a-pair", "PairWithOneLabel"),
         ("software-key-in-init", ""),
     ]
 

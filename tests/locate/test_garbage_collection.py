@@ -13,7 +13,8 @@ from short_lived import QUICK_START
 from bridge.jvm import find_jdk, jar_path
 
 ANSWERS = {"attributes": {"CLASS": 4, "KEY_TYPE": 31, "VALUE_LEN": 32}, "export": bytes(32), "random": bytes(9)}
-ANSWERS |= {"generateKey": 1, "importForUse": 1, "importKey": 1, "find": [], "labels": [], "revision": "1"}
+ANSWERS |= {"generateKey": 1, "importForUse": 1, "importKey": 1, "find": [], "revision": "1"}
+ANSWERS |= {"labels": [], "publicLabels": []}
 COMPILED = ("io/hsmbridge/*", "java/security/*", "javax/crypto/*")
 
 

@@ -19,6 +19,7 @@ _METHODS = {
     "find": "find",
     "revision": "revision",
     "labels": "labels",
+    "publicLabels": "public_labels",
     "attributes": "attributes",
 }
 """The methods of a session by those of the contract."""

@@ -69,9 +69,22 @@ def plain_ecdh(provider: Any) -> None:
 
 
 def set_twice(provider: Any) -> None:
-    pair, store = new_ec_pair(provider, LABEL="twice"), load_store(provider)
+    key = secret_key(provider, bytes(32), LABEL="twice")
+    store = load_store(provider)
     for _ in range(2):
-        store.setKeyEntry("twice", pair.getPrivate(), None, chain_for(pair.getPublic()))
+        store.setKeyEntry("twice", key, None, None)
+
+
+def certificate_as_public_key(provider: Any) -> None:
+    pair = new_ec_pair(provider, "taken", LABEL="other")
+    load_store(provider).setCertificateEntry("taken", chain_for(pair.getPublic())[0])
+
+
+def certificate_of_pair(provider: Any) -> None:
+    pair = new_ec_pair(provider, "both", LABEL="both")
+    store = load_store(provider)
+    store.setKeyEntry("both", pair.getPrivate(), None, chain_for(pair.getPublic()))
+    store.getCertificate("both")
 
 
 def pair_by_label(provider: Any) -> None:
@@ -150,7 +163,8 @@ CASES = [
         KEYSTORE_ERROR,
         'The given alias "new" does not match label ""',
     ),
-    Case("entry-twice", set_twice, KEYSTORE_ERROR),
+    Case("entry-twice", set_twice),
+    Case("alias-of-public-key", certificate_as_public_key, KEYSTORE_ERROR),
     Case("ecdh-plain-key", plain_ecdh, INVALID_KEY),
     Case(
         "software-key-in-init",
@@ -227,7 +241,13 @@ CASES = [
             )
         ),
     ),
-    Case("one-label-for-a-pair", pair_by_label),
+    Case(
+        "one-label-for-a-pair",
+        pair_by_label,
+        "java.security.UnrecoverableKeyException",
+        "KeyStore should return only one key for the provided alias both",
+    ),
+    Case("one-label-for-a-pair", certificate_of_pair, f"{EXCEPTIONS}.InternalException"),
 ]
 
 
@@ -258,6 +278,16 @@ def test_addition_is_recorded_and_refused_if_aws_refuses_it(jvm, providers, case
         else:
             case.program(provider)
     assert [use.name for use in uses] == [case.name]
+
+
+def test_renewing_a_chain_is_not_an_addition(jvm, providers):
+    provider = providers("true")
+    pair = new_ec_pair(provider, LABEL="web")
+    store = load_store(provider)
+    with recording(jvm.home) as uses:
+        for name in ("first", "renewed"):
+            store.setKeyEntry("web", pair.getPrivate(), None, chain_for(pair.getPublic(), name))
+    assert uses == []
 
 
 def test_bouncycastle_spec_is_recorded(jvm, providers, classes):

@@ -41,6 +41,21 @@ def test_get_instance_accepts_every_spelling(account):
         assert store.size() >= 0
 
 
+def test_ed25519_keys_are_ec_keys(account, store):
+    edwards = generate("Ed25519", account.provider, 255).getPrivate()
+    nist = generate("EC", account.provider).getPrivate()
+    instance("KeyGenerator", "AES", account.provider).generateKey()
+    generate("RSA", account.provider)
+
+    def private_keys(key_type: str, **more: Any) -> list[Any]:
+        private = choice("ObjectClassType", "PRIVATE_KEY")
+        return list(store.getKeys(attributes(KEY_TYPE=choice("KeyType", key_type), OBJECT_CLASS=private, **more)))
+
+    assert private_keys("EC") == [edwards, nist]
+    assert private_keys("EC", EC_PARAMS=java(f"{ATTRIBUTES}.EcParams").EC_CURVE_ED25519) == [edwards]
+    assert private_keys("EC_EDWARDS") == [edwards]
+
+
 def test_other_types_and_providers_are_refused(account):
     with refused(KEYSTORE_ERROR, "No registered provider", "PKCS12"):
         java(STORE).getInstance("PKCS12")

@@ -1,15 +1,21 @@
 """The CloudHSM KeyStore: keys by label from the HSM, certificates from the file."""
 
+import re
+import shlex
 import time
+from collections.abc import Callable
 from typing import Any
 
 import pytest
+from cli import command
 from engine.keys import new_aes, new_pair
 
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
+from bridge.engine.attributes import ObjectClass
 from provider.certificates import authority, chain_for, java_certificate
 from provider.conftest import PASSWORD, Account
-from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, refused, sign
+from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, public_key, refused, sign
+from provider.maps import new_ec_pair
 
 
 @pytest.fixture
@@ -47,6 +53,48 @@ def test_empty_keystore_shows_the_keys_of_the_hsm(account):
     assert store.containsAlias("pair")
     assert store.entryInstanceOf("secret", entry_class("SecretKeyEntry"))
     assert store.entryInstanceOf("pair", entry_class("PrivateKeyEntry"))
+
+
+def test_public_key_has_an_alias(account):
+    pair = new_ec_pair(account.provider, "a public key", LABEL="its private key")
+    store = account.store()
+
+    assert list(store.aliases()) == ["its private key", "a public key"]
+    assert store.size() == 2
+    assert store.containsAlias("a public key")
+    assert store.isKeyEntry("a public key")
+    assert not store.isCertificateEntry("a public key")
+    assert store.getKey("a public key", None).equals(pair.getPublic())
+    assert store.getEntry("a public key", None) is not None
+    assert store.getCertificate("a public key") is None
+    assert store.getCertificateChain("a public key") is None
+    assert abs(store.getCreationDate("a public key").getTime() / 1000 - time.time()) < 60
+    for kind in ("PrivateKeyEntry", "SecretKeyEntry", "TrustedCertificateEntry"):
+        assert not store.entryInstanceOf("a public key", entry_class(kind))
+    with refused(KEYSTORE_ERROR, "never destroys HSM keys"):
+        store.deleteEntry("a public key")
+
+
+def test_certificate_keeps_an_alias_that_a_public_key_has_too(account, store):
+    new_ec_pair(account.provider, "root", LABEL="private")
+
+    assert store.isCertificateEntry("root")
+    assert not store.isKeyEntry("root")
+    assert store.getEntry("root", None).getTrustedCertificate() is not None
+
+    store.deleteEntry("root")
+    assert store.isKeyEntry("root")
+
+
+@pytest.mark.parametrize("algorithm", ["SunX509", "PKIX"])
+def test_key_managers_pass_over_public_keys(account, store, algorithm):
+    for number, label in enumerate(("alone", "twice", "twice")):
+        new_ec_pair(account.provider, label, LABEL=f"private {number}")
+
+    factory = java("javax.net.ssl.KeyManagerFactory").getInstance(algorithm)
+    factory.init(store, chars(""))
+    (alias,) = factory.getKeyManagers()[0].getServerAliases("EC", None)
+    assert str(alias).endswith("signer")
 
 
 def test_key_without_certificate_is_not_an_entry(account):
@@ -142,10 +190,31 @@ def test_suggested_commands_are_quoted_for_a_shell(account, store):
     new_aes(account.session, LABEL=label, TOKEN=True)
     key = store.getKey(label, None)
     for work in (lambda: store.setKeyEntry("a b", key, None, None), lambda: store.deleteEntry(label)):
-        with refused(KEYSTORE_ERROR, r'"x; touch pwned\n\u001b[31m"', r"attr.label=$'x; touch pwned\x0a\x1b[31m'"):
+        with refused(KEYSTORE_ERROR, r'"x; touch pwned\n\u001b[31m"'):
             work()
     with refused(KEYSTORE_ERROR, "hsmbridge key set-attribute", "--value 'a b'"):
         store.setKeyEntry("a b", key, None, None)
+
+
+def test_suggested_commands_work_if_both_halves_have_the_label(jvm, account):
+    new_pair(account.session, LABEL="both", TOKEN=True)
+    store = account.store()
+    key = store.getKey("both", None)
+    (public,) = account.session.find({Attribute.CLASS: ObjectClass.PUBLIC_KEY})
+    account.session.set_attributes(public, {Attribute.LABEL: "both"})
+    chain = chain_for(public_key("EC", account.session.attributes(public)[Attribute.PUBLIC_KEY_INFO]))
+
+    def follow_advice(work: Callable[[], object]) -> None:
+        with refused(KEYSTORE_ERROR) as caught:
+            work()
+        (words,) = re.findall(r"`hsmbridge (.*?)`", str(caught.value.getMessage()))
+        command.answer(command.run(jvm.home, {"CLOUDHSM_PIN": f"{account.name}:{PASSWORD}"}, *shlex.split(words)))
+
+    follow_advice(lambda: store.setKeyEntry("new name", key, None, chain))
+    assert store.getKey("new name", None).equals(key)
+
+    follow_advice(lambda: store.deleteEntry("new name"))
+    assert not store.containsAlias("new name")
 
 
 def test_key_accepts_a_new_certificate_but_not_that_of_another_key(account, store, pair):
@@ -184,7 +253,7 @@ def test_duplicate_label_is_listed_once_and_get_key_refuses_it(account):
 def test_certificate_is_deleted_and_a_key_is_not(store):
     store.deleteEntry("root")
     assert aliases(store) == {"signer"}
-    with refused(KEYSTORE_ERROR, "never destroys HSM keys", "hsmbridge key delete", "destroy()"):
+    with refused(KEYSTORE_ERROR, "never destroys HSM keys", "with Destroyable.destroy()"):
         store.deleteEntry("signer")
     assert store.getCertificate("signer") is not None
 
@@ -252,9 +321,10 @@ def _unknown(*_: object) -> None:
 
 @pytest.mark.in_process("the engine is patched to answer like an older daemon")
 def test_older_daemon_is_asked_for_each_key(account, monkeypatch):
-    for method in ("revision", "labels"):
+    for method in ("revision", "labels", "public_labels"):
         monkeypatch.setattr(Session, method, _unknown)
     test_changes_by_others_are_visible_at_once(account)
+    test_public_key_has_an_alias(account)
 
 
 def test_changes_by_others_are_visible_at_once(account):

@@ -131,8 +131,8 @@ def test_software_key_is_imported_with_one_warning(account, capfd):
     printed = capfd.readouterr().err
     assert printed.count("\n") == 1
     assert printed.startswith('Warning: the key "moved" was generated in software')
-    assert "hsmbridge keytool" in printed
-    assert "-providerName CloudHSM" in printed
+    assert "-providerName" not in printed
+    assert "KeyPairGenerator, with the alias as its label" in printed
     assert account.token_keys() == []
     content = write(store)
     assert capfd.readouterr().err == ""

@@ -105,6 +105,7 @@ def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
         "importForUse": (CLEAR,),
         "find": ({"CLASS": int(ObjectClass.SECRET_KEY)},),
         "labels": ("",),
+        "publicLabels": ("",),
         "attributes": (aes,),
         "setAttributes": (aes, {"LABEL": "new label"}),
         "destroy": (doomed,),

@@ -76,6 +76,7 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "insert_masked": lambda s: s.insert_masked(b"no object"),
     "insert_masked_user": lambda s: s.insert_masked_user(b"no object", NO_APPROVAL),
     "labels": lambda s: s.labels("\U0010ffff"),
+    "public_labels": lambda s: s.public_labels("\U0010ffff"),
     "lineage": lambda s: s.lineage,
     "find": lambda s: s.find({A.LABEL: "of nobody"}),
     "generate_key": lambda s: s.generate_key(M.AES_KEY_GEN, {**AES, A.TOKEN: True}, ["nobody"], KeyQuorum(2, 2)),

@@ -78,7 +78,7 @@ class Tools:
     def make_signer(self, authority: Authority, alias: str = "signer") -> None:
         """Make an EC key and a CloudHSM keystore ``keys.p12`` with its certificates, without a JVM."""
         home, request, reply = Path(self.environment["HSMBRIDGE_HOME"]), self.folder / "csr", self.folder / "crt"
-        labels = ("--public-label", alias, "--private-label", alias, "--private-attributes", "sign=true")
+        labels = ("--public-label", f"{alias}:public", "--private-label", alias, "--private-attributes", "sign=true")
         pair = ("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", *labels)
         command.answer(command.run(home, command.ALICE, *pair))
         requested = command.run(home, command.ALICE, "certificate", "request", "--label", alias, "--out", request)

@@ -13,7 +13,10 @@ from tools.authority import write_trust
 from tools.conftest import STORE, STOREPASS
 
 IMPORTED = 'Warning: the key "moved" was generated in software and imported into the HSM'
-REMEDY = "Generate keys inside with `hsmbridge keytool`, or with `-providerName CloudHSM`."
+REMEDY = (
+    "To keep a key inside, generate it with `cloudhsm-cli` or with this provider's KeyPairGenerator, "
+    "with the alias as its label."
+)
 
 
 def test_entries_are_created_renamed_and_listed(tools, authority):

@@ -7,6 +7,7 @@ from cli import command
 from bridge.engine.additions.rows import Effect
 from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk
+from bridge.jvm.jdk import release
 from bridge.store.use_counts import read_uses
 from tools.conftest import STORE
 from tools.stock import stock_tools
@@ -50,6 +51,29 @@ def test_ec_keys_are_refused(tools, home, authority):
     assert used_additions(home) == {"keytool-ec"}
     tools.make_signer(authority, "curve")
     assert "keytool-ec" in strict.jarsigner(*STORE, tools.make_jar(), "curve", code=1)
+
+
+def test_ml_dsa_keys_are_not_generated(any_tools, home):
+    switch_check_off(home)
+    strict = any_tools.changed(HSMBRIDGE_AS_AWS="true")
+    output = strict.keytool("-genkeypair", "-alias", "pq", "-keyalg", "ML-DSA-65", "-dname", "CN=pq", *STORE, code=1)
+    assert strict.keys() == {}
+    if release(strict.jdk) >= 24:  # an older keytool refuses by itself
+        assert "keytool-ml-dsa" in output
+
+
+def test_ed25519_key_is_generated_and_signs(tools, home):
+    switch_check_off(home)
+    strict = tools.changed(HSMBRIDGE_AS_AWS="true")
+    strict.keytool("-genkeypair", "-alias", "edwards", "-keyalg", "Ed25519", "-dname", "CN=edwards", *STORE)
+    assert "jar signed" in strict.jarsigner(*STORE, tools.make_jar(), "edwards")
+
+
+def test_keytool_lists_public_keys(any_tools, authority):
+    any_tools.make_signer(authority, "a")
+    lines = [line for line in any_tools.keytool("-list", *STORE).splitlines() if "Entry" in line]
+    assert {line.split(",")[0] for line in lines} == {"a", "root", "a:public"}
+    assert "Alias name: a:public" in any_tools.keytool("-list", "-v", *STORE)
 
 
 def test_stock_keytool_is_strict_too(pristine_home):

@@ -161,6 +161,11 @@ public abstract class Engine {
     return call(Method.LABELS, MessageReader::texts, after);
   }
 
+  /** Like {@link #labels}, for public keys. */
+  public String[] publicLabels(String after) {
+    return call(Method.PUBLIC_LABELS, MessageReader::texts, after);
+  }
+
   /** Reads a key's attributes; secret values are never among them. */
   public Map<String, Object> attributes(long key) {
     return call(Method.ATTRIBUTES, MessageReader::template, key);

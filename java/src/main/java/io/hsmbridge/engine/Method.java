@@ -15,6 +15,7 @@ public enum Method {
   FIND("find", true),
   REVISION("revision", true),
   LABELS("labels", true),
+  PUBLIC_LABELS("publicLabels", true),
   ATTRIBUTES("attributes", true),
   SET_ATTRIBUTES("setAttributes", false),
   DESTROY("destroy", false),

@@ -6,6 +6,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.text.Quoting;
@@ -13,7 +14,10 @@ import java.security.Key;
 import java.security.UnrecoverableKeyException;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.KeySpec;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
 
 /** Finds keys of the HSM by their attributes or key reference. */
 public final class AttributeSearch {
@@ -52,7 +56,7 @@ public final class AttributeSearch {
       connection.useAddition("extra-members", "KeyType.EC_EDWARDS");
     }
     try {
-      return keysOf(connection.engine().find(AttributeTemplates.forSearch(attributes)));
+      return keysOf(find(AttributeTemplates.forSearch(attributes)));
     } catch (HsmException e) {
       RuntimeException refusal = ExceptionMapping.unchecked(e);
       if (refusal instanceof AttributeException) {
@@ -60,6 +64,18 @@ public final class AttributeSearch {
       }
       throw refusal;
     }
+  }
+
+  /** Finds Ed25519 keys as EC keys, as AWS does; the engine has a separate type for them. */
+  private long[] find(Map<String, Object> template) {
+    long[] found = connection.engine().find(template);
+    if (!Long.valueOf(Attributes.TYPE_EC).equals(template.get(Attributes.KEY_TYPE))) {
+      return found;
+    }
+
+    Map<String, Object> edwards = new HashMap<>(template);
+    AttributeTemplates.replaceEcWithEdwards(edwards);
+    return LongStream.concat(LongStream.of(found), LongStream.of(connection.engine().find(edwards))).sorted().toArray();
   }
 
   private List<Key> keysOf(long... handles) {

@@ -1,6 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.JvmEnvironment;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.text.Quoting;
@@ -12,12 +13,14 @@ import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.KeyStoreSpi;
 import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.UnrecoverableKeyException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.Date;
 import java.util.Enumeration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,11 +28,14 @@ import java.util.function.Supplier;
 import javax.crypto.SecretKey;
 
 /**
- * The keystore {@code CloudHSM}: private and secret keys of the HSM by their labels, and certificates from a file.
+ * The keystore {@code CloudHSM}: the keys of the HSM by their labels, and certificates from a file.
  *
  * <p>Passwords protect only the file. Changes that other programs make to keys are visible at the next call.
  */
 public final class HsmKeyStoreSpi extends KeyStoreSpi {
+
+  /** The entry of a public key, for which the JCA has no class. */
+  private record PublicKeyEntry(PublicKey key) implements KeyStore.Entry {}
 
   private final Connection connection;
   private final KeyStoreAliasLookup keys;
@@ -74,25 +80,38 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Enumeration<String> engineAliases() {
-    Set<String> aliases = new TreeSet<>(unchecked(keys::labels));
-    aliases.addAll(certificates.aliases());
-    return Collections.enumeration(aliases);
+    return Collections.enumeration(aliases());
   }
 
   @Override
   public int engineSize() {
-    Set<String> labels = unchecked(keys::labels);
-    return labels.size() + (int) certificates.aliases().stream().filter(alias -> !labels.contains(alias)).count();
+    return aliases().size();
+  }
+
+  /** Lists public keys last, because Tomcat and others take the first key entry if no alias is configured. */
+  private Set<String> aliases() {
+    KeyStoreAliasLookup.Labels labels = unchecked(keys::labels);
+    Set<String> sorted = new TreeSet<>(labels.ofPrivateAndSecretKeys());
+    sorted.addAll(certificates.aliases());
+
+    Set<String> aliases = new LinkedHashSet<>(sorted);
+    aliases.addAll(labels.ofPublicKeys());
+    return aliases;
   }
 
   @Override
   public boolean engineContainsAlias(String alias) {
-    return !certificates.chain(alias).isEmpty() || !find(alias).isEmpty();
+    return !certificates.chain(alias).isEmpty() || !withLabel(alias).isEmpty();
   }
 
+  /**
+   * A public key is a key entry if nothing else has its alias. All users see all public keys, and JSSE reads every key
+   * entry: two public keys of others with one label must not stop it.
+   */
   @Override
   public boolean engineIsKeyEntry(String alias) {
-    return !find(alias).isEmpty();
+    List<KeyStoreEntry> all = withLabel(alias);
+    return all.stream().anyMatch(key -> !key.isPublicKey()) || all.size() == 1 && certificates.chain(alias).isEmpty();
   }
 
   @Override
@@ -113,31 +132,41 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Key engineGetKey(String alias, char[] password) throws UnrecoverableKeyException {
-    List<KeyStoreEntry> all = unchecked(() -> keys.keys(alias));
+    List<KeyStoreEntry> all = withLabel(alias);
     List<KeyStoreEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
-    // A label may belong to a public key only, which is not an entry, but getKey returns it.
     List<KeyStoreEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
       throw new UnrecoverableKeyException(
-          "KeyStore should return only one key for the provided alias " + Quoting.printable(alias) + ", but "
-              + found.size() + " keys in the HSM have this label. Give each its own: `hsmbridge keys` lists them, and"
+          onlyOneKey(alias) + ", but " + found.size() + " keys in the HSM have this label. Give each its own:"
+              + " `hsmbridge keys` lists them, and"
               + " `hsmbridge key set-attribute --filter key-reference=0x… --name label --value NEW` renames one.");
     }
-    if (all.size() > 1) {
+    if (all.size() > 1 && JvmEnvironment.TOOL.isEmpty()) {
+      connection.useAddition(
+          "one-label-for-a-pair", "", e -> new UnrecoverableKeyException(onlyOneKey(alias) + ". " + e.getMessage()));
+    } else if (all.size() > 1) {
+      // Unchecked, because the tools report an UnrecoverableKeyException as a wrong password.
       connection.useAddition("one-label-for-a-pair", "");
     }
+
     Key key = found.isEmpty() ? null : unchecked(() -> found.get(0).key(connection));
-    // Unchecked, because the tools report an UnrecoverableKeyException as a wrong password.
     setter.reportEcInTool(key, ExceptionMapping::unchecked);
     return key;
+  }
+
+  private static String onlyOneKey(String alias) {
+    return "KeyStore should return only one key for the provided alias " + Quoting.printable(alias);
   }
 
   /** Ignores the protection, because the HSM controls access to keys. */
   @Override
   public KeyStore.Entry engineGetEntry(String alias, KeyStore.ProtectionParameter protection)
       throws KeyStoreException, UnrecoverableKeyException {
-    Key key = find(alias).isEmpty() ? null : engineGetKey(alias, null);
+    Key key = engineIsCertificateEntry(alias) ? null : engineGetKey(alias, null);
     Certificate[] chain = engineGetCertificateChain(alias);
+    if (key instanceof PublicKey publicKey) {
+      return new PublicKeyEntry(publicKey);
+    }
     if (key instanceof SecretKey) {
       return new KeyStore.SecretKeyEntry((SecretKey) key);
     }
@@ -176,7 +205,13 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   public Certificate engineGetCertificate(String alias) {
     List<KeyStoreEntry> found = find(alias);
     List<Certificate> chain = found.isEmpty() ? certificates.chain(alias) : chainOf(alias, found);
-    return chain.isEmpty() ? null : chain.get(0);
+    if (chain.isEmpty()) {
+      return null;
+    }
+    if (!found.isEmpty() && withLabel(alias).size() > 1) {
+      connection.useAddition("one-label-for-a-pair", "");
+    }
+    return chain.get(0);
   }
 
   @Override
@@ -186,7 +221,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Date engineGetCreationDate(String alias) {
-    List<KeyStoreEntry> found = find(alias);
+    List<KeyStoreEntry> found = keysOfEntry(alias);
     if (!found.isEmpty()) {
       return found.get(0).created();
     }
@@ -228,20 +263,34 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public void engineDeleteEntry(String alias) throws KeyStoreException {
-    List<KeyStoreEntry> found = find(alias);
+    List<KeyStoreEntry> found = keysOfEntry(alias);
     List<Certificate> inFile = certificates.chain(alias);
     boolean certificateOfNoKey = !inFile.isEmpty() && found.stream().noneMatch(key -> key.isCertifiedBy(inFile));
     if (!found.isEmpty() && !certificateOfNoKey) {
+      KeyStoreEntry key = found.get(0);
+      // A command does not see the session keys of a program.
+      String command = key.isPersistent() ? "`hsmbridge key delete " + key.filter() + "`, or with " : "";
       throw new KeyStoreException(
-          "The keystore never destroys HSM keys. Remove \"" + Quoting.printable(alias) + "\" with `hsmbridge key delete"
-              + " --filter attr.label=" + Quoting.forShell(alias)
-              + "`, or with Destroyable.destroy() of the key object.");
+          "The keystore never destroys HSM keys. Remove \"" + Quoting.printable(alias) + "\" with " + command
+              + "Destroyable.destroy() of the key object.");
     }
     certificates.put(alias, false, List.of());
   }
 
+  /** Returns the private and secret keys with a label. */
   private List<KeyStoreEntry> find(String alias) {
     return unchecked(() -> keys.find(alias));
+  }
+
+  private List<KeyStoreEntry> withLabel(String alias) {
+    return unchecked(() -> keys.keys(alias));
+  }
+
+  /** Returns the private and secret keys with a label or, if nothing else has the alias, the public keys. */
+  private List<KeyStoreEntry> keysOfEntry(String alias) {
+    List<KeyStoreEntry> all = withLabel(alias);
+    List<KeyStoreEntry> others = all.stream().filter(key -> !key.isPublicKey()).toList();
+    return others.isEmpty() && certificates.chain(alias).isEmpty() ? all : others;
   }
 
   /** Finds a key's chain under its label or, since keys can be renamed, under any other alias. */

@@ -12,16 +12,18 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Function;
 
 /** Finds keys by label for a keystore. Caches the last result until the revision of the HSM's keys changes. */
 final class KeyStoreAliasLookup {
 
-  private record Labels(String revision, Set<String> names) {}
+  /** The labels of the HSM's keys at one revision, sorted; a pair's label may be in both sets. */
+  record Labels(String revision, Set<String> ofPrivateAndSecretKeys, Set<String> ofPublicKeys) {}
 
   private record Search(String revision, String label, List<KeyStoreEntry> keys) {}
 
   private final Connection connection;
-  private volatile Labels labels = new Labels("", Set.of());
+  private volatile Labels labels = new Labels("", Set.of(), Set.of());
   private volatile Search lastSearch = new Search("", "", List.of());
 
   KeyStoreAliasLookup(Connection connection) {
@@ -33,30 +35,34 @@ final class KeyStoreAliasLookup {
     return keys(label).stream().filter(key -> !key.isPublicKey()).toList();
   }
 
-  /** Returns the labels of all private and secret keys. */
-  Set<String> labels() {
+  /** Returns the labels of all keys that the user sees. */
+  Labels labels() {
     Engine engine = connection.engine();
     // Read before the labels, so that the next call notices changes that happen meanwhile.
     String revision = revision(engine);
     Labels cached = labels;
     if (!cached.revision.equals(revision)) {
-      cached = new Labels(revision, read(engine));
+      cached = new Labels(revision, read(engine, false), read(engine, true));
       labels = cached;
     }
-    return cached.names;
+    return cached;
   }
 
-  private static Set<String> read(Engine engine) {
+  private static Set<String> read(Engine engine, boolean ofPublicKeys) {
+    Function<String, String[]> pageAfter = ofPublicKeys ? engine::publicLabels : engine::labels;
     Set<String> names = new TreeSet<>();
     try {
-      String[] next = engine.labels("");
+      String[] next = pageAfter.apply("");
       while (next.length > 0) {
         Collections.addAll(names, next);
-        next = engine.labels(next[next.length - 1]);
+        next = pageAfter.apply(next[next.length - 1]);
       }
     } catch (HsmException e) {
       requireOlderDaemon(e);
-      search(engine, Map.of()).stream().filter(key -> !key.isPublicKey()).map(KeyStoreEntry::label).forEach(names::add);
+      Map<String, Object> template = ofPublicKeys ? Map.of(Attributes.CLASS, Attributes.CLASS_PUBLIC_KEY) : Map.of();
+      search(engine, template).stream()
+          .filter(key -> key.isPublicKey() == ofPublicKeys)
+          .forEach(key -> names.add(key.label()));
       names.remove("");
     }
     return Collections.unmodifiableSet(names);
@@ -71,7 +77,7 @@ final class KeyStoreAliasLookup {
     }
   }
 
-  /** Rethrows any refusal except that of an older daemon, which has neither {@code revision} nor {@code labels}. */
+  /** Rethrows any refusal except that of an older daemon, which lacks the method. */
   private static void requireOlderDaemon(HsmException refusal) {
     if (refusal.code() != ReturnCodes.ARGUMENTS_BAD) {
       throw refusal;

@@ -54,6 +54,11 @@ record KeyStoreEntry(long handle, Map<String, Object> attributes) {
     return Values.flag(attributes, Attributes.TOKEN);
   }
 
+  /** Returns the option that selects this key in a command; a label may select several. */
+  String filter() {
+    return String.format("--filter key-reference=0x%016x", handle);
+  }
+
   Date created() {
     return new Date(Values.number(attributes, Attributes.CREATED));
   }

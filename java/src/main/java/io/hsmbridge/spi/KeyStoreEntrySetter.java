@@ -88,16 +88,22 @@ final class KeyStoreEntrySetter {
     }
   }
 
+  /** Refuses an alias in use; that of a public key only in the strict mode. */
   void requireFree(String alias) throws KeyStoreException {
+    boolean isOfPublicKey;
     try {
       if (!keys.find(alias).isEmpty()) {
         throw inUse(alias, "a key in the HSM");
       }
+      isOfPublicKey = !keys.keys(alias).isEmpty();
     } catch (HsmException e) {
       throw ExceptionMapping.keyStore(e);
     }
     if (!certificates.chain(alias).isEmpty()) {
       throw inUse(alias, "a certificate");
+    }
+    if (isOfPublicKey) {
+      connection.useAddition("alias-of-public-key", "", KeyStoreEntrySetter::toKeyStoreException);
     }
   }
 
@@ -107,19 +113,24 @@ final class KeyStoreEntrySetter {
     String label = entry.label();
     if (label.isEmpty()) {
       requireFree(alias);
+      reportMlDsaInKeytool(key);
       String addition = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
       connection.useAddition(addition, Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
       key.relabel(alias);
     } else if (!label.equals(alias)) {
+      // A command does not see the session keys of a program.
+      String other =
+          entry.isPersistent()
+              ? "rename it with `hsmbridge key set-attribute " + entry.filter() + " --name label --value "
+                  + Quoting.forShell(alias) + "`."
+              : "generate it with the alias as its label.";
       throw new KeyStoreException(
           "The given alias \"" + Quoting.printable(alias) + "\" does not match label \"" + Quoting.printable(label)
-              + "\". A key's alias is its label; rename it with `hsmbridge key set-attribute --filter attr.label="
-              + Quoting.forShell(label) + " --name label --value " + Quoting.forShell(alias) + "`.");
+              + "\". Use the key's label as the alias, or " + other);
     } else {
       requireOnly(alias, entry);
-      // With AWS too, keytool replaces the chain when it imports a CA's reply.
-      boolean wasSet = toPersist.contains(key.handle()) || !certificates.chain(alias).isEmpty();
-      if (wasSet && !JvmEnvironment.TOOL.equals("keytool")) {
+      // A private key may get a new chain: keytool makes the same call when it imports a CA's reply.
+      if (!entry.isPrivateKey() && toPersist.contains(key.handle())) {
         connection.useAddition("entry-twice", Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
       }
     }
@@ -147,6 +158,7 @@ final class KeyStoreEntrySetter {
 
   private void importKey(String alias, Key key, Certificate[] chain) throws KeyStoreException {
     requireFree(alias);
+    reportMlDsaInKeytool(key);
     Engine engine = connection.engine();
     long handle;
     try {
@@ -163,9 +175,17 @@ final class KeyStoreEntrySetter {
     toPersist.add(handle);
     System.err.println(
         "Warning: the key \"" + Quoting.printable(alias) + "\" was generated in software and imported into the HSM, so"
-            + " it has existed outside of it. Generate keys inside with `hsmbridge keytool`"
-            // keytool uses that option only for key pairs.
-            + (key instanceof PrivateKey ? ", or with `-providerName CloudHSM`." : "."));
+            + " it has existed outside of it. To keep a key inside, generate it with `cloudhsm-cli` or with this"
+            + " provider's " + (key instanceof PrivateKey ? "KeyPairGenerator" : "KeyGenerator")
+            + ", with the alias as its label.");
+  }
+
+  /** Reports a new ML-DSA key: AWS imports none, and its keytool imports every key that it generates. */
+  private void reportMlDsaInKeytool(Key key) throws KeyStoreException {
+    if (JvmEnvironment.TOOL.equals("keytool")
+        && Long.valueOf(Attributes.TYPE_ML_DSA).equals(SoftwareKeys.PAIR_TYPES.get(key.getAlgorithm()))) {
+      connection.useAddition("keytool-ml-dsa", "", KeyStoreEntrySetter::toKeyStoreException);
+    }
   }
 
   private static KeyStoreException toKeyStoreException(HsmException refusal) {
