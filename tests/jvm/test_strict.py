@@ -3,6 +3,7 @@
 import platform
 from pathlib import Path
 
+import pytest
 from server.daemon import running
 from short_lived import QUICK_START
 
@@ -29,6 +30,13 @@ def test_option_makes_a_hosted_program_strict(runner, home, classes):
     ran = runner.bridge("java", "--as-aws", *QUICK_START, "-cp", str(classes), "Additions", "127.0.0.1")
     assert ran.stdout.startswith(REFUSAL), ran.stderr
     assert additions(home) == {USE, Use("wrong-address")}
+
+
+@pytest.mark.parametrize(("ending", "is_named"), [("none", True), ("reset", False)])
+def test_open_operations_are_named_without_the_limits(runner, home, classes, ending, is_named):
+    ran = runner.bridge("java", *QUICK_START, "-cp", str(classes), "OpenOperations", ending)
+    assert ran.stdout == "1100\n", ran.stderr
+    assert ("open-operations" in {use.name for use in read_uses(home)}) is is_named
 
 
 def test_program_without_the_provider_uses_no_addition(home):

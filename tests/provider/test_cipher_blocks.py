@@ -195,3 +195,9 @@ def test_mode_without_a_padding_never_becomes_ecb():
     # Newer JDKs refuse the name themselves.
     with pytest.raises((java(INVALID_KEY), java(NO_ALGORITHM))):
         cipher("AES/CBC/ ", ENCRYPT, secret(noise(16)))
+
+
+def test_offset_beyond_the_output_is_a_short_buffer():
+    one = cipher("AES/ECB/NoPadding", ENCRYPT, secret(noise(16)))
+    with refused("javax.crypto.ShortBufferException"):
+        one.doFinal(bytes(16), 0, 16, bytes(4), 9)

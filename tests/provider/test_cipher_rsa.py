@@ -136,8 +136,8 @@ def test_bad_ciphertext_is_refused_and_the_cipher_stays_usable(pairs):
     good = encrypt(OAEP[2], pairs["RSA"].getPublic(), b"data")
     with refused(BAD_PADDING):
         one.doFinal(bytes(256))
-    for length in (0, 255, 257):
-        with refused(BLOCK_SIZE, "256 bytes"):
+    for length, exception in ((0, BAD_PADDING), (255, BAD_PADDING), (257, BLOCK_SIZE)):
+        with refused(exception, "256 bytes"):
             one.doFinal(bytes(length))
     assert bytes(one.doFinal(good)) == b"data"
 

@@ -164,10 +164,13 @@ def members(loaded: Any) -> set[str]:
     simple = str(loaded.getSimpleName())
     found = {str(field.getName()) for field in loaded.getDeclaredFields() if is_public(field)}
     for constructor in loaded.getDeclaredConstructors():
-        if is_public(constructor):
+        # Programs have no connection to create a key with.
+        if is_public(constructor) and not describe(constructor).startswith("(Connection"):
             found.add(f"{simple}{describe(constructor)}")
     # Programs have no engine to call the last one with.
     hidden = {"equals", "hashCode", "toString", "derivation", *(("values", "valueOf") if loaded.isEnum() else ())}
+    if java("java.security.Key").class_.isAssignableFrom(loaded):
+        return found  # programs call the methods of JCA's interfaces
     for method in loaded.getMethods():
         if is_ours(method.getDeclaringClass()) and not method.isSynthetic() and str(method.getName()) not in hidden:
             found.add(f"{method.getName()}{describe(method)}")

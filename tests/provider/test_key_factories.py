@@ -10,7 +10,19 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from engine.keys import private_info, public_info, software_rsa
 from engine.odd_encodings import certificate, odd_keys
 
-from provider.jca import DATA, HSM, INVALID_KEY, INVALID_SPEC, instance, java, public_key, refused, sign, verifies
+from provider.jca import (
+    DATA,
+    EXCEPTIONS,
+    HSM,
+    INVALID_KEY,
+    INVALID_SPEC,
+    instance,
+    java,
+    public_key,
+    refused,
+    sign,
+    verifies,
+)
 from provider.maps import all_keys, attributes, big_endian, choice, clear_extraction, curve, jbytes, null
 
 SPECS = "java.security.spec"
@@ -89,7 +101,8 @@ def test_rsa_keys_are_imported_from_attributes(jvm):
 def test_rsa_key_with_a_missing_part_is_refused(jvm, missing):
     parts = {name: big_endian(number) for name, number in rsa_parts(software_rsa()).items() if name != missing}
     text = "Attributes being specified are incomplete: Incomplete template"
-    with refused(INVALID_SPEC, text, missing):
+    exception = f"{EXCEPTIONS}.AttributeException" if missing == "PRIVATE_EXPONENT" else INVALID_SPEC
+    with refused(exception, text, missing):
         factory("RSA").generatePrivate(attributes(**parts))
 
 

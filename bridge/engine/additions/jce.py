@@ -16,7 +16,8 @@ ROWS = (
         evidence=Evidence.SEEN,
         use="signs or verifies with `…withECDSAinP1363Format`",
         at_aws=_NO_ALGORITHM,
-        remedy="Use `…withECDSA`, and convert its DER",
+        remedy="Use `…withECDSA`, and convert its DER. If your program falls back to that, test it in the strict mode",
+        source=_LISTED,
         fact="java/NoP1363Format.java",
         text="no such algorithm: {} for provider CloudHSM",
     ),
@@ -82,6 +83,7 @@ ROWS = (
         use="uses ECDH without a KDF while that is disabled",
         at_aws="refused",
         remedy="Use a KDF, or `--enable-ecdh-without-kdf` with `hsmbridge configure` and `configure-jce`",
+        source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/84",
         fact="java/EcdhWithoutKdf.java",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
     ),
@@ -100,6 +102,7 @@ ROWS = (
         use="uses `HkdfParameterSpec`",
         at_aws=_NO_CLASS,
         remedy="Use `AesCmacKdfParameterSpec`",
+        source=_LISTED,
     ),
     Addition(
         name="hmac-kdf",
@@ -108,6 +111,7 @@ ROWS = (
         use="uses `HmacKdfParameterSpec`",
         at_aws=_NO_CLASS,
         remedy="Use `AesCmacKdfParameterSpec`, or the KDF of PKCS#11",
+        source=_LISTED,
     ),
     Addition(
         name="unwrap-spec",

@@ -1,5 +1,5 @@
 // A new AES key requires the attribute SIZE.
-// Source: documented, AWS's sample SymmetricKeys; the exception is that of JCA
+// Source: inferred, AWS's sample SymmetricKeys always gives SIZE; the exception is that of JCA
 // Prints: InvalidAlgorithmParameterException…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import javax.crypto.KeyGenerator;

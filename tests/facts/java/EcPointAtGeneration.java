@@ -1,5 +1,5 @@
 // A new key pair does not accept EC_POINT, because the HSM computes it.
-// Source: seen, issue of aws-samples/aws-cloudhsm-jce-examples
+// Source: seen, https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/78, which does not say which call throws
 // Prints: …AddAttributeException: Unsupported Attribute…
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

@@ -1,5 +1,5 @@
 // ECDH without a key derivation function is disabled.
-// Source: seen, client SDK 5.18.1 without --enable-ecdh-without-kdf
+// Source: seen, issue 84 of aws-samples/aws-cloudhsm-jce-examples, and the PKCS#11 library of client SDK 5.18.1
 // Prints: …Exception…
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;

@@ -1,5 +1,5 @@
 // Ed25519 is supported, except in FIPS mode. A signature has 64 bytes.
-// Source: documented, user guide, "Supported key types for JCE provider"; the generator's name is inferred
+// Source: documented, user guide, "Supported mechanisms for JCE provider"
 // Prints: 64
 // Prints in FIPS mode: …Exception…
 import java.security.KeyPairGenerator;

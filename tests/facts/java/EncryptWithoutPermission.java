@@ -1,5 +1,5 @@
 // A key without ENCRYPT does not encrypt.
-// Source: inferred from what was seen of keys without SIGN
+// Source: inferred from the message in issue 69 of aws-samples/aws-cloudhsm-jce-examples
 // Prints: KeyUsageException: An attempt has been made to use a key for a cryptographic purpose…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;

@@ -1,6 +1,6 @@
 // An imported RSA private key needs all its numbers, PRIVATE_EXPONENT too.
-// Source: seen, issue of aws-samples/aws-cloudhsm-jce-examples
-// Prints: InvalidKeySpecException…AttributeException…Incomplete template…
+// Source: seen, https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/57; pull request 58 has the cause
+// Prints: AttributeException: Attributes being specified are incomplete: Incomplete template…
 import static com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute.*;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;

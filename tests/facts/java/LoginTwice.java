@@ -1,5 +1,5 @@
 // A program cannot log in explicitly when HSM_USER and HSM_PASSWORD are set.
-// Source: seen, issue 26 of aws-samples/aws-cloudhsm-jce-examples
+// Source: seen, https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/26
 // Prints: IllegalStateException: Explict login unavailable using system credentials.…
 import java.security.AuthProvider;
 import java.security.Security;

@@ -1,5 +1,5 @@
 // A key without SIGN cannot compute an HMAC.
-// Source: inferred from what was seen of signatures
+// Source: inferred from the message in issue 69 of aws-samples/aws-cloudhsm-jce-examples
 // Prints: KeyUsageException…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;

@@ -1,5 +1,5 @@
 // The signature algorithm is named ML-DSA for all parameter sets. An ML-DSA-65 signature has 3309 bytes.
-// Source: documented, AWS's sample MldsaOperationsRunner, and FIPS 204
+// Source: documented, user guide, "Supported mechanisms for JCE provider", and FIPS 204
 // Prints: 3309
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;

@@ -1,5 +1,5 @@
 // ECDSA signatures are DER only: the P1363 format is not supported.
-// Source: seen, client SDK 5.17.1
+// Source: documented, user guide, "Supported mechanisms for JCE provider"; the message is that of JCA
 // Prints: NoSuchAlgorithmException: no such algorithm: NONEwithECDSAinP1363Format for provider CloudHSM…
 
 import java.security.Signature;

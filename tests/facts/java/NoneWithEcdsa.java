@@ -1,5 +1,5 @@
 // NONEwithECDSA signs a digest that the program computed.
-// Source: seen, client SDK 5.17.1
+// Source: documented, user guide, "Supported mechanisms for JCE provider"
 // Prints: true
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;

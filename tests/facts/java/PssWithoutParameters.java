@@ -1,5 +1,5 @@
 // RSASSA-PSS needs parameters; SHA256withRSA/PSS does not.
-// Source: documented, AWS's sample RSAOperationsRunner; the exception is that of JCA
+// Source: inferred, AWS's sample RSAOperationsRunner shows the first half; the second is as in the JDK
 // Prints: 256, SignatureException…
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;

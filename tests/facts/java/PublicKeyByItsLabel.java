@@ -1,5 +1,5 @@
 // A keystore finds a public key by its own label.
-// Source: seen, client SDK 5.17.1
+// Source: seen, https://github.com/besu-eth/besu-hsm-plugin/blob/main/docs/aws-CloudHSM/2QBFTSetup-JCE.md
 // Prints: X.509
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

@@ -1,5 +1,5 @@
 // The public exponent of a new RSA key is 65537 or more.
-// Source: documented, user guide, "Supported key types for JCE provider"; the exception is that of JCA
+// Source: inferred from the attributes of cloudhsm-cli, whose exponent is at least 65537
 // Prints: InvalidAlgorithmParameterException…
 import java.security.KeyPairGenerator;
 import java.security.spec.RSAKeyGenParameterSpec;

@@ -1,5 +1,5 @@
 // A private key without SIGN does not sign.
-// Source: seen, issue 69 of aws-samples/aws-cloudhsm-jce-examples
+// Source: inferred, issue 69 of aws-samples/aws-cloudhsm-jce-examples shows this message, but for a key with SIGN
 // Prints: SignatureException…KeyUsageException: An attempt has been made to use a key for a cryptographic purpose…
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

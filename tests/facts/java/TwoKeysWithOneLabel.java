@@ -1,5 +1,5 @@
 // A keystore finds a key by its label, and no key if two have the label.
-// Source: seen, issue 76 of aws-samples/aws-cloudhsm-jce-examples
+// Source: seen, https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/76
 // Prints: AES, UnrecoverableKeyException: KeyStore should return only one key for the provided alias…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;

@@ -1,5 +1,5 @@
 // An unwrapped key is in the HSM too, and can be wrapped again.
-// Source: documented, user guide, "Supported Java key attributes"
+// Source: inferred from the defaults in the user guide, "Supported Java key attributes", which names no unwrapping
 // Prints: true, 40
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;

@@ -1,5 +1,5 @@
 // Only keys in the HSM can be wrapped: import a software key first.
-// Source: seen, issue 82 of aws-samples/aws-cloudhsm-jce-examples
+// Source: seen, https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/82
 // Prints: InvalidKeyException: Non CloudHsm key is not supported for this cipher operation…
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;

@@ -67,6 +67,6 @@ final class XmlKeys {
   }
 
   private static String place(Key key) {
-    return key.getClass().getName().startsWith("io.hsmbridge.") ? "HSM" : "JDK";
+    return key instanceof io.hsmbridge.key.HsmKey ? "HSM" : "JDK";
   }
 }

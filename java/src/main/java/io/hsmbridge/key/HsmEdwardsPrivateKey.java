@@ -12,11 +12,11 @@ import java.util.Optional;
  * <p>Its algorithm is {@code EdDSA}, like that of the public keys in certificates, because {@code
  * KeyStore.PrivateKeyEntry} and JSSE compare the two.
  */
-public final class HsmEdwardsPrivateKey extends HsmKey implements EdECPrivateKey {
+public abstract class HsmEdwardsPrivateKey extends HsmKey implements EdECPrivateKey {
 
   private static final long serialVersionUID = 1L;
 
-  HsmEdwardsPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
+  protected HsmEdwardsPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
     super("EdDSA", connection, handle, attributes);
   }
 

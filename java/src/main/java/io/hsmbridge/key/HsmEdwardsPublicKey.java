@@ -8,12 +8,12 @@ import java.security.spec.NamedParameterSpec;
 import java.util.Map;
 
 /** An Ed25519 public key in the HSM. */
-public final class HsmEdwardsPublicKey extends HsmPublicKey implements EdECPublicKey {
+public abstract class HsmEdwardsPublicKey extends HsmPublicKey implements EdECPublicKey {
 
   private static final long serialVersionUID = 1L;
   private static final int SIZE = 32;
 
-  HsmEdwardsPublicKey(Connection connection, long handle, Map<String, Object> attributes) {
+  protected HsmEdwardsPublicKey(Connection connection, long handle, Map<String, Object> attributes) {
     super("EdDSA", connection, handle, attributes);
   }
 

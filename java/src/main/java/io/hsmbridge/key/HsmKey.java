@@ -48,7 +48,7 @@ public abstract class HsmKey implements Key, Destroyable {
   private transient volatile String label;
   private transient volatile boolean destroyed;
 
-  HsmKey(String algorithm, Connection connection, long handle, Map<String, Object> attributes) {
+  protected HsmKey(String algorithm, Connection connection, long handle, Map<String, Object> attributes) {
     this.algorithm = algorithm;
     this.connection = connection;
     this.handle = handle;
@@ -158,7 +158,7 @@ public abstract class HsmKey implements Key, Destroyable {
   }
 
   /** Refuses to serialise the key; public keys override this. */
-  Object writeReplace() throws ObjectStreamException {
+  protected Object writeReplace() throws ObjectStreamException {
     throw new NotSerializableException("The " + this + " stays in the HSM.");
   }
 

@@ -16,7 +16,7 @@ import java.util.Arrays;
 import java.util.Map;
 
 /** A public key in the HSM; it has an X.509 encoding, and equals all public keys with the same one. */
-public class HsmPublicKey extends HsmKey implements PublicKey {
+public abstract class HsmPublicKey extends HsmKey implements PublicKey {
 
   private static final long serialVersionUID = 1L;
 
@@ -25,7 +25,7 @@ public class HsmPublicKey extends HsmKey implements PublicKey {
 
   private final transient byte[] encoded;
 
-  HsmPublicKey(String algorithm, Connection connection, long handle, Map<String, Object> attributes) {
+  protected HsmPublicKey(String algorithm, Connection connection, long handle, Map<String, Object> attributes) {
     super(algorithm, connection, handle, attributes);
     encoded = Values.bytes(attributes, Attributes.PUBLIC_KEY_INFO);
   }
@@ -71,7 +71,7 @@ public class HsmPublicKey extends HsmKey implements PublicKey {
 
   /** Serialises as a software public key. */
   @Override
-  final Object writeReplace() throws ObjectStreamException {
+  protected final Object writeReplace() throws ObjectStreamException {
     return new KeyRep(KeyRep.Type.PUBLIC, getAlgorithm(), getFormat(), getEncoded());
   }
 }

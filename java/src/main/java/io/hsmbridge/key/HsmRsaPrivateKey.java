@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.function.Function;
 
 /** An RSA private key in the HSM; the secret numbers are null unless the HSM returns the key in clear. */
-public final class HsmRsaPrivateKey extends HsmKey implements RSAPrivateCrtKey {
+public abstract class HsmRsaPrivateKey extends HsmKey implements RSAPrivateCrtKey {
 
   private static final long serialVersionUID = 1L;
 
   private final transient BigInteger modulus;
   private final transient BigInteger publicExponent;
 
-  HsmRsaPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
+  protected HsmRsaPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
     super("RSA", connection, handle, attributes);
     modulus = Values.integer(attributes, Attributes.MODULUS);
     publicExponent = Values.integer(attributes, Attributes.PUBLIC_EXPONENT);

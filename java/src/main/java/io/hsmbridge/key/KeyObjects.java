@@ -1,6 +1,11 @@
 package io.hsmbridge.key;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmEdDSAPrivateKey;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmEdDSAPublicKey;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmMldsaPrivateKey;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmMldsaPublicKey;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmRsaPrivateCrtKey;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Values;
@@ -34,7 +39,7 @@ public final class KeyObjects {
     boolean isPrivate = Values.number(attributes, Attributes.CLASS) == Attributes.CLASS_PRIVATE_KEY;
     if (type == Attributes.TYPE_RSA) {
       return isPrivate
-          ? new HsmRsaPrivateKey(connection, handle, attributes)
+          ? new CloudHsmRsaPrivateCrtKey(connection, handle, attributes)
           : new HsmRsaPublicKey(connection, handle, attributes);
     }
     if (type == Attributes.TYPE_EC) {
@@ -44,13 +49,13 @@ public final class KeyObjects {
     }
     if (type == Attributes.TYPE_EC_EDWARDS) {
       return isPrivate
-          ? new HsmEdwardsPrivateKey(connection, handle, attributes)
-          : new HsmEdwardsPublicKey(connection, handle, attributes);
+          ? new CloudHsmEdDSAPrivateKey(connection, handle, attributes)
+          : new CloudHsmEdDSAPublicKey(connection, handle, attributes);
     }
     if (type == Attributes.TYPE_ML_DSA) {
       return isPrivate
-          ? new HsmMldsaPrivateKey(connection, handle, attributes)
-          : new HsmPublicKey("ML-DSA", connection, handle, attributes);
+          ? new CloudHsmMldsaPrivateKey(connection, handle, attributes)
+          : new CloudHsmMldsaPublicKey(connection, handle, attributes);
     }
     throw new InternalException(String.format("The provider does not know the key type 0x%x.", type), null);
   }

@@ -75,8 +75,8 @@ abstract class DataCipher extends CipherSpi {
   @Override
   protected final int engineDoFinal(byte[] data, int offset, int length, byte[] output, int outputOffset)
       throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
-    int room = output.length - outputOffset;
-    return finish(data, offset, length, ByteBuffer.wrap(output, outputOffset, room));
+    int start = Math.min(outputOffset, output.length);
+    return finish(data, offset, length, ByteBuffer.wrap(output, start, output.length - start));
   }
 
   @Override

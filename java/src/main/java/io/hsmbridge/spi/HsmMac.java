@@ -94,6 +94,9 @@ final class HsmMac extends MacSpi {
   @Override
   protected void engineReset() {
     data.reset();
+    if (key != null) {
+      key.markFinished();
+    }
   }
 
   /** Refuses keys of the HSM for other algorithms; software keys may have any name. */

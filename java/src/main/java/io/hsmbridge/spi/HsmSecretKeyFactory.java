@@ -61,9 +61,8 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
       return deriveKey(derivation);
     }
     throw new InvalidKeySpecException(
-        "A key for " + algorithm.standardName + " is made from a KeyAttributesMap with VALUE, a SecretKeySpec"
-            + (algorithm == SecretAlgorithm.DESEDE ? ", a DESedeKeySpec" : "") + ", an AesCmacKdfParameterSpec, an"
-            + " HmacKdfParameterSpec or an HkdfParameterSpec, not from " + Quoting.type(spec) + ".");
+        "A key for " + algorithm.standardName + " is made from a KeyAttributesMap with VALUE, a SecretKeySpec or an"
+            + " AesCmacKdfParameterSpec, not from " + Quoting.type(spec) + ".");
   }
 
   @Override

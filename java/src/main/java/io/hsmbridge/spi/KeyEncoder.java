@@ -90,11 +90,14 @@ class KeyEncoder {
   static Object part(KeyAttributesMap map, KeyAttribute part) throws InvalidKeySpecException {
     Object value = map.get(part);
     if (value == null) {
-      AttributeException cause =
-          new AttributeException(
-              "Attributes being specified are incomplete: Incomplete template. The key lacks " + part + ".", null);
+      AttributeException cause = incomplete(part);
       throw new InvalidKeySpecException(cause.getMessage(), cause);
     }
     return value;
+  }
+
+  static AttributeException incomplete(KeyAttribute missing) {
+    return new AttributeException(
+        "Attributes being specified are incomplete: Incomplete template. The key lacks " + missing + ".", null);
   }
 }

@@ -1,8 +1,11 @@
 package io.hsmbridge.spi;
 
 import static io.hsmbridge.engine.Mechanisms.RSA_AES_KEY_WRAP;
+import static io.hsmbridge.engine.ReturnCodes.ENCRYPTED_DATA_INVALID;
+import static io.hsmbridge.engine.ReturnCodes.ENCRYPTED_DATA_LEN_RANGE;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.engine.HsmException;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.spec.AlgorithmParameterSpec;
@@ -52,7 +55,19 @@ final class RsaCipher extends HsmCipher {
           "The key is too short: " + transformation.name() + " with these parameters needs one of "
               + oaep.minModulusBytes() * Byte.SIZE + " bits, and this one has " + modulus * Byte.SIZE + ".");
     }
-    return new SinglePartInput(this::apply, size -> modulus);
+    return new SinglePartInput(data -> apply(data, modulus), size -> modulus);
+  }
+
+  /** Reports a ciphertext that is too short as a wrong padding, as SunJCE does. */
+  private byte[] apply(byte[] data, int modulus) {
+    try {
+      return apply(data);
+    } catch (HsmException e) {
+      if (e.code() == ENCRYPTED_DATA_LEN_RANGE && data.length < modulus) {
+        throw new HsmException(ENCRYPTED_DATA_INVALID, e.getMessage());
+      }
+      throw e;
+    }
   }
 
   private int modulusBytes() {

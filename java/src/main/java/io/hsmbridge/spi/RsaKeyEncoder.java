@@ -26,6 +26,10 @@ final class RsaKeyEncoder extends KeyEncoder {
 
   @Override
   byte[] privateKey(KeyAttributesMap map) throws InvalidKeySpecException {
+    // AWS's provider was seen to throw this unchecked exception, not the one that JCA declares.
+    if (map.get(KeyAttribute.PRIVATE_EXPONENT) == null) {
+      throw incomplete(KeyAttribute.PRIVATE_EXPONENT);
+    }
     return privateKey(
         new RSAPrivateCrtKeySpec(
             number(map, KeyAttribute.MODULUS),
