@@ -342,7 +342,7 @@ public final class Probe {
     Instant[] now = {Instant.parse(words.get(2))};
     InstantSource clock = () -> now[0];
     LogFile file = new LogFile(Path.of(words.get(0)), words.get(1), clock.withZone(ZoneOffset.UTC));
-    file.setFormatter(new LogSetup.LineFormat());
+    file.setFormatter(new LogSetup.LineFormat("a test"));
     for (String time : words.subList(2, words.size())) {
       now[0] = Instant.parse(time);
       LogRecord record = new LogRecord(Level.WARNING, "at {0}\nand on");

@@ -4,6 +4,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Janitor;
 import io.hsmbridge.locate.Locator;
+import io.hsmbridge.socket.SocketEngine;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -27,7 +28,10 @@ final class SharedSession {
   SharedSession(Locator.Result found) {
     engine = found.engine();
     terms = found.terms();
-    Janitor.whenUnreachable(this, engine::close);
+    // A daemon's session ends with its sockets, which need no code of this jar to be closed.
+    if (!(engine instanceof SocketEngine)) {
+      Janitor.whenUnreachable(this, engine::close);
+    }
   }
 
   /**

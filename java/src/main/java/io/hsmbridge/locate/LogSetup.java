@@ -37,7 +37,8 @@ final class LogSetup {
     if (handler == null) {
       String interval = config.interval() == null ? "daily" : config.interval();
       handler = terminal ? new ConsoleHandler() : new LogFile(file, interval, Clock.systemUTC());
-      handler.setFormatter(new LineFormat());
+      handler.setFormatter(new LineFormat(destination));
+      removeOlderCopies(handler);
       handler.setLevel(level);
       HANDLERS.put(destination, handler);
       Log.LOGGER.addHandler(handler);
@@ -48,12 +49,37 @@ final class LogSetup {
     Log.LOGGER.setUseParentHandlers(false);
   }
 
+  /**
+   * Removes the handlers for the same destination that another copy of this jar has added, as after a redeployment.
+   * They would repeat each line, and keep their class loader.
+   */
+  private static void removeOlderCopies(Handler newest) {
+    for (Handler other : Log.LOGGER.getHandlers()) {
+      if (String.valueOf(other.getFormatter()).equals(newest.getFormatter().toString())) {
+        Log.LOGGER.removeHandler(other);
+        other.close();
+      }
+    }
+  }
+
   private static Level lower(Level one, Level other) {
     return one.intValue() < other.intValue() ? one : other;
   }
 
   /** One line with the time in UTC, AWS's name of the level, the logger and the message; then a stack trace. */
   static final class LineFormat extends Formatter {
+
+    private final String destination;
+
+    LineFormat(String destination) {
+      this.destination = destination;
+    }
+
+    /** Names the destination, in a form that copies of this class in other class loaders can compare. */
+    @Override
+    public String toString() {
+      return "hsmbridge's log to " + destination;
+    }
 
     @Override
     public String format(LogRecord record) {

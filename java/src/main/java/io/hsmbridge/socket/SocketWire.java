@@ -1,5 +1,6 @@
 package io.hsmbridge.socket;
 
+import io.hsmbridge.engine.Janitor;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -27,6 +28,8 @@ final class SocketWire implements Wire {
     this.selector = selector;
     channel.configureBlocking(false);
     this.key = channel.register(selector, 0);
+    Janitor.closeWhenUnreachable(this, channel);
+    Janitor.closeWhenUnreachable(this, selector);
   }
 
   /** Connects a new channel, which is closed if that fails. */
