@@ -79,8 +79,9 @@ def test_jdk_providers_cannot_use_our_private_keys(pairs):
 @pytest.mark.parametrize("algorithm", ["SHA256withRSA", "SHA256withECDSA"])
 def test_refusal_by_all_providers_has_our_reason(account, algorithm):
     key = generate(key_algorithm(algorithm), account.provider).getPrivate()
-    with refused(INVALID_KEY, "stays in the HSM", "getInstance"):
+    with refused(INVALID_KEY, "stays in the HSM", "Security.addProvider", "keyStore.getProvider()"):
         sign(algorithm, key)  # its provider is not registered
+    assert sign(algorithm, key, provider=account.store().getProvider())
     key.destroy()
     with refused(INVALID_KEY, "is destroyed"):
         sign(algorithm, key)

@@ -80,3 +80,31 @@ def test_credentials_set_by_a_program_also_log_in_the_registered_provider(home, 
         f"logout: {EXPLICIT}",
     ]
     assert labels_of(open_hsm(), "alice") == ["mine"]
+
+
+@pytest.mark.parametrize(("variables", "owner"), [((), "bob"), (("HSM_USER", "HSM_PASSWORD"), "alice")])
+def test_file_on_the_class_path_logs_in_unless_the_environment_does(
+    home, classes, open_hsm, tmp_path, variables, owner
+):
+    login = f"HSM_PARTITION = PARTITION_1\nHSM_USER = bob\nHSM_PASSWORD = {PASSWORDS['bob'].decode()}\n"
+    (tmp_path / "HsmCredentials.properties").write_text(login)
+    environment = environment_of(home, find_jdk())
+    for name in {"HSM_USER", "HSM_PASSWORD"}.difference(variables):
+        del environment[name]
+
+    lines = run(Runner(find_jdk(), environment), Path(f"{classes}:{tmp_path}"), "Login", "keep=mine", "login")
+
+    assert lines == ["keep=mine: kept", f"login: {EXPLICIT}"]
+    assert labels_of(open_hsm(), owner) == ["mine"]
+
+
+def test_damaged_file_on_the_class_path_is_logged_without_its_content(home, classes, tmp_path):
+    (tmp_path / "HsmCredentials.properties").write_text("HSM_USER = bob\nHSM_PASSWORD = hidden\\uXYZW\n")
+    environment = environment_of(home, find_jdk())
+    del environment["HSM_USER"], environment["HSM_PASSWORD"]
+
+    ran = Runner(find_jdk(), environment).program("-cp", f"{classes}:{tmp_path}", "Login", "keep=mine")
+
+    assert "AuthenticationException" in ran.stdout
+    assert "HsmCredentials.properties cannot be read" in ran.stderr
+    assert "hidden" not in ran.stderr

@@ -21,6 +21,7 @@ from transport import java_command
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.jvm.jdk import release
 from bridge.store import open_home
+from bridge.store.use_counts import read_uses
 from provider.certificates import authority, issue
 from provider.conftest import daemon_if_needed
 
@@ -72,6 +73,7 @@ def run_program(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *pl
         yield Program(process, folder)
         out, err = process.communicate(timeout=30)
         assert (process.returncode, out, err) == (0, "", "")
+        assert "provider-by-key-ec" not in {use.name for use in read_uses(home)}, "AWS documents TLS with EC keys"
 
 
 def openssl(program: Program, *arguments: str) -> subprocess.Popen[str]:

@@ -8,9 +8,9 @@ ROWS = (
         name="provider-by-key-ec",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
-        use="signs with an EC key of the HSM, and names no provider",
+        use="signs with an EC key of the HSM, and names no provider, other than in TLS",
         at_aws="SunEC is chosen, and fails",
-        remedy="Name the provider; where you cannot, as in TLS, try it with a cluster",
+        remedy="Pass the provider to `Signature.getInstance`",
     ),
     Addition(
         name="cloudhsm-first",
@@ -63,6 +63,10 @@ ROWS = (
         use="calls `setKeyEntry` with a key of the HSM that has no label",
         at_aws="KeyStoreException",
         remedy="Generate the key with the alias as its label",
+        source=(
+            "https://github.com/RadiumGu/pix-proxy-samples/blob/7c33dce2931251bce42467a697a38cf7105b9c32/"
+            "CLOUDHSM_BCB_V2_HANDOFF.zh-CN.md"
+        ),
         fact="java/KeyWithoutLabel.java",
         text='The given alias "{}" does not match label ""',
     ),

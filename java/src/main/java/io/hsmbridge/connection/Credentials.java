@@ -1,15 +1,20 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
@@ -18,6 +23,7 @@ public final class Credentials implements AutoCloseable {
 
   private static final String USER = "HSM_USER";
   private static final String PASSWORD = "HSM_PASSWORD";
+  private static final String FILE = "HsmCredentials.properties";
 
   private final String user;
 
@@ -33,9 +39,29 @@ public final class Credentials implements AutoCloseable {
     this(user, encode(password));
   }
 
-  /** Looks for {@code HSM_USER} and {@code HSM_PASSWORD}, both in the system properties or both in the environment. */
+  /**
+   * Looks for {@code HSM_USER} and {@code HSM_PASSWORD}, both in one place: in the system properties, the environment,
+   * or {@code HsmCredentials.properties} on the class path.
+   */
   static Optional<Credentials> ofSystem() {
-    return of(System::getProperty).or(() -> of(System::getenv).map(Credentials::orFromRawEnvironment));
+    return of(System::getProperty)
+        .or(() -> of(System::getenv).map(Credentials::orFromRawEnvironment))
+        .or(() -> ofFile(Credentials.class.getClassLoader()))
+        .or(() -> ofFile(Thread.currentThread().getContextClassLoader()));
+  }
+
+  /** Reads the file of a class loader, which may be null. A file that cannot be read is logged, and does not count. */
+  private static Optional<Credentials> ofFile(ClassLoader loader) {
+    Properties file = new Properties();
+    try (InputStream in = loader == null ? null : loader.getResourceAsStream(FILE)) {
+      if (in != null) {
+        file.load(in);
+      }
+    } catch (IOException | IllegalArgumentException e) {
+      Log.LOGGER.warning(FILE + " cannot be read, so it logs nobody in: " + Quoting.reason(e) + ".");
+      return Optional.empty();
+    }
+    return of(file::getProperty);
   }
 
   private static Optional<Credentials> of(UnaryOperator<String> source) {

@@ -19,10 +19,11 @@ import java.util.regex.Pattern;
 public final class ProviderSelectionGuard {
 
   /** The number of stack frames to search: JCA's loop is not far above another provider's initialisation. */
-  private static final int DEPTH = 16;
+  private static final int DEPTH = 17;
 
   private static final StackWalker WALKER = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
   private static final String SPI = "io.hsmbridge.spi.";
+  private static final String JSSE = "sun.security.ssl.";
   private static final Pattern JCA = Pattern.compile("java(x.crypto.(Cipher|Mac|KeyAgreement)|.security.Signature.*)");
 
   /**
@@ -47,23 +48,33 @@ public final class ProviderSelectionGuard {
    * InvalidKeyException}. Getters cannot declare that, so it is thrown undeclared; JCA's loop always catches it.
    */
   static void check(HsmKey key) {
-    if (!blocksCaller(key)) {
+    List<StackFrame> stack = callers();
+    if (!blocks(key, stack)) {
       return;
     }
-    if (key instanceof HsmEcPrivateKey) {
+    // AWS documents TLS with EC keys, where nobody can name a provider.
+    if (key instanceof HsmEcPrivateKey && stack.stream().noneMatch(at -> at.getClassName().startsWith(JSSE))) {
       key.connection.useAddition("provider-by-key-ec", "");
     }
     ProviderSelectionGuard.<RuntimeException>throwUndeclared(
         new InvalidKeyException(
             "The " + key + (key.isDestroyed()
                 ? " is destroyed."
-                : " stays in the HSM, so only its own provider can use it. If that one refused too, name it in"
-                    + " getInstance, as in getInstance(algorithm, \"CloudHSM\"), to see why.")));
+                : " stays in the HSM, so only its own provider can use it. Register that provider with"
+                    + " Security.addProvider, or pass it to getInstance, as in getInstance(algorithm,"
+                    + " keyStore.getProvider()). If it is registered, it refused too, and passing it shows why.")));
   }
 
   /** Returns whether the caller is another provider that JCA is trying, and that may not read the key. */
   static boolean blocksCaller(HsmKey key) {
-    List<StackFrame> stack = WALKER.walk(frames -> frames.limit(DEPTH).toList());
+    return blocks(key, callers());
+  }
+
+  private static List<StackFrame> callers() {
+    return WALKER.walk(frames -> frames.limit(DEPTH).toList());
+  }
+
+  private static boolean blocks(HsmKey key, List<StackFrame> stack) {
     StackFrame decisive = stack.stream().filter(ProviderSelectionGuard::isDecisive).findFirst().orElse(null);
     return decisive != null && !decisive.getClassName().startsWith(SPI) && !isAllowed(key, stack);
   }

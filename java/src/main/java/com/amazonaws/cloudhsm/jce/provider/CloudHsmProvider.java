@@ -29,8 +29,9 @@ import javax.security.auth.login.LoginException;
  * Signature signature = Signature.getInstance("SHA256withRSA", CloudHsmProvider.PROVIDER_NAME);
  * </pre>
  *
- * <p>If the system properties {@code HSM_USER} and {@code HSM_PASSWORD}, or the environment variables of these names,
- * are set, the constructor logs in with them and {@link #login} and {@link #logout} are unavailable.
+ * <p>If the system properties {@code HSM_USER} and {@code HSM_PASSWORD} are set, or the environment or {@code
+ * HsmCredentials.properties} on the class path has these names, the constructor logs in with them and {@link #login}
+ * and {@link #logout} are unavailable.
  */
 public final class CloudHsmProvider extends AuthProvider implements OwnProvider {
 
