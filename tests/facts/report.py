@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from facts.fact import Door, Fact
+from facts.public_classes import Comparison
 
 _PRIVATE = (
     (re.compile(r"\b\d{1,3}(?:\.\d{1,3}){3}\b"), "ADDRESS"),
@@ -47,11 +48,11 @@ def without_secrets(text: str, secrets: Iterable[str]) -> str:
     return text
 
 
-def write(runs: Sequence[Run], fips: bool) -> str:
+def write(runs: Sequence[Run], fips: bool, classes: Comparison | None = None) -> str:
     """Return the report in Markdown."""
     lines = ["# Facts about AWS CloudHSM and KMS", ""]
     lines += [f"HSM in {'FIPS' if fips else 'non-FIPS'} mode", ""] if any(r.door is not Door.AWS for r in runs) else []
-    lines += ["| door | run with | hold | differ |", "| --- | --- | --- | --- |"]
+    lines += ["| door | run with | hold | differ |", "| --- | --- | --- | --- |"] if runs else []
     for run in runs:
         held = sum(result.holds for result in run.results)
         lines.append(f"| {run.door} | {run.with_what} | {held} | {len(run.results) - held} |")
@@ -64,10 +65,25 @@ def write(runs: Sequence[Run], fips: bool) -> str:
             source = ", ".join(filter(None, [fact.source, fact.where]))
             lines += [f"### {result.door}/{fact.path.name}", "", f"{fact.summary} ({source})", ""]
             lines += [f"- expected: {_code(result.expected)}", f"- seen: {_code(result.seen)}", ""]
+    if classes:
+        lines += _class_section(classes)
     if holding := [result for result in results if result.holds]:
         lines += ["", "## The same", ""]
         lines += [f"- {result.door}/{result.fact.path.name}: {result.fact.summary}" for result in holding]
     return "\n".join(lines).rstrip() + "\n"
+
+
+def _class_section(classes: Comparison) -> list[str]:
+    lines = ["", "## Public classes", "", classes.summary]
+    parts = {
+        "Only AWS's jar has": classes.only_aws,
+        "Only hsmbridge's jar has": classes.only_ours,
+        "Classes of AWS's jar that could not be loaded": classes.unreadable,
+    }
+    for heading, names in parts.items():
+        if names:
+            lines += ["", f"### {heading}", "", *(f"- {_code(name)}" for name in names)]
+    return lines
 
 
 def _code(text: str) -> str:

@@ -2,6 +2,7 @@
 
 Without options, all programs run against hsmbridge, the Java ones in its strict mode. With --jar, --module, --cli,
 --profile or --endpoint, only the matching programs run, against that target. HSM_USER and HSM_PASSWORD log in.
+With --jar, the report also compares the public classes of that jar with hsmbridge's.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from bridge.jvm import jar_path  # noqa: E402 - needs the path above
 from bridge.pkcs11 import build  # noqa: E402
 from facts import doors, emulated  # noqa: E402
 from facts.fact import Door, Fact, Malformed, facts_of  # noqa: E402
+from facts.public_classes import compare_with_ours  # noqa: E402
 from facts.report import Result, Run, without_secrets, write  # noqa: E402
 from facts.worker import NotStarted, Worker  # noqa: E402
 
@@ -65,11 +67,15 @@ def main() -> int:
     parser.add_argument("--cli", help="AWS's command line, such as /opt/cloudhsm/bin/cloudhsm-cli")
     parser.add_argument("--profile", help="a profile of ~/.aws/config: programs make KMS keys in its account")
     parser.add_argument("--endpoint", help="a server of AWS's API on this machine, such as http://127.0.0.1:5000")
+    parser.add_argument("--classes-only", action="store_true", help="only compare the classes of --jar; no cluster")
     parser.add_argument("--fips", action="store_true", help="the HSM is in FIPS mode")
     parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="facts, by the names of their files")
     parser.add_argument("--yes", action="store_true", help="do not ask before it begins")
     parser.add_argument("--out", type=Path, default=Path("facts.md"), help="the report; by default facts.md")
     options = parser.parse_args()
+    if options.classes_only:
+        return compare_classes_only(options)
+
     try:
         with ExitStack() as stack:
             facts = {door: facts_of(door, options.only) for door in Door}
@@ -89,13 +95,30 @@ def main() -> int:
         return REFUSED
     except KeyboardInterrupt:
         return INTERRUPTED
-    options.out.write_text(write(runs, options.fips), encoding="utf-8")
+
+    classes = compare_with_ours(options.jar) if options.jar else None
+    options.out.write_text(write(runs, options.fips, classes), encoding="utf-8")
+    if classes:
+        print(classes.summary)
     for result in (result for run in runs for result in run.results if not result.holds):
         print(f"{result.door}/{result.fact.path.name}: expected {result.expected!r}, seen {result.seen!r}")
     for failed in (run for run in runs if run.failure):
         print(f"{failed.door}: {failed.failure}")
     print(f"The report is in {options.out}.")
     return SAME if all(run.results and all(result.holds for result in run.results) for run in runs) else DIFFERENT
+
+
+def compare_classes_only(options: argparse.Namespace) -> int:
+    """Write a report about the jar's classes alone, and return the exit code."""
+    if not options.jar:
+        print("--classes-only needs --jar.", file=sys.stderr)
+        return REFUSED
+
+    classes = compare_with_ours(options.jar)
+    options.out.write_text(write([], options.fips, classes), encoding="utf-8")
+    print(classes.summary)
+    print(f"The report is in {options.out}.")
+    return DIFFERENT if classes.failure or classes.only_aws or classes.only_ours else SAME
 
 
 def confirm() -> bool:
