@@ -10,6 +10,7 @@ import click
 
 from bridge.cli import hsm_selection
 from bridge.cli.command_table import COMMANDS
+from bridge.cli.option_additions import additions_of_options
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Session
 from bridge.engine.additions.table import ADDITIONS
@@ -22,6 +23,7 @@ _ADDITION_OF = {
     **dict.fromkeys(("keys", "certificate", "audit"), "own-commands"),
     **dict.fromkeys(("cluster list", "cluster add-hsm", "cluster remove-hsm"), "own-commands"),
     **dict.fromkeys(("cluster backup", "cluster clone"), "backup-by-order"),
+    **dict.fromkeys(("quorum token-sign list-timeouts", "quorum token-sign set-timeout"), "token-timeouts"),
     "import": "import-private-keys",
     "key import masked-object": "key-files",
     **dict.fromkeys(("cluster create", "cluster restore", "cluster stop-hsm", "cluster start-hsm"), None),
@@ -44,6 +46,13 @@ def note_command(hsm: Session | Path) -> None:
         for option in ("home", "endpoint", "as_admin"):
             if context.params.get(option) or f"{hsm_selection.__name__}.{option}" in context.meta:
                 _record(hsm, "own-options", f"--{option.replace('_', '-')}")
+        for use in additions_of_options(context):
+            _record(hsm, use.name, use.detail)
+
+
+def note_addition(session: Session, name: str, detail: str = "") -> None:
+    """Record an addition that a command finds while it runs. Strict mode may refuse it."""
+    _record(session, name, detail)
 
 
 def note_login(session: Session) -> None:
@@ -68,7 +77,9 @@ def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") 
         else:
             hsm.use_addition(name, detail)
     except HsmError as error:
-        if usage_error and error.code is ADDITIONS[name].code:
+        is_refused = error.code is ADDITIONS[name].code
+        if usage_error and is_refused:
             raise click.UsageError(f"{usage_error}. {error.message}") from None
-        if isinstance(hsm, Path):  # a daemon of an older release records nothing, but still runs the command
+        # A daemon of an older release records nothing, but still runs the command.
+        if is_refused or isinstance(hsm, Path):
             raise

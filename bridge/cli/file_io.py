@@ -7,6 +7,7 @@ import errno
 import os
 from contextlib import suppress
 from pathlib import Path
+from typing import NamedTuple
 
 import click
 
@@ -36,24 +37,39 @@ def write(path: Path, data: bytes, *, private: bool = False) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path} cannot be written: {error.strerror}.") from None
 
 
-def option_bytes(option: str, text: str | None, path: Path | None, *, random: bool = False) -> bytes:
-    """Return the bytes of a Base64 option such as ``--data``, or of the file that ``--data-path`` names.
-
-    ``random`` bytes, such as a signature or ciphertext, never look like text by chance. So their file may also hold
-    Base64, and both forms may be hexadecimal.
-    """
+def option_bytes(option: str, text: str | None, path: Path | None) -> bytes:
+    """Return the bytes of a Base64 option such as ``--data``, or of the file that ``--data-path`` names."""
     if (text is None) is (path is None):
         raise click.UsageError(f"Give either {option} or {option}-path.")
     if path is not None:
-        data = read(path, MAX_FILE_BYTES)
-        if random:
-            with suppress(ValueError):
-                return _decode_hex_or_base64(decode_text(data))
-        return data
+        return read(path, MAX_FILE_BYTES)
     try:
-        return _decode_hex_or_base64(text or "") if random else base64_bytes(text or "")
+        return base64_bytes(text or "")
     except ValueError:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The value of {option} is not Base64.") from None
+
+
+class RandomBytes(NamedTuple):
+    """A signature or a wrapped key. ``own_notation`` describes a notation that AWS does not read; else it is empty."""
+
+    data: bytes
+    own_notation: str = ""
+
+
+def random_option_bytes(option: str, text: str | None, path: Path | None) -> RandomBytes:
+    """Read a signature or a wrapped key as :func:`option_bytes` does.
+
+    Such bytes never look like text by chance. So their file may also hold Base64, and both forms may be hexadecimal.
+    """
+    if text is not None and path is None:
+        with suppress(ValueError):
+            return RandomBytes(hex_bytes(text), f"{option} in hexadecimal digits" if text else "")
+
+    data = option_bytes(option, text, path)
+    if path is not None and data:
+        with suppress(ValueError):
+            return RandomBytes(_decode_hex_or_base64(decode_text(data)), f"text in {option}-path")
+    return RandomBytes(data)
 
 
 def _decode_hex_or_base64(text: str) -> bytes:

@@ -13,6 +13,16 @@ _FALSE = (
 )
 """``TRUSTED`` is false too, but callers cannot set it."""
 
+_SHOWN_ON_EVERY_KEY = {
+    Attribute.ENCRYPT: False,
+    Attribute.DECRYPT: False,
+    Attribute.SIGN: False,
+    Attribute.VERIFY: False,
+    Attribute.WRAP_WITH_TRUSTED: False,
+    Attribute.EXTRACTABLE: True,
+}
+"""cloudhsm-cli can set these on every key. A key of a class that lacks one shows this value, and accepts it."""
+
 
 def template(kind: ObjectClass, key_type: KeyType, label: str, attributes: Attributes, *, session: bool) -> Attributes:
     """Return the template of a new token or ``session`` key: the defaults, overridden by ``attributes``."""
@@ -21,4 +31,7 @@ def template(kind: ObjectClass, key_type: KeyType, label: str, attributes: Attri
     if key_type in (KeyType.AES, KeyType.GENERIC_SECRET):
         defaults |= {Attribute.SIGN: True, Attribute.VERIFY: True}
     defaults |= {Attribute.LABEL: label, **attributes}
+    for name, shown in _SHOWN_ON_EVERY_KEY.items():
+        if kind not in RULES[name].classes and defaults.get(name) is shown:
+            del defaults[name]
     return defaults | {Attribute.TOKEN: False} if session else defaults

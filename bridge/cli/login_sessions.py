@@ -69,13 +69,14 @@ def _variable_of(password: bytes) -> str | None:
 class InteractiveSession:
     """The session that the commands of interactive mode share; in a tree, one for each cluster that they name.
 
-    ``home`` is None if a daemon has the HSM.
+    ``home`` is None if a daemon has the HSM. ``role`` is that of the latest ``login``, and None after ``logout``.
     """
 
     def __init__(self, where: Connection, stack: ExitStack) -> None:
         """Open the session, which ends with ``stack``; unless the commands have to name their cluster."""
         self.where = where
         self.home = home_of(where)
+        self.role: Role | None = None
         self._stack = stack
         self._sessions: dict[Target | None, Session] = {}
         if where.config is None or where.cluster is not None or len(ConfigFile(where.config).clusters()) < 2:
@@ -180,6 +181,15 @@ def session_with_login(default: Role, *, only: bool = False) -> Iterator[Session
             login.log_in(session)
             note_login(session)
         yield session
+
+
+def aws_login_role() -> Role | None:
+    """Return the role that AWS's cloudhsm-cli would have: from ``login`` if interactive, else from its variables."""
+    if interactive := interactive_session():
+        return interactive.role
+    if not os.environ.get(_PIN):
+        return None
+    return Role.ADMIN if setting(_ROLE).lower() == Role.ADMIN.value else Role.CRYPTO_USER
 
 
 @contextmanager

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 
 _FILE_OPTIONS = r"--(?:en|dis)able-(?:key-availability-check|certificate-storage)|--aes-key-wrap-mapping"
-_CLIENT_OPTIONS = rf"{_FILE_OPTIONS}|--enable-(?:clear-key-extraction|ecdh-without-kdf)"
+_CLIENT_OPTIONS = rf"{_FILE_OPTIONS}|--enable-(?:clear-key-extraction|ecdh-without-kdf|ecdsa-with-weak-hash)"
 
 _CLI_COMMANDS = (
     (r"hsmbridge cluster activate[^`]*(?=`)", "cloudhsm-cli cluster activate"),  # without the server's folder

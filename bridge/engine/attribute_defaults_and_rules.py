@@ -26,7 +26,8 @@ class Change(Enum):
     FREELY = "freely"
     TO_TRUE = "only from false to true"
     TO_FALSE = "only from true to false"
-    BY_ADMIN = "only at the request of an admin (`--as-admin`)"
+    ONCE = "only while it is empty"
+    BY_ADMIN = "only at the request of an admin"
 
 
 SECRET, PUBLIC, PRIVATE = ObjectClass.SECRET_KEY, ObjectClass.PUBLIC_KEY, ObjectClass.PRIVATE_KEY
@@ -72,8 +73,8 @@ RULES: Mapping[Attribute, Rule] = {
     Attribute.DERIVE: _flag(Change.FREELY, False),
     Attribute.MODIFIABLE: _flag(Change.TO_FALSE, True),
     Attribute.DESTROYABLE: _flag(Change.FREELY, True),
-    Attribute.WRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PUBLIC}), default=()),
-    Attribute.UNWRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
+    Attribute.WRAP_TEMPLATE: Rule(tuple, Origin.CALLER, Change.ONCE, frozenset({SECRET, PUBLIC}), default=()),
+    Attribute.UNWRAP_TEMPLATE: Rule(tuple, Origin.CALLER, Change.ONCE, frozenset({SECRET, PRIVATE}), default=()),
     Attribute.DERIVE_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
     Attribute.LOCAL: _engine_rule(bool),
     Attribute.NEVER_EXTRACTABLE: _engine_rule(bool, SECRET, PRIVATE),

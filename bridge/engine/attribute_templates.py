@@ -167,9 +167,12 @@ def change(
         if not by_admin:
             allowed = Change.NEVER if attribute in fixed else rule.change
             one_way = (allowed is Change.TO_TRUE and value is True) or (allowed is Change.TO_FALSE and value is False)
-            if allowed is not Change.FREELY and not one_way:
+            is_first = allowed is Change.ONCE and not obj.attributes.get(attribute)
+            if allowed is not Change.FREELY and not one_way and not is_first:
                 raise _refused_change(obj, attribute, value, allowed)
         _check_value(attribute, value, obj.object_class)
+        if isinstance(value, tuple):
+            _check_template(attribute, value)
     return {**obj.attributes, **changes}
 
 

@@ -34,6 +34,7 @@ class Profile:
         modes: its modes; the first is the default.
         key_bans: the key types that it lacks, each with a reason for messages.
         fixed: attributes that cannot change on this type.
+        fixed_on_rsa: further ones, for RSA keys.
         services: its admin services; without ``CLUSTER`` it has no mutual TLS.
     """
 
@@ -45,6 +46,11 @@ class Profile:
     key_bans: Mapping[KeyType, str]
     fixed: frozenset[Attribute]
     services: tuple[Service, ...] = ADMIN_SERVICES
+    fixed_on_rsa: frozenset[Attribute] = frozenset()
+
+    def fixed_on(self, key_type: KeyType) -> frozenset[Attribute]:
+        """Return the attributes that cannot change on keys of a type."""
+        return self.fixed | self.fixed_on_rsa if key_type is KeyType.RSA else self.fixed
 
 
 _ONLY_IN_KMS = {KeyType.ML_KEM: "ML-KEM exists in KMS only"}
@@ -57,7 +63,8 @@ PROFILES: Mapping[HsmType, Profile] = {
         users=MAX_USERS_HSM1,
         modes=(Mode.FIPS,),
         key_bans=({**_ONLY_IN_KMS, KeyType.ML_DSA: "ML-DSA exists on hsm2m.medium only"}),
-        fixed=frozenset({Attribute.ID, Attribute.DERIVE, Attribute.EXTRACTABLE}),
+        fixed=frozenset({Attribute.ID, Attribute.EXTRACTABLE}),
+        fixed_on_rsa=frozenset({Attribute.DERIVE}),
         services=(Service.USER, Service.QUORUM),
     ),
     HsmType.HSM2M_MEDIUM: Profile(

@@ -41,13 +41,14 @@ class KeyChanges(Part):
                     attributes = change(obj, template, by_admin=True)
                 else:
                     require_owner(obj, user)
-                    attributes = change(obj, template, fixed=self._hsm.profile.fixed)
+                    attributes = change(obj, template, fixed=self._hsm.profile.fixed_on(obj.key_type))
                     approve(self._context, transaction, approval, Service.KEY_MANAGEMENT, obj)
                 transaction.put(replace(obj, attributes=attributes))
 
     def _change_session_key(self, own: HsmObject, template: Attributes, entry: Entry) -> None:
         session, rules = self._context.session, self._context.rules
-        changed = replace(own, attributes=change(own, template, fixed=self._hsm.profile.fixed))
+        attributes = change(own, template, fixed=self._hsm.profile.fixed_on(own.key_type))
+        changed = replace(own, attributes=attributes)
         if not changed.attributes[Attribute.TOKEN]:
             self._hsm.record(entry)
             session.put(own.owner, [changed])

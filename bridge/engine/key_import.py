@@ -73,6 +73,6 @@ def _require_implicit_import(settings: Settings) -> None:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
             "The HSM works with its own keys only, because implicit import is switched off. Import the key first: "
-            "with a KeyFactory or SecretKeyFactory, with setKeyEntry of a CloudHSM keystore, or with "
-            "`hsmbridge import FILE`. `hsmbridge configure --enable-implicit-import` switches implicit import on.",
+            "with a KeyFactory or SecretKeyFactory of the provider, or by unwrapping it. Only hsmbridge has the "
+            "switch: `hsmbridge configure --enable-implicit-import`.",
         )

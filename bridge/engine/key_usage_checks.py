@@ -24,7 +24,7 @@ _MAY_SIGN = frozenset({Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.DERIVE})
 _NOT_IN_FIPS = {
     KeyType.DES3: "fips-triple-des",
     KeyType.RSA: "fips-pkcs1-encryption",
-    KeyType.EC: "fips-weak-hash",
+    KeyType.EC: "ecdsa-weak-hash",
     KeyType.EC_EDWARDS: "fips-ed25519",
     KeyType.GENERIC_SECRET: "fips-short-secret",
 }
@@ -54,6 +54,8 @@ def check_usage(
         _require_use(obj, usage, entry.key_types_of(parameter), f"{entry.type.name} with this parameter")
     if obj.quorum.use and usage in _MAY_SIGN:
         _require_no_signature(obj, entry.type)
+    if Attribute.TOKEN in obj.allowed:
+        context.check_copies(obj)
     return function
 
 

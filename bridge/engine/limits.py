@@ -44,13 +44,13 @@ MIN_RSA_EXPONENT = 65537  # of generated keys
 MAX_RSA_EXPONENT_BITS = 64  # a longer exponent could keep the HSM busy for minutes
 MAX_ENCODED_KEY_BYTES = 16 * 1024  # RSA-4096 needs 2.4 KiB; parsing huge numbers takes seconds
 
-# Data of one operation.
+# Data of one operation ("pkcs11-mechanisms").
 MAX_DATA_BYTES = 1024 * 1024 - 4096  # input or output, also of random bytes: fits one message of every door
 MAX_GCM_BYTES = 16_000  # in JCE ("ki-jce-sdk")
 MAX_GCM_BYTES_PKCS11 = 16_224
 MAX_AES_BYTES_PKCS11 = 16_272
 MAX_DES3_BYTES_PKCS11 = 16_280
-MAX_HMAC_BYTES = {"sha1": 16_288, "sha224": 16_256, "sha256": 16_288, "sha384": 16_224, "sha512": 16_224}  # "ki-all"
+MAX_HMAC_BYTES = {"sha1": 16_288, "sha224": 16_256, "sha256": 16_288, "sha384": 16_224, "sha512": 16_224}
 MAX_ED25519_MESSAGE_BYTES = 16_000
 MAX_ECDSA_DIGEST_BYTES = 64
 

@@ -156,6 +156,18 @@ class Context:
         require_available(minimum, min(copies.values(), default=minimum))
         return [key for key in keys if key.handle in copies]
 
+    def check_copies(self, key: HsmObject) -> None:
+        """Apply the key availability check to the use of a token key, which may have been found long ago."""
+        if self.rules.internal or (minimum := self._min_copies()) <= 1:
+            return
+        peers = self.hsm.peers
+        if not self.hsm.membership.clustered or peers is None:
+            # The key never had a copy, so AWS's client has never accepted it.
+            if self.rules.as_aws is not Strictness.OFF:
+                require_available(minimum, 1)
+        elif peers.count_copies([key], minimum).get(key.handle, minimum) < minimum:
+            self.use_addition("key-lost-its-copy")
+
     def _min_copies(self) -> int:
         """Return the number of HSMs that must hold a token key, and record the use of a single HSM."""
         requested, clustered = self.rules.min_hsms, self.hsm.membership.clustered

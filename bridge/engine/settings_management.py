@@ -120,6 +120,8 @@ class SettingsManagement(Part):
         with self._context.audit(Opcode.CERT_AUTH_STORE_CERT) as entry:
             self._require_mtls_admin()
             text = _parse_anchor(certificate)
+            if not any(block.kind in CERTIFICATES for block in blocks(certificate)):
+                self._context.use_addition("anchor-in-der")
             with self._context.transaction(entry) as transaction:
                 anchors = self.settings.trust_anchors
                 if any(anchor.certificate == text for anchor in anchors):
@@ -200,7 +202,7 @@ def _parse_anchor(given: bytes) -> str:
     except (ValueError, ssl.SSLError):
         raise HsmError(
             ReturnCode.DATA_INVALID,
-            "Invalid Certificate: it is not an X.509 certificate in PEM or DER. From PKCS#7, `openssl pkcs7 -in FILE "
+            "Invalid Certificate: it is not an X.509 certificate in PEM. From PKCS#7, `openssl pkcs7 -in FILE "
             "-print_certs` prints the certificates.",
         ) from None
     text = "".join(map(ssl.DER_cert_to_PEM_cert, found))

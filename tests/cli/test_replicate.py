@@ -52,6 +52,14 @@ def test_key_is_copied_to_the_destination(cli, key):
     assert cli.ok("key list --verbose --cluster-id two")["matched_keys"] == [copy]
 
 
+def test_the_strict_mode_needs_a_login_for_the_destination(cli):
+    strict = {"HSMBRIDGE_AS_AWS": "true"}
+    assert "(one-login-for-two, documented)" in cli.refused(USER, **strict)
+
+    admin = f"admin:{PASSWORDS['admin'].decode()}"
+    assert cli.ok(USER, DESTINATION_CLOUDHSM_ROLE="admin", DESTINATION_CLOUDHSM_PIN=admin, **strict)
+
+
 def test_user_is_copied_to_the_destination(cli):
     assert cli.ok(USER) == {"user": user("carol"), "message": "Successfully replicated user"}
     assert cli.ok("key list --cluster-id two", CLOUDHSM_PIN="carol:carols-password")

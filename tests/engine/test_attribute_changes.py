@@ -15,6 +15,7 @@ CHANGES = {
     **dict.fromkeys(("ENCRYPT", "DECRYPT", "SIGN", "VERIFY", "WRAP", "UNWRAP", "DERIVE"), Change.FREELY),
     **dict.fromkeys(("TOKEN", "SENSITIVE", "WRAP_WITH_TRUSTED"), Change.TO_TRUE),
     **dict.fromkeys(("EXTRACTABLE", "MODIFIABLE"), Change.TO_FALSE),
+    **dict.fromkeys(("WRAP_TEMPLATE", "UNWRAP_TEMPLATE"), Change.ONCE),
     "TRUSTED": Change.BY_ADMIN,
 }
 SAMPLES = {
@@ -45,7 +46,11 @@ def try_changes(session: Session, attribute: Attribute, handle: int) -> None:
         elif attribute is Attribute.DERIVE and value and before[Attribute.CLASS] == ObjectClass.PUBLIC_KEY:
             with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "DERIVE", "public key"):
                 change()
-        elif value == current or rule in (Change.FREELY, Change.TO_TRUE if value else Change.TO_FALSE):
+        elif (
+            value == current
+            or rule in (Change.FREELY, Change.TO_TRUE if value else Change.TO_FALSE)
+            or (rule is Change.ONCE and not current)
+        ):
             change()
             current = value
         else:

@@ -167,12 +167,12 @@ def test_the_type_stays_when_settings_change(hsm1):
         admin.configure(hsm_type=HsmType.HSM2M_MEDIUM)  # type: ignore[call-arg]
 
 
-FIXED: list[Template] = [{Attribute.ID: b"new"}, {Attribute.DERIVE: True}, {Attribute.EXTRACTABLE: False}]
+FIXED: list[Template] = [{Attribute.ID: b"new"}, {Attribute.EXTRACTABLE: False}]
 
 
 @pytest.mark.parametrize("token", [False, True])
 @pytest.mark.parametrize("change", FIXED, ids=lambda change: next(iter(change)).name)
-def test_hsm1_does_not_change_id_derive_or_extractable(hsm1, session, token, change):
+def test_hsm1_does_not_change_id_or_extractable(hsm1, session, token, change):
     old = log_in(hsm1, "alice")
     (name,) = change
     for handle in (new_aes(old, TOKEN=token), new_pair(old, TOKEN=token)[1]):
@@ -187,6 +187,14 @@ def test_hsm1_does_not_change_id_derive_or_extractable(hsm1, session, token, cha
     newer = new_aes(session, TOKEN=token)
     session.set_attributes(newer, change)
     assert session.attributes(newer)[name] == change[name]
+
+
+def test_hsm1_changes_derive_except_on_rsa_keys(hsm1):
+    session = log_in(hsm1, "alice")
+    session.set_attributes(new_aes(session), {Attribute.DERIVE: True})
+    rsa = new_key(session, KeyType.RSA, ObjectClass.PRIVATE_KEY, {Attribute.DERIVE: False})
+    with refused(ReturnCode.ATTRIBUTE_READ_ONLY, "derive", "never"):
+        session.set_attributes(rsa, {Attribute.DERIVE: True})
 
 
 def test_hsm1_has_no_ml_dsa(hsm1):

@@ -68,13 +68,14 @@ printf '%s\\n' "$CLOUDHSM_PIN" "$@" >{request}
             encoding="utf-8",
         )
         command.chmod(0o700)
+        ours = {name: value for name, value in environment.items() if name.startswith("HSMBRIDGE_")}
 
         def serve() -> None:
             with suppress(FileNotFoundError):  # at the end the folder is gone
                 while True:
                     pin, *arguments = request.read_text(encoding="utf-8").splitlines()
                     login = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": pin} if pin else {}
-                    runner = CliRunner(env={"HSMBRIDGE_HOME": environment["HSMBRIDGE_HOME"], **login})
+                    runner = CliRunner(env={**ours, **login})
                     result = runner.invoke(cli, arguments)
                     answer.write_text(f"{result.exit_code}\n{result.stdout}", encoding="utf-8")
 

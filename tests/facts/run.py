@@ -175,7 +175,8 @@ def emulated_targets(stack: ExitStack, with_aws: bool) -> Iterator[Target]:
     environment |= {"CLOUDHSM_PIN": pin, "CLOUDHSM_ROLE": "crypto-user"}
     yield Target(Door.JAVA, str(jar_path()), emulated.strict_environment(environment))
     yield Target(Door.PKCS11, str(build.build()), environment)
-    yield Target(Door.CLI, str(stack.enter_context(emulated.emulated_cli(environment))), environment)
+    command = stack.enter_context(emulated.emulated_cli(emulated.strict_environment(environment)))
+    yield Target(Door.CLI, str(command), environment)
     if with_aws:
         yield Target(Door.AWS, "hsmbridge", stack.enter_context(emulated.emulated_aws(environment)))
 

@@ -78,7 +78,7 @@ NEEDS: dict[str, Callable[[Session], object]] = {
     "fips-triple-des": lambda s: s.generate_key(M.DES3_KEY_GEN, {}),
     "fips-pkcs1-encryption": pkcs1,
     "fips-ed25519": lambda s: s.generate_key_pair(M.EC_EDWARDS_KEY_PAIR_GEN, {}, {}),
-    "fips-weak-hash": short_digest_after_a_long_one,
+    "ecdsa-weak-hash": short_digest_after_a_long_one,
     "fips-short-secret": lambda s: s.generate_key(M.GENERIC_SECRET_KEY_GEN, {A.VALUE_LEN: 13}),
     "fips-small-rsa": lambda s: s.import_key({A.PRIVATE_KEY_INFO: private_info(software_rsa(1024))}),
     "hsm2m-only": lambda s: s.generate_key_pair(M.ML_DSA_KEY_PAIR_GEN, {A.PARAMETER_SET: min(BY_NUMBER)}, {}),
@@ -98,7 +98,10 @@ def test_use_that_the_type_or_mode_refuses_gives_may_fail(tmp_path, row):
     with closing(Cluster(home)) as cluster, pytest.raises(HsmError):
         NEEDS[row](conftest.log_in(cluster, "alice"))
     report = report_of(collect(home))
-    assert (report["verdict"], report["hsm-type"], rows(home)) == ("may-fail", "hsm2m.medium", {row, "hsm1"})
+    assert report["verdict"] == "may-fail"
+    # A weak hash needs only an option of the client.
+    assert report["hsm-type"] == ("any" if row == "ecdsa-weak-hash" else "hsm2m.medium")
+    assert rows(home) == {row, "hsm1"}
 
 
 def test_usual_work_uses_no_addition(home, log_in):

@@ -6,11 +6,12 @@ from pathlib import Path
 
 import click
 
+from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli import cluster_backups, cluster_hsms
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
 from bridge.cli.file_io import read
-from bridge.cli.login_sessions import new_password, session_with_login, session_without_login
+from bridge.cli.login_sessions import aws_login_role, new_password, session_with_login, session_without_login
 from bridge.cli.option_helpers import choice_option, file_option
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.quorum import Approval
@@ -71,8 +72,10 @@ def anchors() -> dict[str, object]:
 
 @mtls.command("get-enforcement")
 def get_enforcement() -> dict[str, str]:
-    """Show whether clients need a certificate. `cluster` means yes, `none` no. No login is needed."""
+    """Show whether clients need a certificate. `cluster` means yes, `none` no. Only AWS needs a login."""
     with session_without_login() as session:
+        if aws_login_role() is None:
+            note_addition(session, "enforcement-without-login")
         return {"mtls-enforcement-level": session.mtls_enforcement().value}
 
 

@@ -7,12 +7,14 @@ from typing import Any, NamedTuple
 
 import click
 
+from bridge.cli.addition_reporting import note_addition
 from bridge.cli.hsm_selection import tree_cli
 from bridge.cli.key_and_user_json import parse_assignments, parse_value
 from bridge.cli.option_helpers import Decorator, VariadicOption, file_option, options
 from bridge.cli.token_files import read_approval
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes, Value
+from bridge.engine.key_search import describe_keys
 from bridge.engine.objects import describe
 
 _MAX_LISTED = 5
@@ -31,7 +33,7 @@ def filter_option(name: str = "--filter", *, required: bool = True, text: str = 
 
 def attributes_option(name: str, of: str) -> Decorator:
     """Add ``--attributes NAME=VALUE...`` or a similar option, whose value is a template."""
-    text = f"Attributes of {of}, such as sign=true id=0x01 unwrap-template=sign=true,token=true."
+    text = f"Attributes of {of}, such as sign=true id=0x01."
     return click.option(name, cls=VariadicOption, metavar="NAME=VALUE", callback=_callback(_parse_template), help=text)
 
 
@@ -76,22 +78,35 @@ class KeyFilter(NamedTuple):
     handles: Sequence[int]
     template: Attributes
 
-    def all(self, session: Session) -> list[int]:
-        """Return the handles of the keys that match, in ascending order."""
+    def all(self, session: Session, *, session_keys_by_reference: bool = False) -> list[int]:
+        """Return the handles of the keys that match, in ascending order.
+
+        ``session_keys_by_reference`` is for the one command with which AWS can select them so (user guide,
+        "ki-cli-sdk"). In other commands that is an addition.
+        """
         found = session.find(self.template)
         if self.template.get(Attribute.KEY_TYPE) == KeyType.EC:  # for AWS, Ed25519 keys have this type too
             found = sorted({*found, *session.find({**self.template, Attribute.KEY_TYPE: KeyType.EC_EDWARDS})})
-        return [handle for handle in found if not self.handles or handle in self.handles]
+        if not self.handles:
+            return found
 
-    def one(self, session: Session) -> int:
-        """Return the handle of the only matching key; refuse if there are none or several."""
-        matching = self.all(session)
+        matching = [handle for handle in found if handle in self.handles]
+        if not session_keys_by_reference:
+            for key in describe_keys(session, matching):
+                if not key.attributes[Attribute.TOKEN]:
+                    note_addition(session, "session-key-reference")
+        return matching
+
+    def one(self, session: Session, *, session_keys_by_reference: bool = False) -> int:
+        """Return the handle of the only matching key, as :meth:`all` finds it; refuse if there are none or several."""
+        matching = self.all(session, session_keys_by_reference=session_keys_by_reference)
         if len(matching) == 1:
             return matching[0]
         wanted = " ".join(self.terms)
         if not matching:
             raise HsmError(
-                ReturnCode.OBJECT_HANDLE_INVALID, f"No key of this user matches {wanted}; `hsmbridge keys` lists them."
+                ReturnCode.OBJECT_HANDLE_INVALID,
+                f"No key of this user matches {wanted}; `hsmbridge key list` lists them.",
             )
         names = [
             describe(handle, str(session.attributes(handle)[Attribute.LABEL])) for handle in matching[:_MAX_LISTED]
@@ -100,8 +115,8 @@ class KeyFilter(NamedTuple):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"Key selection criteria matched {len(matching)} keys. Refine selection criteria to select a single key. "
-            f"{wanted} matches {', '.join(names)}{rest}: add a term, such as attr.class=private-key, or give one "
-            "key-reference.",
+            f"{wanted} matches {', '.join(names)}{rest}: add a term, such as attr.class=private-key, or give the "
+            "key-reference of a persistent key.",
         )
 
 
@@ -115,7 +130,7 @@ def parse_filter(terms: Sequence[str]) -> KeyFilter:
                 # Without 0x it may be decimal (inferred from the user guide, "cloudhsm_cli-key-set-attribute").
                 handles = [int(text, 16), *([int(text)] if text.isdecimal() and text[0] != "0" else [])]
             except ValueError:
-                raise click.UsageError(f"{text!r} is not a key reference; `hsmbridge keys` lists them.") from None
+                raise click.UsageError(f"{text!r} is not a key reference; `hsmbridge key list` lists them.") from None
         elif name.startswith("attr.") and equals:
             attribute, value = parse_value(name.removeprefix("attr."), text)
             template[attribute] = value

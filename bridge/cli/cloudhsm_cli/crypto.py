@@ -5,9 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
-from bridge.cli.file_io import base64_text, option_bytes
+from bridge.cli.file_io import base64_text, option_bytes, random_option_bytes
 from bridge.cli.key_and_user_json import reference
 from bridge.cli.login_sessions import session_with_login
 from bridge.cli.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
@@ -37,8 +38,10 @@ def _add_commands(name: str, signing: Signing) -> None:
     def verify_data(key_filter: KeyFilter, data: str | None, data_path: Path | None, **values: Any) -> dict[str, str]:
         text, path = values.pop("signature"), values.pop("signature_path")
         mechanism, message, parameter = signing.operation(option_bytes("--data", data, data_path), **values)
-        signature = option_bytes("--signature", text, path, random=True)
+        signature, own_notation = random_option_bytes("--signature", text, path)
         with session_with_login(Role.CRYPTO_USER) as session:
+            if own_notation:
+                note_addition(session, "other-notations", own_notation)
             key = key_filter.one(session)
             try:
                 if signing.raw_ecdsa:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import re
+
 import click
 
+from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli import key_files, key_generate, key_wrap, replicate
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, role_option
 from bridge.cli.key_and_user_json import brief_key, key_json, parse_value, reference
-from bridge.cli.login_sessions import session_with_login
+from bridge.cli.login_sessions import aws_login_role, session_with_login
 from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.key_search import describe_keys
@@ -36,6 +39,8 @@ def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose
       hsmbridge key list --filter attr.class=private-key attr.sign=true --verbose
     """
     with session_with_login(Role.CRYPTO_USER) as session:
+        if verbose and aws_login_role() is Role.ADMIN:
+            note_addition(session, "details-for-admin")
         matching = filter.all(session)
         start = _page_start(starting_token, matching)
         page = matching[start : start + max_items]
@@ -52,9 +57,14 @@ def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose
 
 
 def _page_start(token: str | None, matching: list[int]) -> int:
-    """Return the index after the key whose reference is the token. That key may have been deleted."""
+    """Return the index after the key whose reference is the token. That key may have been deleted.
+
+    A decimal token is the number of keys to skip, as AWS's tokens are (user guide, "cloudhsm_cli-key-list").
+    """
     if token is None:
         return 0
+    if re.fullmatch("[0-9]{1,9}", token):
+        return int(token)
     try:
         last = int(token, 16)
     except ValueError:
@@ -86,11 +96,13 @@ def set_attribute(
 
     Example:
       hsmbridge key set-attribute --filter attr.label=signer --name label --value old-signer
-      hsmbridge key set-attribute --as-admin --filter attr.label=kek --name trusted --value true
+      CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:... hsmbridge key set-attribute \\
+          --filter attr.label=kek --name trusted --value true
     """
     attribute, new = parse_value(name, value)
     with session_with_login(Role.ADMIN if as_admin else Role.CRYPTO_USER, only=as_admin) as session:
-        session.set_attributes(filter.one(session), {attribute: new}, approval=approval)
+        handle = filter.one(session, session_keys_by_reference=True)
+        session.set_attributes(handle, {attribute: new}, approval=approval)
     return {"message": "Attribute set successfully"}
 
 

@@ -9,6 +9,7 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option, filter_option
 from bridge.cli.file_io import read, write
@@ -20,7 +21,7 @@ from bridge.cli.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_ref
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.key_search import describe_keys
-from bridge.pem import public_key
+from bridge.pem import blocks, public_key
 
 _TYPES = {"ec-public": KeyType.EC, "rsa-public": KeyType.RSA}
 _PEM, _KSP, _MASKED = "pem", "ksp-key-reference", "masked-object"
@@ -41,15 +42,18 @@ import_ = group("import", "Import a public key, or a key from a clone.")
 def import_pem(path: Path, label: str, key_type_class: str, attributes: Attributes) -> dict[str, object]:
     """Import a public key from a PEM file.
 
-    For private keys, use `hsmbridge import`.
+    For private keys, use `hsmbridge key unwrap`.
 
     Example:
       hsmbridge key import pem --path peer.pem --label peer --key-type-class rsa-public --attributes verify=true
     """
-    info, key_type = _public_key(path, _TYPES[key_type_class])
+    content = read(path)
+    info, key_type = _public_key(path, content, _TYPES[key_type_class])
     value: Attributes = {Attribute.PUBLIC_KEY_INFO: info, Attribute.KEY_TYPE: key_type}
     new = template(ObjectClass.PUBLIC_KEY, key_type, label, {**value, **attributes}, session=False)
     with session_with_login(Role.CRYPTO_USER) as session:
+        if not any(block.kind.endswith("PUBLIC KEY") for block in blocks(content)):
+            note_addition(session, "key-not-in-pem")
         key = new_key_json(session, session.import_key(new))
     return {"key": key, "message": "Successfully imported key"}
 
@@ -67,10 +71,10 @@ def import_masked(path: Path) -> dict[str, object]:
     return {"key": key, "message": "Successfully imported key"}
 
 
-def _public_key(path: Path, expected: KeyType) -> tuple[bytes, KeyType]:
+def _public_key(path: Path, content: bytes, expected: KeyType) -> tuple[bytes, KeyType]:
     """Return a file's public key as SubjectPublicKeyInfo DER, and its type. Ed25519 counts as EC here."""
     try:
-        key = public_key(read(path))
+        key = public_key(content)
     except UnsupportedAlgorithm:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
@@ -127,5 +131,8 @@ def _write_key_file(session: Session, key: KeyInfo, encoding: str, path: Path) -
     elif key.attributes[Attribute.CLASS] == ObjectClass.PUBLIC_KEY:
         write(path, encode_pem("PUBLIC KEY", session.export(key.handle)))
     else:
-        why = f"Key {reference(key.handle)} is not a public key, as pem requires: use reference-pem for private keys."
+        why = (
+            f"Key {reference(key.handle)} is not a public key, as pem requires: use reference-pem for private keys of "
+            "RSA and EC, and cloudhsm-reference-pem for those of Ed25519 and ML-DSA."
+        )
         raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, why)

@@ -6,10 +6,11 @@ from typing import Any
 
 import click
 
+from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, attributes_option, filter_option
 from bridge.cli.cloudhsm_cli.key_generate import options_template, sharing_options
-from bridge.cli.file_io import base64_text, option_bytes, write
+from bridge.cli.file_io import base64_text, random_option_bytes, write
 from bridge.cli.key_and_user_json import new_key_json, reference
 from bridge.cli.login_sessions import session_with_login
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
@@ -67,11 +68,13 @@ def _wrap(wrapping: Wrapping, payload_filter: KeyFilter, wrapping_filter: KeyFil
 
 def _unwrap(wrapping: Wrapping, filter: KeyFilter, **values: Any) -> dict[str, object]:
     parameter = wrapping.parameter(**values)
-    wrapped = option_bytes("--data", values["data"], values["data_path"], random=True)
+    wrapped, own_notation = random_option_bytes("--data", values["data"], values["data_path"])
     kind, key_type = _KINDS[values["key_type_class"]]
     template = options_template(kind, key_type, values, "", {Attribute.CLASS: kind, Attribute.KEY_TYPE: key_type})
     users, quorum = values["share_crypto_users"], KeyQuorum(values["manage"], values["use"])
     with session_with_login(Role.CRYPTO_USER) as session:
+        if own_notation:
+            note_addition(session, "other-notations", own_notation)
         arguments = filter.one(session), wrapping.mechanism, wrapped, template, parameter, values["approval"]
         try:
             handle = session.unwrap(*arguments, users, quorum)

@@ -47,7 +47,7 @@ def login(context: click.Context, username: str, role: Role, password: str | Non
     with session_without_login() as session:
         credentials = Credentials(role, username, login_password(role, username, password))
         credentials.log_in(session)
-    return _login_json(credentials)
+    return _complete_login(credentials)
 
 
 @login.command("mfa-token-sign")
@@ -68,7 +68,7 @@ def mfa_token_sign(context: click.Context, token: Path) -> dict[str, str]:
         credentials = Credentials(role, name, login_password(role, name, password))
         write_mfa(token, session.mfa_token())
         credentials.log_in(session, read_mfa(ask_path(SIGNED_FILE, default=token)))
-    return _login_json(credentials)
+    return _complete_login(credentials)
 
 
 @click.command("logout", cls=HsmCommand)
@@ -78,8 +78,12 @@ def logout() -> str:
         why = "Nobody is logged in: a single command logs in and out by itself. Use `hsmbridge interactive`."
         raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, why)
     interactive.session.logout()
+    interactive.role = None
     return "Logout successful"
 
 
-def _login_json(credentials: Credentials) -> dict[str, str]:
+def _complete_login(credentials: Credentials) -> dict[str, str]:
+    """Remember the role in interactive mode, and return the command's answer."""
+    if interactive := interactive_session():
+        interactive.role = credentials.role
     return {"username": credentials.name.lower(), "role": credentials.role.value}

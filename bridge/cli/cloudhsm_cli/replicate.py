@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import click
 
-from bridge.cli.addition_reporting import note_login
+from bridge.cli.addition_reporting import note_addition, note_login
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, user_options
 from bridge.cli.hsm_selection import Connection, cluster_id, connection, home_of
@@ -39,11 +39,11 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
     """Copy a key to a clone of the cluster.
 
     The copy has the same attributes, owner, shares and quorum values, and a new reference. The key need not be
-    extractable. You must own it, or be an admin, on both clusters. To log in to the destination as somebody else, set
-    DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN.
+    extractable. You must own it, or be an admin, on both clusters. For the login to the destination, set
+    DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN; only hsmbridge can do without them.
 
     `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the folders. For a clone on another machine,
-    use a file: see `key generate-file --encoding masked-object`.
+    hsmbridge has a file, which AWS lacks: see `key generate-file --encoding masked-object`.
 
     Example:
       export HSMBRIDGE_CLUSTERS=cluster-1=/srv/hsm-1:cluster-2=/srv/hsm-2
@@ -62,8 +62,9 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
 def user(username: str, role: Role, source: str, destination: str, approval: Approval | None) -> dict[str, object]:
     """Copy a user to a clone of the cluster.
 
-    The copy has the same password, second factor and approver's key. You must be an admin on both clusters. To log in
-    to the destination as somebody else, set DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN.
+    The copy has the same password, second factor and approver's key. You must be an admin on both clusters. For the
+    login to the destination, set DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN; only hsmbridge can do without
+    them.
 
     `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the folders.
 
@@ -110,6 +111,8 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
         if not (interactive and interactive.has(target)):
             # Clones start with the same users, so reuse the login unless variables name another.
             has_own_login = any(name.startswith(_DESTINATION) and os.environ[name] for name in os.environ)
+            if not has_own_login:
+                note_addition(origin, "one-login-for-two")
             if has_own_login or login is None:
                 login = credentials(default, _DESTINATION)
             _log_in(destination, target, login)

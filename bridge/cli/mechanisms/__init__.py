@@ -23,4 +23,4 @@ def hash_option(*names: str) -> Decorator:
     return click.option("--hash-function", "hash_name", required=True, type=kind, help="Hash function.")
 
 
-mgf_option = choice_option("--mgf", MGFS, "Mask generation function.")
+mgf_option = choice_option("--mgf", MGFS, "Mask generation function; AWS needs that of --hash-function.")

@@ -47,7 +47,7 @@ def _digest(data: bytes, hash_name: str, data_type: str) -> bytes:
         return algorithm.digest()
     if len(data) != algorithm.digest_size:
         why = f"A digest of {hash_name} has {algorithm.digest_size} bytes; {len(data)} were given."
-        raise HsmError(ReturnCode.DATA_LEN_RANGE, f"{why} For raw data, leave --data-type out.")
+        raise HsmError(ReturnCode.DATA_LEN_RANGE, f"{why} For raw data, give --data-type raw.")
     return data
 
 

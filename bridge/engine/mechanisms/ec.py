@@ -87,7 +87,8 @@ MECHANISMS = (
         MechanismType.ECDSA,
         _KEYS,
         fips_ban="the hash is weaker than the key. Use SHA-256 or a longer one on curves of 256 bits, SHA-384 or "
-        "SHA-512 on secp384r1, SHA-512 on secp521r1",
+        "SHA-512 on secp384r1, SHA-512 on secp521r1. `hsmbridge configure --enable-ecdsa-with-weak-hash-function` "
+        "allows weaker ones",
         fips_ban_covers=frozenset({"sign"}),
         fips_ban_on=_hash_is_weaker,
         sign=_sign,

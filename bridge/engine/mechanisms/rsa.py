@@ -30,7 +30,7 @@ def _size_and_exponent(template: Attributes) -> tuple[int, int]:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             f"PUBLIC_EXPONENT of a new RSA key is odd, at least {MIN_RSA_EXPONENT} and at most "
-            f"{MAX_RSA_EXPONENT_BITS} bits long; leave it out for the default.",
+            f"{MAX_RSA_EXPONENT_BITS} bits long; 65537 is the usual one.",
         )
     return bits, exponent
 

@@ -1,5 +1,5 @@
 # A deleted key is gone at once.
-# Source: documented, user guide, "Delete a key with CloudHSM CLI"
+# Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/cloudhsm_cli-key-delete.html
 # Prints: "message": "Key deleted successfully", "total_key_count": 0
 cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 >/dev/null
 cloudhsm-cli key delete --filter attr.label="$1" | grep '"message"'

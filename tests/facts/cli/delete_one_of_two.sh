@@ -1,5 +1,5 @@
 # A filter that matches two keys deletes neither.
-# Source: documented, user guide, "Delete a key with CloudHSM CLI"
+# Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/manage-keys-cloudhsm-cli-filtering.html
 # Prints: "error_code": 1, "total_key_count": 2
 for _ in 1 2; do
     cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 >/dev/null

@@ -1,5 +1,5 @@
 # The attribute ec-point is a DER octet string in hexadecimal digits.
-# Source: seen, hsm2m.medium with client SDK 5.18
+# Source: seen, https://github.com/aobao32/cloudhsm-101
 # Prints: "ec-point": "0x046104
 cloudhsm-cli key generate-asymmetric-pair ec --curve secp384r1 --public-label "$1" --private-label "$1" --session |
     grep -o '"ec-point": "0x......' | head -n 1

@@ -1,5 +1,5 @@
 # An ECDSA signature is r and s concatenated: 64 bytes for P-256, or 88 characters in Base64.
-# Source: documented, user guide, "Generate a signature with the ECDSA mechanism in CloudHSM CLI"
+# Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/cloudhsm_cli-crypto-sign-ecdsa.html
 # Prints: 88, "message": "Signature verified successfully", "data": "Signature verification failed…
 cloudhsm-cli key generate-asymmetric-pair ec --curve secp256r1 --public-label "$1" --private-label "$1" \
     --public-attributes verify=true --private-attributes sign=true >/dev/null

@@ -1,5 +1,5 @@
 # The quorum value of a key must be two or more.
-# Source: seen, hsm2m.medium with client SDK 5.18
+# Source: inferred, from the refusal of 0 in https://github.com/RadiumGu/pix-proxy-samples
 # Prints: "data": "The manage key and use key quorum values must be set to a value greater than 1…
 cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 \
     --manage-key-quorum-value 1 --use-key-quorum-value 1 | grep '"data"'

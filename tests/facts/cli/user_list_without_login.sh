@@ -1,5 +1,5 @@
 # "user list" needs no login.
-# Source: documented, user guide, "List all users with CloudHSM CLI"
+# Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/cloudhsm_cli-reference.html
 # Prints: "error_code": 0
 unset CLOUDHSM_ROLE CLOUDHSM_PIN
 cloudhsm-cli user list | grep '"error_code"'

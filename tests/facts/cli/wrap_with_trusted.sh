@@ -1,5 +1,5 @@
 # A key with wrap-with-trusted can be wrapped only by a trusted key.
-# Source: documented, user guide, "Key attributes for CloudHSM CLI"
+# Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/java-lib-attributes_5.html
 # Prints: "error_code": 1
 cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 --attributes wrap=true id=0x01 >/dev/null
 cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 \
