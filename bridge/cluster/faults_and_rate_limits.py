@@ -11,10 +11,11 @@ from typing import Any, NamedTuple
 
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import Hsm, HsmError, KeyType, ReturnCode, Session
-from bridge.engine.cluster_membership import ALL, Faults
+from bridge.engine.cluster_membership import ALL, HANDLES_PER_HSM, Faults
 from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.mechanisms import mechanism
 from bridge.engine.operation_flags import marks_of
+from bridge.engine.session_state import SessionState
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import OWNER_ONLY
 
@@ -55,13 +56,18 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
 
 
 def with_real_rate(
-    hsm: Hsm, home: Path, name: str, operation: Callable[..., Any], session: Session
+    hsm: Hsm, home: Path, name: str, operation: Callable[..., Any], session: Session, state: SessionState
 ) -> Callable[..., Any]:
-    """Limit the private-key operations of a logged-in session to the real HSM's rate."""
+    """Limit the private-key operations of a logged-in session to the real HSM's rate.
+
+    Those of a session key load the one HSM that has it (user guide, "bp-hsm-key-management").
+    """
 
     def call(*arguments: Any, **keywords: Any) -> Any:
         rate = _real_rate(hsm, name, *arguments, **keywords) if session.logged_in else 0
-        if rate and not try_add_load(home / f"rate-{hsm.membership.number}", hsm.now_us() / 1_000_000, rate):
+        handle = arguments[0] if arguments else keywords.get("handle", 0)
+        number = hsm.membership.number if state.get(handle) is None else handle // HANDLES_PER_HSM
+        if rate and not try_add_load(home / f"rate-{number}", hsm.now_us() / 1_000_000, rate):
             session.use_addition("rate")
         return operation(*arguments, **keywords)
 
