@@ -10,6 +10,7 @@ from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass
 from bridge.engine.audit_records import Entry
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm_types_and_modes import FIPS_KEY_BANS, Mode, Profile
+from bridge.engine.key_ids import record_reused_ids
 from bridge.engine.key_material import Key, describe, encode
 from bridge.engine.limits import MAX_KEYS_HSM1, MIN_RSA_BITS
 from bridge.engine.objects import HsmObject
@@ -101,6 +102,7 @@ def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmOb
     # A session key that becomes persistent has its room already.
     new = [obj for obj in objects if context.session.get(obj.handle) is None]
     _check_quota(context, new, uncounted=new)
+    record_reused_ids(context, objects)
     users = crypto_users(context)
     for obj in objects:
         _require_users(obj, users)

@@ -15,10 +15,17 @@ A = Attribute
 
 _LONG_BYTES = 8  # of CK_ULONG on all supported systems
 _VENDOR = 0x8000_0000
-_PARAMETER_SET = _VENDOR | A.PARAMETER_SET  # CKA_CLOUDHSM_PARAMETER_SET in our header
+PARAMETER_SET = _VENDOR | A.PARAMETER_SET  # CKA_CLOUDHSM_PARAMETER_SET in our header
 RSA_SECRETS = range(0x123, 0x129)  # the secret parts of an RSA key; other private and secret keys have VALUE
-# CKA_SIGN_RECOVER and CKA_VERIFY_RECOVER always equal these (user guide, "attributes").
-RECOVER = {0x109: A.SIGN, 0x10B: A.VERIFY}
+SIGN_RECOVER = 0x109
+VERIFY_RECOVER = 0x10B
+RECOVER = {SIGN_RECOVER: A.SIGN, VERIFY_RECOVER: A.VERIFY}  # each always equals the other
+_NAMES = {
+    **{int(attribute): attribute.name for attribute in Attribute},
+    SIGN_RECOVER: "SIGN_RECOVER",
+    VERIFY_RECOVER: "VERIFY_RECOVER",
+    PARAMETER_SET: "CLOUDHSM_PARAMETER_SET",
+}
 _USES = (A.ENCRYPT, A.DECRYPT, A.WRAP, A.UNWRAP, A.DERIVE, A.SIGN, A.VERIFY)
 
 
@@ -30,6 +37,11 @@ def long_bytes(number: int) -> bytes:
 def parse_long(value: bytes) -> int:
     """Decode a ``CK_ULONG``."""
     return int.from_bytes(value, sys.byteorder)
+
+
+def attribute_name(number: int) -> str:
+    """Name an attribute in a message or in the report."""
+    return f"CKA_{_NAMES[number]}" if number in _NAMES else f"attribute 0x{number:x}"
 
 
 def parse_template(template: tuple[object, ...]) -> dict[int, object]:
@@ -64,7 +76,7 @@ def with_defaults(given: Attributes, object_class: ObjectClass) -> dict[Attribut
 
 
 def _engine_attribute(number: int) -> Attribute:
-    if number == _PARAMETER_SET:
+    if number == PARAMETER_SET:
         return A.PARAMETER_SET
     # The engine's own vendor numbers mean something else in PKCS#11.
     if number >= _VENDOR or number not in Attribute.__members__.values():

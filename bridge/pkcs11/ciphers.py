@@ -22,6 +22,7 @@ _BLOCKS = {
 _PADDED = {M.AES_CBC_PAD: M.AES_CBC, M.DES3_CBC_PAD: M.DES3_CBC}  # for all blocks but the last
 _CHAINED = {M.AES_CBC, M.DES3_CBC}
 _OVERHEAD = {M.AES_GCM: 16, M.CLOUDHSM_AES_GCM: 28}  # the tag, and the IV if the ciphertext includes it
+_WITH_PUBLISHED_LIMIT = {M.AES_CBC, M.DES3_CBC}  # user guide, "pkcs11-mechanisms"
 _RSA = {M.RSA_PKCS, M.RSA_X_509, M.RSA_PKCS_OAEP}
 
 
@@ -51,6 +52,7 @@ class Ciphering:
         encrypts: bool,
         refuse_as_aws: Callable[[str, str, ReturnCode, str], None],
     ) -> None:
+        self._session = session
         self._refuse_as_aws = refuse_as_aws
         if isinstance(parameter, Gcm) and parameter.tag_bits not in GCM_TAG_BITS:
             raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(GCM_TAG_BITS)} bits.")
@@ -66,6 +68,8 @@ class Ciphering:
         self._buffer = b""
         self._limit = row.max_bytes and row.max_bytes + (0 if encrypts else _OVERHEAD.get(self._mechanism, 0))
         self.in_parts = row.in_parts
+        # The addition that data in parts need, if AWS's library takes none.
+        self.parts_addition = "gcm-in-parts" if self._mechanism in _OVERHEAD else ""
         # The maximum result size; 0 if it depends on the data.
         self.size = number(attributes, Attribute.MODULUS_BITS) // 8 if self._mechanism in _RSA else 0
 
@@ -83,16 +87,21 @@ class Ciphering:
     def compute(self, data: bytes) -> bytes:
         """Return the final result with the remaining data; CloudHSM's library accepts less at once than in parts."""
         if self._limit and len(data) > self._limit:
-            why = (
-                f"CloudHSM's library accepts at most {self._limit} bytes at once, not {len(data)}: send them in parts."
-            )
-            if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
-                raise HsmError(self._range_code, why)
-            self._refuse_as_aws("standard-size", self._mechanism.name, self._range_code, why)
+            self._use_large_data(len(data))
         rest = self._buffer + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""
         return bytes(self._transform(self._key, self._mechanism, rest, self._parameter))
+
+    def _use_large_data(self, length: int) -> None:
+        """Refuse or record more data in one call than AWS's library is known to accept."""
+        why = f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}"
+        if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
+            raise HsmError(self._range_code, f"{why}: split them, and encrypt each piece with an IV of its own.")
+        if self._mechanism in _WITH_PUBLISHED_LIMIT:
+            self._refuse_as_aws("standard-size", self._mechanism.name, self._range_code, f"{why}: send them in parts.")
+        else:
+            self._session.use_addition("unlisted-size", self._mechanism.name)
 
     def ready_bytes(self, length: int) -> int:
         """Return the number of bytes that can be processed, given ``length`` more."""

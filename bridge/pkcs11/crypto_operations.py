@@ -13,7 +13,15 @@ from typing import Any
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
 from bridge.engine.operation_flags import operation
 from bridge.pkcs11.ciphers import Ciphering, with_gcm_iv
-from bridge.pkcs11.program_state import KEY_CODES, Calls, active_error, inactive_error, map_codes, with_mapped_code
+from bridge.pkcs11.program_state import (
+    KEY_CODES,
+    Calls,
+    Operation,
+    active_error,
+    inactive_error,
+    map_codes,
+    with_mapped_code,
+)
 from bridge.pkcs11.signatures import Digest, Signing
 
 _SAMPLE_DATA = bytes(64)  # stands for data that is not hashed
@@ -40,9 +48,9 @@ class Operations(Calls):
             return None
         with map_codes(KEY_CODES):
             if state.key is None or state.key[0] != key:
-                state.key = key, self._session.attributes(key)
+                state.key = key, self._key_attributes(key)
             attributes = state.key[1]
-            if self._implicit_uses and name in ("sign", "verify", "encrypt", "decrypt"):
+            if self._keys.implicit_uses and name in ("sign", "verify", "encrypt", "decrypt"):
                 self._record_use(key, Attribute[name.upper()])
             parameter = self._parameter(row, sent, attributes)
             iv = None
@@ -78,6 +86,20 @@ class Operations(Calls):
             del operations[name]
             raise
 
+    def _begin_parts(self, session: int, name: str) -> None:
+        """Record the first part of an operation that AWS's library has only in one part; a refusal ends it."""
+        state = self._state(session)
+        running = state.operations.get(name)
+        if running is None or running.has_parts or not running.parts_addition:
+            return
+
+        try:
+            self._session.use_addition(running.parts_addition)
+        except HsmError:
+            state.last = None
+            del state.operations[name]
+            raise
+
     @operation(quick=True)
     def cancel(self, session: int, name: str) -> None:
         """End an operation after an error in the native module."""
@@ -92,6 +114,7 @@ class Operations(Calls):
     @operation(quick=True, name="part")
     def add_part(self, session: int, name: str, data: bytes) -> None:
         """Add a part of the data to digest, sign or verify."""
+        self._begin_parts(session, name)
         with self._continue_operation(session, name) as running:
             if isinstance(running, Signing) and not running.in_parts:
                 raise _single_part_error()
@@ -142,6 +165,7 @@ class Operations(Calls):
     @operation(quick=True, name="next")
     def process_part(self, session: int, name: str, data: bytes, room: int | None) -> int | bytes:
         """Encrypt or decrypt the blocks that the next part completes."""
+        self._begin_parts(session, name)
         with self._continue_operation(session, name) as running:
             if not running.in_parts:
                 raise _single_part_error()
@@ -157,6 +181,8 @@ class Operations(Calls):
     def finish_parts(self, session: int, name: str, _data: bytes, room: int | None) -> int | bytes:
         """Finish a multi-part operation."""
         with self._continue_operation(session, name) as running:
+            if name != "digest":
+                self._expect_parts(running)
             has_parts, running.has_parts = running.has_parts, False
         result = self.process_whole(session, name, b"", room)
         running.has_parts = has_parts
@@ -168,14 +194,21 @@ class Operations(Calls):
         with self._continue_operation(session, "verify") as running:
             if running.has_parts:
                 raise inactive_error("verify")
-        self.verify_parts(session, data, signature)
+            running.verify(data, signature)
+        del self._states[session].operations["verify"]
 
     @operation(quick=True, name="checkLast")
     def verify_parts(self, session: int, data: bytes, signature: bytes) -> None:
         """Finish a multi-part verification."""
         with self._continue_operation(session, "verify") as running:
+            self._expect_parts(running)
             running.verify(data, signature)
         del self._states[session].operations["verify"]
+
+    def _expect_parts(self, running: Operation) -> None:
+        """Record a multi-part operation that ends before its first part."""
+        if not running.has_parts:
+            self._session.use_addition("final-without-update")
 
     @operation(quick=True)
     def random(self, _session: int, count: int) -> bytes:

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.attributes import KEY_TYPES, Attributes, Template, Value, number
 from bridge.engine.attributes import template as nested_template
 from bridge.engine.curves import ED25519_PARAMS
+from bridge.engine.mechanisms import mechanism as engine_mechanism
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.parameters import CounterKdf, Ecdh, Gcm
+from bridge.pkcs11.attribute_tables import Call, Finding, findings_in, kind_of
 from bridge.pkcs11.attributes import RECOVER, engine_template, with_defaults
 from bridge.pkcs11.program_state import KEY_CODES, Calls, map_codes
 
@@ -23,16 +28,17 @@ _UNWRAP_CODES = {
     ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.UNWRAPPING_KEY_TYPE_INCONSISTENT,
     **NEW_KEY_CODES,
 }
+_MANDATORY = (Attribute.CLASS, Attribute.KEY_TYPE)  # to unwrap and to derive
+_OPENSSL_ENGINE_BITS = (2048, 3072, 4096)  # user guide, "openssl-key-types"
 
 
 class KeyCalls(Calls):
     """The calls that generate, wrap, unwrap and derive keys."""
 
     def _template(
-        self, sent: tuple[object, ...], object_class: ObjectClass, prescribed: Template = ()
+        self, found: Mapping[int, object], object_class: ObjectClass, prescribed: Template = ()
     ) -> dict[Attribute, Value]:
         """Convert a new key's template for the engine, on top of the attributes that another key prescribes."""
-        found = self._parse_template(sent)
         if self._standard:
             # NSS sets these to other values; no mechanism here recovers data from a signature.
             found = {number: value for number, value in found.items() if number not in RECOVER}
@@ -49,12 +55,32 @@ class KeyCalls(Calls):
         # Tools ask for keys that are visible without login, and for public keys that derive; the HSM has neither.
         if wanted.pop(Attribute.PRIVATE, True) is False:
             why = "PRIVATE is true on all keys: leave it out."
-            self._refuse_as_aws("standard-usage", "CKA_PRIVATE false", ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
-        if not self._standard:
-            return with_defaults(wanted, object_class)
+            self._require_standard(ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
+            self._ask_for("standard-usage", "CKA_PRIVATE false", ReturnCode.ATTRIBUTE_VALUE_INVALID)
         if object_class is ObjectClass.PUBLIC_KEY:
             wanted.pop(Attribute.DERIVE, None)
-        return wanted
+        return wanted if self._standard else with_defaults(wanted, object_class)
+
+    def _without_implicit_uses(self, wanted: Attributes, template: Iterable[object]) -> Attributes:
+        """In the strict mode, let a secret key that is not generated sign and verify only if its template says so."""
+        if wanted.get(Attribute.CLASS) != ObjectClass.SECRET_KEY or not self._session.strictness.refuses(
+            "secret-usage"
+        ):
+            return wanted
+        return {**wanted, **dict.fromkeys({Attribute.SIGN, Attribute.VERIFY} - _named(template), False)}
+
+    @contextmanager
+    def _with_findings(self, findings: Iterable[Finding]) -> Iterator[None]:
+        """Refuse a template in the strict mode before the block makes its key; else record it once the key is made."""
+        accepted = []
+        for finding in findings:
+            if self._session.strictness.refuses(finding.row):
+                self._ask_for(*finding)
+            accepted.append(finding)
+
+        yield
+        for finding in accepted:
+            self._ask_for(*finding)
 
     def _require_plain_ecdh(self, wanted: Attributes) -> None:
         """Refuse ECDH without a KDF where CloudHSM's library does; with ``standard`` the engine checks the setting."""
@@ -62,22 +88,32 @@ class KeyCalls(Calls):
             raise HsmError(
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
                 "ECDH without a KDF is off: use one of CloudHSM's KDFs, or switch it on with "
-                "`hsmbridge configure --enable-ecdh-without-kdf`. HSMBRIDGE_PKCS11=standard allows it.",
+                "`hsmbridge configure --enable-ecdh-without-kdf`.",
             )
         if Attribute.VALUE_LEN not in wanted:
             why = "A secret of ECDH without a KDF needs VALUE_LEN."
-            self._refuse_as_aws("standard-usage", "ECDH without CKA_VALUE_LEN", ReturnCode.TEMPLATE_INCOMPLETE, why)
+            self._require_standard(ReturnCode.TEMPLATE_INCOMPLETE, why)
+            self._ask_for("standard-usage", "ECDH without CKA_VALUE_LEN", ReturnCode.TEMPLATE_INCOMPLETE)
         if False in (wanted.get(Attribute.SENSITIVE), wanted.get(Attribute.EXTRACTABLE)):
             why = "SENSITIVE and EXTRACTABLE are true on a secret of ECDH without a KDF: leave them out."
             detail = "ECDH with CKA_SENSITIVE or CKA_EXTRACTABLE false"
-            self._refuse_as_aws("standard-usage", detail, ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
+            self._require_standard(ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
+            self._ask_for("standard-usage", detail, ReturnCode.ATTRIBUTE_VALUE_INVALID)
 
-    def _register_key(self, session: int, key: int, template: tuple[object, ...]) -> int:
-        self._state(session).keys.append(key)
+    def _register_key(self, session: int, key: int, template: Iterable[object], call: Call) -> int:
+        """Note a new key as the program's, with the uses that AWS's library would deny it; return its handle."""
+        attributes = self._session.attributes(key)
+        self._keys.handles.add(key)
+        if not attributes[Attribute.TOKEN]:
+            self._state(session).keys.add(key)
+
+        defaults = with_defaults({}, ObjectClass(number(attributes, Attribute.CLASS)))
+        # AWS has the defaults of a secret key only for generated ones.
+        denied = set() if call is Call.GENERATE else {use for use, allowed in defaults.items() if allowed}
         if self._wants_standard:
-            defaults = with_defaults({}, ObjectClass(number(self._session.attributes(key), Attribute.CLASS)))
-            named = {pair[0] for pair in template if isinstance(pair, tuple)}
-            self._implicit_uses[key] = {use for use, allowed in defaults.items() if not allowed and use not in named}
+            denied |= {use for use, allowed in defaults.items() if not allowed}
+        if implicit := denied - _named(template):
+            self._keys.implicit_uses[key] = implicit
         return key
 
     def _require_write(self, session: int, *templates: tuple[object, ...], is_token: bool = False) -> None:
@@ -94,9 +130,11 @@ class KeyCalls(Calls):
         self._require_write(session, template)
         row, _ = self._mechanism(mechanism)
         with map_codes({**NEW_KEY_CODES, **row.fips_codes("generate")}):
-            wanted = self._template(template, ObjectClass.SECRET_KEY)
-            key = self._session.generate_key(row.key_mechanism, wanted)
-        return self._register_key(session, key, template)
+            found = self._parse_template(template)
+            wanted = self._template(found, ObjectClass.SECRET_KEY)
+            with self._with_findings(_generation_findings(row.key_mechanism, ObjectClass.SECRET_KEY, found)):
+                key = self._session.generate_key(row.key_mechanism, wanted)
+        return self._register_key(session, key, template, Call.GENERATE)
 
     def generate_key_pair(
         self, session: int, mechanism: tuple[object, ...], public: tuple[object, ...], private: tuple[object, ...]
@@ -104,8 +142,10 @@ class KeyCalls(Calls):
         """Generate a key pair, and return the handles of the public and the private key."""
         self._require_write(session, public, private)
         with map_codes(NEW_KEY_CODES):
-            public_template = self._template(public, ObjectClass.PUBLIC_KEY)
-            private_template = self._template(private, ObjectClass.PRIVATE_KEY)
+            public_found = self._parse_template(public)
+            private_found = self._parse_template(private)
+            public_template = self._template(public_found, ObjectClass.PUBLIC_KEY)
+            private_template = self._template(private_found, ObjectClass.PRIVATE_KEY)
             engine = self._mechanism(mechanism)[0].key_mechanism
             if public_template.get(Attribute.EC_PARAMS) == ED25519_PARAMS:
                 if engine is MechanismType.EC_KEY_PAIR_GEN:  # CloudHSM uses this mechanism for Ed25519 too
@@ -114,10 +154,23 @@ class KeyCalls(Calls):
                     private_template[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
             if engine is MechanismType.RSA_PKCS_KEY_PAIR_GEN and Attribute.PUBLIC_EXPONENT not in public_template:
                 why = "An RSA key pair needs PUBLIC_EXPONENT, such as 65537."
-                self._refuse_as_aws("standard-exponent", "", ReturnCode.TEMPLATE_INCOMPLETE, why)
-            with map_codes(_EDWARDS_CODES if engine is MechanismType.EC_EDWARDS_KEY_PAIR_GEN else {}):
-                keys = self._session.generate_key_pair(engine, public_template, private_template)
-        return self._register_key(session, keys[0], public), self._register_key(session, keys[1], private)
+                self._require_standard(ReturnCode.TEMPLATE_INCOMPLETE, why)
+                self._ask_for("standard-exponent", "", ReturnCode.TEMPLATE_INCOMPLETE)
+
+            findings = [
+                *_generation_findings(engine, ObjectClass.PUBLIC_KEY, public_found),
+                *_generation_findings(engine, ObjectClass.PRIVATE_KEY, private_found),
+            ]
+            bits = public_template.get(Attribute.MODULUS_BITS)
+            if self._is_openssl_engine and isinstance(bits, int) and bits not in _OPENSSL_ENGINE_BITS:
+                findings.append(Finding("engine-rsa-size", f"{bits} bits", ReturnCode.ATTRIBUTE_VALUE_INVALID))
+            codes = _EDWARDS_CODES if engine is MechanismType.EC_EDWARDS_KEY_PAIR_GEN else {}
+            with self._with_findings(findings), map_codes(codes):
+                public_key, private_key = self._session.generate_key_pair(engine, public_template, private_template)
+        return (
+            self._register_key(session, public_key, public, Call.GENERATE),
+            self._register_key(session, private_key, private, Call.GENERATE),
+        )
 
     def wrap_key(
         self, session: int, mechanism: tuple[object, ...], wrapping: int, key: int, room: int | None
@@ -125,7 +178,7 @@ class KeyCalls(Calls):
         """Wrap a key; return the HSM's IV, if the mechanism passes it separately, and the result or its length."""
         row, sent = self._mechanism(mechanism)
         with map_codes(_WRAPPING_KEY_CODES):
-            attributes = self._session.attributes(wrapping)
+            attributes = self._key_attributes(wrapping)
             self._record_use(wrapping, Attribute.WRAP)
             parameter = self._parameter(row, sent, attributes)
         if row.engine is MechanismType.AES_GCM and isinstance(parameter, Gcm) and len(parameter.iv) != IV_BYTES:
@@ -137,6 +190,7 @@ class KeyCalls(Calls):
         if nested_template(attributes, Attribute.WRAP_TEMPLATE):
             mismatch[ReturnCode.KEY_NOT_WRAPPABLE] = ReturnCode.KEY_HANDLE_INVALID  # as C_WrapKey specifies
         with map_codes({**_WRAP_CODES, **mismatch}):
+            self._key_attributes(key)
             wrapped = self._session.wrap(wrapping, row.key_mechanism, key, parameter)
         iv = None
         if row.engine is MechanismType.AES_GCM:
@@ -151,10 +205,11 @@ class KeyCalls(Calls):
         self._require_write(session, template)
         row, sent = self._mechanism(mechanism)
         with map_codes(_UNWRAP_CODES):
-            attributes = self._session.attributes(unwrapping)
+            attributes = self._key_attributes(unwrapping)
             self._record_use(unwrapping, Attribute.UNWRAP)
             parameter = self._parameter(row, sent, attributes)
-            wanted = engine_template(self._parse_template(template))
+            found = self._parse_template(template)
+            wanted = engine_template(found)
             if Attribute.VALUE_LEN in wanted:
                 raise HsmError(ReturnCode.ATTRIBUTE_TYPE_INVALID, "A wrapped key has its own length: omit VALUE_LEN.")
             prescribed = nested_template(attributes, Attribute.UNWRAP_TEMPLATE)
@@ -162,18 +217,23 @@ class KeyCalls(Calls):
             # The engine refuses other classes.
             if wanted.get(Attribute.CLASS) in (ObjectClass.PRIVATE_KEY, ObjectClass.SECRET_KEY):
                 wanted = self._add_defaults(wanted, ObjectClass(number(wanted, Attribute.CLASS)))
-            key = self._session.unwrap(unwrapping, row.key_mechanism, wrapped, wanted, parameter)
-        return self._register_key(session, key, (*template, *prescribed))
+
+            named = (*template, *prescribed)
+            with self._with_findings(_findings(Call.UNWRAP, wanted, found)):
+                given = self._without_implicit_uses(wanted, named)
+                key = self._session.unwrap(unwrapping, row.key_mechanism, wrapped, given, parameter)
+        return self._register_key(session, key, named, Call.UNWRAP)
 
     def derive_key(self, session: int, mechanism: tuple[object, ...], base: int, template: tuple[object, ...]) -> int:
         """Derive a key from another, and return its handle."""
         self._require_write(session, template)
         row, sent = self._mechanism(mechanism)
         with map_codes({**KEY_CODES, **NEW_KEY_CODES}):
-            attributes = self._session.attributes(base)
+            attributes = self._key_attributes(base)
             self._record_use(base, Attribute.DERIVE)
             prescribed = nested_template(attributes, Attribute.DERIVE_TEMPLATE)
-            wanted = self._template(template, ObjectClass.SECRET_KEY, prescribed)
+            found = self._parse_template(template)
+            wanted = self._template(found, ObjectClass.SECRET_KEY, prescribed)
             # A KDF can have the length of the new key in its input.
             length = {Attribute.VALUE_LEN: wanted.get(Attribute.VALUE_LEN, 0)}
             parameter = row.parameter(sent, {**attributes, **length})
@@ -181,5 +241,32 @@ class KeyCalls(Calls):
                 self._require_plain_ecdh(wanted)
             in_order = isinstance(parameter, CounterKdf)
             engine = MechanismType.SP800_108_COUNTER_KDF if in_order else row.key_mechanism
-            key = self._session.derive(base, engine, wanted, parameter)
-        return self._register_key(session, key, (*template, *prescribed))
+
+            named = (*template, *prescribed)
+            with self._with_findings(_findings(Call.DERIVE, wanted, found)):
+                given = self._without_implicit_uses(wanted, named)
+                key = self._session.derive(base, engine, given, parameter)
+        return self._register_key(session, key, named, Call.DERIVE)
+
+
+def _named(template: Iterable[object]) -> set[object]:
+    """Return the numbers of a template's attributes."""
+    return {pair[0] for pair in template if isinstance(pair, tuple)}
+
+
+def _generation_findings(
+    mechanism: MechanismType, object_class: ObjectClass, template: Mapping[int, object]
+) -> Iterator[Finding]:
+    """Yield the additions that the template of a generated key uses."""
+    key_type = min(engine_mechanism(mechanism).key_types, default=None)
+    return findings_in(Call.GENERATE, kind_of(object_class, key_type), template)
+
+
+def _findings(call: Call, wanted: Attributes, template: Mapping[int, object]) -> Iterator[Finding]:
+    """Yield the additions that the template of an unwrapped or derived key uses; ``wanted`` is the engine's form."""
+    for name in _MANDATORY:
+        if name not in wanted:
+            yield Finding("missing-attribute", f"CKA_{name.name} of {call.value} keys", ReturnCode.TEMPLATE_INCOMPLETE)
+
+    object_class = wanted.get(Attribute.CLASS, ObjectClass.SECRET_KEY)
+    yield from findings_in(call, kind_of(object_class, wanted.get(Attribute.KEY_TYPE)), template)

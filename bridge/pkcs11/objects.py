@@ -13,6 +13,7 @@ from bridge.engine.limits import CERTIFICATE_RATES
 from bridge.engine.objects import Certificate
 from bridge.engine.operation_flags import operation
 from bridge.pkcs11 import certificates
+from bridge.pkcs11.attribute_tables import Call, findings_in, is_readable, kind_of
 from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute
 from bridge.pkcs11.generate_wrap_derive import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.key_components import import_template
@@ -20,6 +21,9 @@ from bridge.pkcs11.program_state import active_error, inactive_error, map_codes
 
 _IMPORT_CODES = {ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.ATTRIBUTE_VALUE_INVALID, **NEW_KEY_CODES}
 _PRIVATE_KEY_CODES = {ReturnCode.KEY_SIZE_RANGE: ReturnCode.FUNCTION_FAILED}
+_FOREIGN_HANDLE = "foreign-handle-read"  # the row for calls that do not use the key
+# Seconds before each retry of a throttled call. AWS publishes none; together these outlast the slowest rate.
+_CERTIFICATE_PAUSES = (0.15, 0.3, 0.6)
 
 
 class ObjectCalls(KeyCalls):
@@ -37,9 +41,12 @@ class ObjectCalls(KeyCalls):
                 self._session.import_key({})
             wanted = import_template(found)
             object_class = ObjectClass(number(wanted, Attribute.CLASS))
-            with map_codes(_PRIVATE_KEY_CODES if object_class is ObjectClass.PRIVATE_KEY else {}):
-                key = self._session.import_key(self._add_defaults(wanted, object_class))
-        return self._register_key(session, key, template)
+            given = self._without_implicit_uses(self._add_defaults(wanted, object_class), template)
+            findings = findings_in(Call.CREATE, kind_of(object_class, wanted.get(Attribute.KEY_TYPE)), found)
+            codes = _PRIVATE_KEY_CODES if object_class is ObjectClass.PRIVATE_KEY else {}
+            with self._with_findings(findings), map_codes(codes):
+                key = self._session.import_key(given)
+        return self._register_key(session, key, template, Call.CREATE)
 
     def _create_certificate(self, template: Mapping[int, object]) -> int:
         if not self._stores_certificates:
@@ -55,12 +62,25 @@ class ObjectCalls(KeyCalls):
             self._use_certificates("write")
             return self._session.put_certificate(certificate)
 
-    def _use_certificates(self, use: str, code: ReturnCode = ReturnCode.FUNCTION_FAILED) -> None:
-        """Record a read or a write of certificates, and whether it exceeds the rate of real HSMs."""
+    def _use_certificates(self, use: str) -> None:
+        """Record a read or a write of certificates, and whether it exceeds the rate of real HSMs.
+
+        Where the limits apply, it waits and tries again, as AWS's library does, and then raises ``FUNCTION_FAILED``.
+        """
         self._session.use_addition("certificates")
         rate = CERTIFICATE_RATES[use] * len(self._session.hsms())
-        if not try_add_load(self._home / f"rate-certificates-{use}", time.time(), rate):
-            self._use_addition("certificate-rate", use, code)
+        load = self._home / f"rate-certificates-{use}"
+        if try_add_load(load, time.time(), rate):
+            return
+
+        try:
+            self._session.use_addition("certificate-rate", use)
+        except HsmError:
+            for pause in _CERTIFICATE_PAUSES if self._retries else ():
+                time.sleep(pause)
+                if try_add_load(load, time.time(), rate):
+                    return
+            raise
 
     def _certificate(self, handle: int) -> Certificate | None:
         """Return the certificate with this handle, if there is one."""
@@ -71,7 +91,7 @@ class ObjectCalls(KeyCalls):
     def _prepare_change(self, session: int, handle: int) -> Certificate | None:
         """Check that a session may change an object; return it if it is a certificate."""
         certificate = self._certificate(handle)
-        if certificate is not None or self._session.attributes(handle)[Attribute.TOKEN]:
+        if certificate is not None or self._key_attributes(handle, _FOREIGN_HANDLE)[Attribute.TOKEN]:
             self._require_write(session, is_token=True)
         if certificate is not None:
             self._use_certificates("write")
@@ -81,7 +101,8 @@ class ObjectCalls(KeyCalls):
         """Destroy a key or a certificate."""
         if self._prepare_change(session, handle) is None:
             self._session.destroy(handle)
-            self._implicit_uses.pop(handle, None)
+            self._keys.forget(handle)
+            self._state(session).keys.discard(handle)
         else:
             self._session.delete_certificate(handle)
 
@@ -92,6 +113,8 @@ class ObjectCalls(KeyCalls):
             self._refuse_as_aws("standard-change", "", ReturnCode.FUNCTION_NOT_SUPPORTED, why)
         if (certificate := self._prepare_change(session, key)) is None:
             self._session.set_attributes(key, engine_template(self._parse_template(template)))
+            if self._session.attributes(key)[Attribute.TOKEN]:
+                self._state(session).keys.discard(key)
         else:
             self._session.put_certificate(certificates.with_attributes(certificate, self._parse_template(template)))
 
@@ -100,15 +123,28 @@ class ObjectCalls(KeyCalls):
         """Return an object's attributes; an unavailable one is a ``CKR_`` number."""
         requested = [number for number in numbers if isinstance(number, int)]
         if (certificate := self._certificate(handle)) is not None:
-            self._use_certificates("read", ReturnCode.DEVICE_ERROR)
+            self._use_certificates("read")
             return [certificates.read_attribute(certificate, number) for number in requested]
-        attributes = self._session.attributes(handle)
+        attributes = self._key_attributes(handle, _FOREIGN_HANDLE)
         return [self._key_attribute(handle, number, attributes) for number in requested]
 
+    def _is_hidden(self, number: int, attributes: Attributes) -> bool:
+        """Return whether the strict mode hides an attribute that AWS's library does not have on such a key.
+
+        Nothing is recorded: tools and libraries try one attribute after another, and go on without those that lack.
+        """
+        if not self._session.strictness.refuses("unsupported-read"):
+            return False
+        kind = kind_of(attributes[Attribute.CLASS], attributes[Attribute.KEY_TYPE])
+        return kind is not None and not is_readable(kind, self._numbers.attributes.get(number, number))
+
     def _key_attribute(self, handle: int, number: int, attributes: Attributes) -> object:
+        if self._is_hidden(number, attributes):
+            return int(ReturnCode.ATTRIBUTE_TYPE_INVALID)
+
         is_secret = attributes[Attribute.CLASS] == ObjectClass.SECRET_KEY
         if is_secret and number == Attribute.VALUE and not attributes[Attribute.SENSITIVE]:
-            with suppress(HsmError):  # the HSM, the key or the strict mode does not allow it
+            with suppress(HsmError):  # the HSM or the key does not allow it
                 if self._session.settings.clear_extraction and attributes[Attribute.EXTRACTABLE]:
                     self._session.use_addition("secret-value")
                 return self._session.export(handle)
@@ -130,10 +166,13 @@ class ObjectCalls(KeyCalls):
         found = []
         if self._stores_certificates:
             found = [each.handle for each in self._session.certificates() if certificates.matches(each, wanted)]
-        if found:
+        # With `standard` alone, a tool that looks for certificates and finds none needs no storage.
+        if found or (self._stores_certificates and not self._standard and certificates.is_certificate(wanted)):
             self._use_certificates("read")
         if self._session.logged_in and not certificates.is_certificate(wanted):
-            found += self._find_keys(wanted)
+            keys = self._find_keys(wanted)
+            self._keys.handles.update(keys)
+            found += keys
         state.found = found
 
     def _find_keys(self, template: Mapping[int, object]) -> list[int]:

@@ -6,20 +6,20 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from weakref import WeakKeyDictionary
 
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.attributes import Attributes
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
-from bridge.engine.parameters import Oaep, Parameter, RsaAesKeyWrap
+from bridge.engine.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
 from bridge.engine.settings import ClientSwitches
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
 from bridge.pkcs11 import mechanisms
 from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template
 from bridge.pkcs11.ciphers import Ciphering
 from bridge.pkcs11.mechanisms import Row
+from bridge.pkcs11.program_keys import keys_of
 from bridge.pkcs11.signatures import Digest, Signing
 from bridge.pkcs11.vendor_numbers import numbers_in
 
@@ -34,8 +34,7 @@ _AVAILABILITY = "availability"
 
 KEY_CODES = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
 
-# With `standard`, by program and key: the uses that CloudHSM's library would deny.
-_IMPLICIT_USES = WeakKeyDictionary[Session, dict[int, set[Attribute]]]()
+_STANDARD_KDFS = range(2, 9)  # CKD_SHA1_KDF to CKD_SHA512_KDF
 
 
 @contextmanager
@@ -60,7 +59,7 @@ class SessionState:
     last: tuple[tuple[object, ...], Operation] | None = None  # the last reusable one, after its name, mechanism and key
     key: tuple[int, Attributes] | None = None  # the last key; only its type and size are read, which never change
     found: list[int] | None = None  # the remaining results of a search
-    keys: list[int] = field(default_factory=list)  # created in this session
+    keys: set[int] = field(default_factory=set)  # the session keys that it has created
 
 
 class Calls:
@@ -85,7 +84,11 @@ class Calls:
         self._mechanisms = mechanisms.STANDARD_MECHANISMS if self._standard else mechanisms.MECHANISMS
         self._key_wrap = min(configuration & mechanisms.MAPPED_KEY_WRAPS.keys(), default=None)
         self._states: dict[int, SessionState] = {}
-        self._implicit_uses = _IMPLICIT_USES.setdefault(self._session, {})
+        self._retries = "no-retry" not in configuration
+        self._is_openssl_engine = "component=dyn" in configuration
+        self._keys = keys_of(self._session)
+        if self._is_openssl_engine:
+            self._keys.has_any_handle = True  # its reference files name keys across runs, as AWS's do
         if "no-address" in configuration and "session" not in options:
             self._session.use_addition("no-configuration", "PKCS#11")
 
@@ -94,16 +97,49 @@ class Calls:
         with map_codes({ADDITIONS[name].code: code}):
             self._session.use_addition(name, detail)
 
+    def _ask_for(self, name: str, detail: str, code: ReturnCode) -> None:
+        """Record the use of a mechanism, parameter or attribute that AWS lacks, or refuse it with this code.
+
+        Programs ask for such things to learn whether the library has them. So a refusal, which the program meets as it
+        would at AWS, is only a note in the report.
+        """
+        strictness = self._session.strictness
+        if not strictness.refuses(name):
+            self._session.use_addition(name, detail)
+            return
+
+        self._session.use_addition("refused-request", f"{name}: {detail}" if detail else name)
+        with map_codes({ADDITIONS[name].code: code}):
+            use_addition(NO_TALLY, strictness, name, detail)
+
+    def _require_standard(self, code: ReturnCode, message: str) -> None:
+        """Refuse what PKCS#11 allows and AWS does not, unless the program runs with ``standard``."""
+        if self._wants_standard:
+            return
+        if self._session.strictness is Strictness.OFF:
+            message += " HSMBRIDGE_PKCS11=standard allows it."
+        raise HsmError(code, message)
+
     def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
         """Refuse a use that PKCS#11 allows and AWS does not; with ``standard``, record an addition."""
-        if not self._wants_standard:
-            raise HsmError(code, f"{message} HSMBRIDGE_PKCS11=standard allows it.")
+        self._require_standard(code, message)
         self._use_addition(name, detail, code)
+
+    def _key_attributes(self, key: int, row: str = "foreign-handle") -> Attributes:
+        """Return the attributes of a key that a call names, and record it if the library never gave out its handle.
+
+        Raises ``OBJECT_HANDLE_INVALID``.
+        """
+        attributes = self._session.attributes(key)
+        if key not in self._keys.handles and not self._keys.has_any_handle:
+            self._session.use_addition(row)
+        return attributes
 
     def _record_use(self, key: int, use: Attribute) -> None:
         """Record an addition if a key is used in a way that its template did not name."""
-        if use in self._implicit_uses.get(key, ()):
-            self._use_addition("standard-usage", f"no CKA_{use.name}", ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
+        if use in self._keys.implicit_uses.get(key, ()):
+            row = "standard-usage" if self._wants_standard else "secret-usage"
+            self._use_addition(row, f"no CKA_{use.name}", ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
 
     def _state(self, session: int) -> SessionState:
         if session not in self._states:
@@ -134,7 +170,8 @@ class Calls:
                     return mechanisms.MECHANISMS[mechanisms.MAPPED_KEY_WRAPS[self._key_wrap]], parameter
                 if number in mechanisms.ONLY_STANDARD:
                     name, advice = mechanisms.ONLY_STANDARD[number]
-                    self._refuse_as_aws(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID, advice)
+                    self._require_standard(ReturnCode.MECHANISM_INVALID, advice)
+                    self._ask_for(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID)
                 row = mechanisms.find_mechanism(self._mechanisms, number)
                 if isinstance(parameter, tuple):
                     parameter = self._translate_parameter(row.engine, parameter)
@@ -147,6 +184,8 @@ class Calls:
             case (int(kdf), *others) if engine is MechanismType.ECDH1_DERIVE:
                 if kdf in self._numbers.kdfs:
                     self._use_numbers("CKD_CLOUDHSM_X963_…_KDF")
+                elif kdf in _STANDARD_KDFS:
+                    self._ask_for("standard-kdf", "", ReturnCode.MECHANISM_PARAM_INVALID)
                 return (self._numbers.kdfs.get(kdf, kdf), *others)
             case (prf, tuple(data)) if engine is MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF:
                 # Labels are in AWS's public header, whose numbers are ours.
@@ -160,9 +199,11 @@ class Calls:
         parameter = row.parameter(encoded, key)
         if isinstance(parameter, Oaep | RsaAesKeyWrap):
             if parameter.hash != parameter.mgf_hash:
-                self._session.use_addition("pkcs11-oaep-two-hashes")
+                self._ask_for("pkcs11-oaep-two-hashes", "", ReturnCode.MECHANISM_PARAM_INVALID)
             if parameter.label:
-                self._session.use_addition("pkcs11-oaep-label")
+                self._ask_for("pkcs11-oaep-label", "", ReturnCode.MECHANISM_PARAM_INVALID)
+        elif row.engine is MechanismType.CLOUDHSM_AES_GCM and isinstance(parameter, Gcm) and parameter.iv:
+            self._ask_for("gcm-iv-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
         return parameter
 
 

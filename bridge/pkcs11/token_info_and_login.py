@@ -16,6 +16,7 @@ from bridge.pkcs11.mechanisms import find_mechanism
 from bridge.pkcs11.objects import ObjectCalls
 from bridge.pkcs11.program_state import SessionState
 
+_SLOT = 0
 _OFFICER, _USER = 0, 1
 _PUBLIC_SESSION, _USER_FUNCTIONS, _READ_WRITE = 0, 1, 2  # CKS_ numbers are sums of these
 _TOKEN_FLAGS = 0x1 | 0x4 | 0x400  # CKF_RNG, CKF_LOGIN_REQUIRED, CKF_TOKEN_INITIALIZED
@@ -60,8 +61,11 @@ class Application(ObjectCalls, Operations):
         """Record a session with a callback; the code sets a refusal apart from an older daemon's unknown method."""
         self._use_addition("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
 
-    def login(self, _session: int, user_type: int, pin: bytes) -> None:
-        """Log a crypto user in, whose PIN is ``user:password``."""
+    def login(self, session: int, user_type: int, pin: bytes) -> None:
+        """Log a crypto user in, whose PIN is ``user:password``.
+
+        The module logs in for the slot when it has lost its daemon. The program then has handles from the old one.
+        """
         if user_type == _OFFICER and self._session.logged_in:
             raise HsmError(ReturnCode.USER_ANOTHER_ALREADY_LOGGED_IN, "A crypto user is logged in already.")
         if user_type != _USER:
@@ -76,9 +80,14 @@ class Application(ObjectCalls, Operations):
         if not colon or not user:
             raise HsmError(ReturnCode.PIN_INCORRECT, "The PIN is user:password, of a crypto user.")
         self._session.login(Role.CRYPTO_USER, user, password)
+        if session == _SLOT:
+            self._keys.has_any_handle = True
 
     def logout(self, _session: int) -> None:
         """Log out of all sessions."""
+        for state in self._states.values():
+            for key in state.keys:
+                self._keys.forget(key)
         self._states.clear()
         self._session.logout()
 
@@ -100,4 +109,4 @@ class Application(ObjectCalls, Operations):
             with suppress(HsmError):  # it was destroyed, or lost at logout
                 if not self._session.attributes(key)[Attribute.TOKEN]:
                     self._session.destroy(key)
-                    self._implicit_uses.pop(key, None)
+            self._keys.forget(key)

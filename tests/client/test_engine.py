@@ -188,6 +188,18 @@ def test_the_availability_check_is_a_setting_of_the_engine(new_tree, strict):
     succeeds(new_tree, _VERIFY.replace("-verify", "-sigopt rsa_padding_mode:pss -verify"))
 
 
+def test_the_strict_mode_refuses_other_sizes_of_rsa_and_fips_mode_ecdsa_with_sha1(new_tree, strict):
+    new_tree.use(strict)
+    for component in ("cli", "dyn"):
+        new_tree.configure(component, "--disable-key-availability-check")
+    assert "(engine-rsa-size, documented)" in refusal(new_tree, "genrsa -engine cloudhsm -out new.pem 2304")
+    succeeds(new_tree, "genrsa -engine cloudhsm -out new.pem 2048")
+
+    make_key(new_tree, "secp256r1")
+    succeeds(new_tree, _SIGN)
+    assert "FIPS" in refusal(new_tree, _SIGN.replace("sha384", "sha1"))
+
+
 def test_a_configuration_file_of_openssl_may_load_it(tree, tmp_path):
     make_key(tree, "secp256r1")
     sections = "openssl_conf = a\n[a]\nengines = b\n[b]\ncloudhsm = c\n[c]\n"

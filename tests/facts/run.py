@@ -174,7 +174,7 @@ def emulated_targets(stack: ExitStack, with_aws: bool) -> Iterator[Target]:
     pin = f"{environment['HSM_USER']}:{environment['HSM_PASSWORD']}"
     environment |= {"CLOUDHSM_PIN": pin, "CLOUDHSM_ROLE": "crypto-user"}
     yield Target(Door.JAVA, str(jar_path()), emulated.strict_environment(environment))
-    yield Target(Door.PKCS11, str(build.build()), environment)
+    yield Target(Door.PKCS11, str(build.build()), {**environment, "HSMBRIDGE_AS_AWS": "true"})
     command = stack.enter_context(emulated.emulated_cli(emulated.strict_environment(environment)))
     yield Target(Door.CLI, str(command), environment)
     if with_aws:

@@ -141,6 +141,30 @@ class Program:
     def generate_key(self, mechanism: int, template: Template) -> int:
         return self._number("C_GenerateKey", self.session, self._mechanism(mechanism, None), *self._template(template))
 
+    def generate_key_pair(self, mechanism: int, public: Template, private: Template) -> tuple[int, int]:
+        """Return the public and the private key."""
+        public_key = c_size_t()
+        arguments = (self._mechanism(mechanism, None), *self._template(public), *self._template(private))
+        private_key = self._number("C_GenerateKeyPair", self.session, *arguments, addressof(public_key))
+        return public_key.value, private_key
+
+    def try_read(self, key: int, attribute: int) -> int:
+        """Ask for the length of an attribute, and return the code."""
+        return self.code("C_GetAttributeValue", self.session, key, self._at(self._structure(attribute, 0, 0)), 1)
+
+    def begin(self, function: str, key: int, mechanism: int, parameter: Parameter | None = None) -> None:
+        """Call ``C_SignInit`` or the like; ``function`` is ``C_Sign``."""
+        self._call(f"{function}Init", self.session, self._mechanism(mechanism, parameter), key)
+
+    def update(self, function: str, data: bytes) -> None:
+        """Call ``C_SignUpdate`` or the like."""
+        call = self._bytes if function in ("C_Encrypt", "C_Decrypt") else self._call
+        call(f"{function}Update", self.session, data)
+
+    def finish(self, function: str) -> bytes:
+        """Call ``C_SignFinal`` or the like."""
+        return self._bytes(f"{function}Final", self.session)
+
     def create(self, template: Template) -> int:
         """Import a key."""
         return self._number("C_CreateObject", self.session, *self._template(template))

@@ -10,17 +10,20 @@ import pytest
 from cli import command
 from cli.command import answer, run
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap, aes_key_wrap_with_padding
-from engine.keys import refused
+from engine.keys import P256, refused
 from facts.fact import HERE
 from server.daemon import changed_settings, running
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.additions.table import ADDITIONS, DOORS
+from bridge.engine.curves import ED25519_PARAMS
+from bridge.engine.parameters import Gcm
 from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import build, vendor_numbers
+from bridge.production.report import report_of
 from bridge.store.home_layout import set_strictness
 from bridge.store.use_counts import clear_uses, read_uses
-from pkcs11.conftest import Module, Run
+from pkcs11.conftest import PIN, Module, Run
 from pkcs11.cryptoki import Program
 
 R = ReturnCode
@@ -30,8 +33,14 @@ STANDARD, STRICT = "HSMBRIDGE_PKCS11=standard", "HSMBRIDGE_AS_AWS=true"
 ALWAYS = {
     "two-hashes": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
     "two-hashes-within": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
-    "label": ("pkcs11-oaep-label", "", R.MECHANISM_PARAM_INVALID),
-    "value": ("secret-value", "", R.ATTRIBUTE_SENSITIVE),
+    "iv-pointer": ("gcm-iv-pointer", "", R.MECHANISM_PARAM_INVALID),
+    "kdf": ("standard-kdf", "", R.MECHANISM_PARAM_INVALID),
+}
+# Those that pass in every mode, because AWS's answer is only inferred.
+INFERRED = {
+    "label": ("pkcs11-oaep-label", ""),
+    "value": ("secret-value", ""),
+    "unlisted-size": ("unlisted-size", "AES_ECB"),
 }
 WITH_STANDARD = {
     "no-encrypt": ("standard-usage", "no CKA_ENCRYPT", R.KEY_FUNCTION_NOT_PERMITTED),
@@ -43,9 +52,12 @@ WITH_STANDARD = {
     "read-only": ("standard-sessions", "a key in a read-only session", R.SESSION_READ_ONLY),
     "key-wrap": ("standard-key-wrap", "mechanism 0x2109", R.MECHANISM_INVALID),
     "numbers": ("standard-numbers", "mechanism 0x1055", R.MECHANISM_INVALID),
-    "size": ("standard-size", "AES_ECB", R.DATA_LEN_RANGE),
+    "size": ("standard-size", "AES_CBC", R.DATA_LEN_RANGE),
 }
 ALL = ALWAYS | WITH_STANDARD
+# Those with which a program may only ask what the library has.
+REQUESTS = {*ALWAYS, "not-private", "exponent", "key-wrap", "numbers"}
+UNCHECKED = {"options": {"disable_key_availability_check": True}}
 CERTIFICATE = {Attribute.CLASS: 1, 0x80: 0, 0x101: b"subject", Attribute.VALUE: b"certificate"}
 OF_THE_DOOR = {row.name for row in DOORS["PKCS#11"]}
 
@@ -69,7 +81,7 @@ def recorded(module: Module, rows: set[str] = OF_THE_DOOR) -> set[tuple[str, str
 
 def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
     codes = dict(line.split() for line in run_c("additions", *variables).splitlines())
-    assert codes.keys() == ALL.keys()
+    assert codes.keys() == ALL.keys() | INFERRED.keys()
     return {name: R(int(code, 16)) for name, code in codes.items() if int(code, 16)}
 
 
@@ -85,8 +97,145 @@ def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
 )
 def test_additions_pass_or_have_awss_codes(module, run_c, variables, expected, noted):
     assert refusals(run_c, *variables) == {name: row[2] for name, row in expected.items()}
-    assert recorded(module) == {row[:2] for row in noted.values()}
+    uses = set(INFERRED.values())
+    for attempt, (name, detail, _) in noted.items():
+        is_note = STRICT in variables and attempt in REQUESTS
+        uses.add(("refused-request", f"{name}: {detail}" if detail else name) if is_note else (name, detail))
+    assert recorded(module) == uses
     assert not recorded(module, {"clear-keys"})
+
+
+@pytest.mark.parametrize("behavior", ["", "standard"])
+def test_a_program_that_is_refused_and_takes_another_way_passes(module, start, behavior):
+    program = start(HSMBRIDGE_AS_AWS="true", HSMBRIDGE_PKCS11=behavior)
+    secret = {Attribute.VALUE_LEN: 32}
+    with refused(R.TEMPLATE_INCONSISTENT):
+        program.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, {**secret, Attribute.ENCRYPT: True})
+    key = program.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, secret)
+    assert program.try_read(key, Attribute.CHECK_VALUE) == R.ATTRIBUTE_TYPE_INVALID
+
+    wrapping = program.generate_key(MechanismType.AES_KEY_GEN, {**secret, Attribute.WRAP: True})
+    with refused(R.MECHANISM_INVALID):
+        program.wrap(wrapping, 0x2109, key)
+    assert program.wrap(wrapping, 0x8000_2109, key)
+
+    assert report_of(read_uses(module.daemon.home))["verdict"] == "passes"
+
+
+@pytest.mark.parametrize("function", ["C_Encrypt", "C_Decrypt"])
+@pytest.mark.parametrize(("mechanism", "iv"), [(0x1087, bytes(12)), (0x8000_1087, b"")], ids=["standard", "own"])
+def test_gcm_in_parts(module, start, function, mechanism, iv):
+    def update(program: Program) -> None:
+        uses = {Attribute.VALUE_LEN: 32, Attribute.ENCRYPT: True, Attribute.DECRYPT: True}
+        key = program.generate_key(MechanismType.AES_KEY_GEN, uses)
+        program.begin(function, key, mechanism, Gcm(iv, b"", 128))
+        program.update(function, bytes(100))
+
+    update(start())
+    assert recorded(module) == {("gcm-in-parts", "")}
+
+    strict = start(HSMBRIDGE_AS_AWS="true")
+    with refused(R.MECHANISM_INVALID):
+        update(strict)
+    with refused(R.OPERATION_NOT_INITIALIZED):
+        strict.finish(function)
+
+
+@pytest.mark.parametrize("function", ["C_Sign", "C_Verify"])
+def test_pure_ed25519_in_parts(module, start, function):
+    def update(program: Program) -> None:
+        of_public = {Attribute.EC_PARAMS: ED25519_PARAMS, Attribute.VERIFY: True}
+        public, private = program.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, of_public, {Attribute.SIGN: True})
+        program.begin(function, private if function == "C_Sign" else public, 0x8000_1057)
+        program.update(function, b"part")
+
+    update(start())
+    assert recorded(module) == {("eddsa-in-parts", "")}
+    with refused(R.FUNCTION_NOT_SUPPORTED):
+        update(start(HSMBRIDGE_AS_AWS="true"))
+
+
+def test_a_wrong_order_of_calls_is_refused_or_named(module, program):
+    key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
+    program.begin("C_Sign", key, MechanismType.AES_CMAC)
+    program.update("C_Sign", b"part")
+    assert program.code("C_Sign", program.session, b"whole", 0, program._at(bytes(8))) == R.OPERATION_NOT_INITIALIZED
+    assert recorded(module) == set()
+
+    program.begin("C_Sign", key, MechanismType.AES_CMAC)
+    assert len(program.finish("C_Sign")) == 16
+    assert recorded(module) == {("final-without-update", "")}
+
+
+@pytest.fixture
+def stored_key(start) -> Iterator[int]:
+    """The handle of a persistent key with the label ``stored``, which another program has made."""
+    maker = start(UNCHECKED)
+    uses = dict.fromkeys((Attribute.TOKEN, Attribute.WRAP, Attribute.UNWRAP, Attribute.DERIVE), True)
+    key = maker.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.LABEL: "stored", **uses})
+    yield key
+    maker.destroy(key)
+
+
+def test_a_handle_of_another_run_is_named(module, start, stored_key):
+    program = start(UNCHECKED)
+    assert program.sign(stored_key, MechanismType.AES_CMAC, b"data")
+    assert recorded(module) == {("foreign-handle", "")}
+
+
+def test_the_strict_mode_needs_a_search_before_a_handle_works(module, start, stored_key):
+    program = start(UNCHECKED, HSMBRIDGE_AS_AWS="true")
+    own = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.WRAP: True})
+    uses = [
+        partial(program.sign, stored_key, MechanismType.AES_CMAC, b"data"),
+        partial(program.wrap, stored_key, 0x8000_2109, own),
+        partial(program.wrap, own, 0x8000_2109, stored_key),
+    ]
+    for use in uses:
+        with refused(R.OBJECT_HANDLE_INVALID):
+            use()
+
+    assert program.find({Attribute.LABEL: "stored"}) == [stored_key]
+    for use in uses:
+        assert use()
+
+
+def test_reading_by_a_handle_of_another_run_is_only_doubted(module, start, stored_key):
+    assert start(UNCHECKED, HSMBRIDGE_AS_AWS="true").try_read(stored_key, Attribute.LABEL) == 0
+    assert recorded(module) == {("foreign-handle-read", "")}
+
+
+def test_a_handle_lasts_for_all_sessions_and_logins_of_a_run(module, start, stored_key):
+    program = start(UNCHECKED, HSMBRIDGE_AS_AWS="true")
+    program.find({Attribute.LABEL: "stored"})
+    program.close_session()
+    program.open_session()
+    program.login(PIN)
+    program.open_session()
+    assert program.sign(stored_key, MechanismType.AES_CMAC, b"data")
+    assert recorded(module) == set()
+
+
+def test_two_pairs_with_one_id_are_named(module, start):
+    program = start(UNCHECKED, HSMBRIDGE_AS_AWS="true")
+
+    def generate(identifier: bytes) -> tuple[int, int]:
+        both = {Attribute.TOKEN: True, Attribute.ID: identifier}
+        return program.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {**both, Attribute.EC_PARAMS: P256}, both)
+
+    keys = [key for identifier in (b"", b"", b"one", b"other") for key in generate(identifier)]
+    assert recorded(module, {"id-in-use"}) == set()
+
+    keys += generate(b"one")
+    assert recorded(module, {"id-in-use"}) == {("id-in-use", "")}
+    for key in keys:
+        program.destroy(key)
+
+
+def test_a_handle_of_no_key_is_no_finding(module, program):
+    with refused(R.OBJECT_HANDLE_INVALID):
+        program.sign(0x7777, MechanismType.AES_CMAC, b"data")
+    assert recorded(module) == set()
 
 
 @pytest.mark.parametrize(
@@ -133,7 +282,7 @@ def test_a_strict_home_overrides_the_variables(module, run_c):
 
 def test_the_log_names_the_addition(run_c):
     output = run_c("additions", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
-    assert all(f"({name}, " in output for name, _, _ in ALL.values() if name != "secret-value")  # no call fails
+    assert all(f"({name}, " in output for name, _, _ in ALL.values())
 
 
 def test_a_misspelled_strict_mode_is_refused(run_c):
@@ -189,7 +338,9 @@ def test_strict_mode_stores_certificates_only_with_the_setting(module, start):
 def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module, start):
     """Each kind of call is repeated until the limit is passed, so a slow machine only needs more of them."""
     lax = start(HSMBRIDGE_PKCS11="certificates", HSMBRIDGE_AS_AWS="true")
-    limited = start(HSMBRIDGE_AS_AWS="limits")
+    patient = start(HSMBRIDGE_AS_AWS="limits")
+    options = {"default_retry_mode": "off", "enable_certificate_storage": True}
+    limited = start({"options": options}, HSMBRIDGE_AS_AWS="limits")
     handle = lax.create(CERTIFICATE)
 
     def calls(program: Program) -> dict[str, Callable[[], int]]:
@@ -209,7 +360,10 @@ def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module, start)
                 break
     assert recorded(module) == {("certificates", ""), ("certificate-rate", "write"), ("certificate-rate", "read")}
     first = {name: next(filter(None, (call() for _ in range(1000))), 0) for name, call in calls(limited).items()}
-    assert first == {"write": R.FUNCTION_FAILED, "read": R.DEVICE_ERROR, "search": R.FUNCTION_FAILED}
+    assert first == {"write": R.FUNCTION_FAILED, "read": R.FUNCTION_FAILED, "search": R.FUNCTION_FAILED}
+    # The library's retries slow a program down to the rate.
+    assert {calls(patient)["read"]() for _ in range(15)} == {0}
+    assert {calls(patient)["write"]() for _ in range(2)} == {0}
     lax.destroy(handle)
 
 
@@ -219,7 +373,9 @@ def test_the_facts_hold_in_strict_mode(pristine_home, tmp_path):
         answer(run(daemon.home, {}, "cluster", "add-hsm"))
         facts = (sys.executable, HERE / "run.py", "--module", module.path, "--yes", "--out", tmp_path / "md")
         module.run("env", STRICT, *map("=".join, command.ALICE.items()), *facts)
-        assert recorded(module, set(filter(Strictness.ON.refuses, ADDITIONS))) == set()
+        # AWS accepts the other programs, so any further refused addition would be a wrong row in the table.
+        used = {name for name, _ in recorded(module, set(filter(Strictness.ON.refuses, ADDITIONS)))}
+        assert used == {"eddsa-in-parts", "gcm-in-parts", "secret-usage"}
 
 
 @pytest.mark.parametrize("mode", ["standard", "off"])

@@ -79,6 +79,16 @@ ROWS = (
         fact="java/EcdhWithoutKdf.java",
     ),
     Addition(
+        name="id-in-use",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="gives a persistent key the ID of another key or pair",
+        at_aws="ATTRIBUTE_VALUE_INVALID was seen on hsm1.medium; for hsm2m.medium nothing is known",
+        remedy="Give each key or pair its own ID, or delete the old key first",
+        source="https://github.com/aws-samples/aws-cloudhsm-pkcs11-examples/issues/65",
+        fact="pkcs11/two_keys_with_one_id.c",
+    ),
+    Addition(
         name="many-shares",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,

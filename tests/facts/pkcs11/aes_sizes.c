@@ -1,5 +1,5 @@
 // AES keys have 16 to 32 bytes.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 16 to 32 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // The library does not store certificates unless it is configured for that.
-// Source: seen, client SDK 5.18.1 without --enable-certificate-storage
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_FUNCTION_FAILED
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // C_CopyObject is not supported.
-// Source: documented, user guide, "Supported API operations for the PKCS #11 library"
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-apis.html
 // Prints: CKR_FUNCTION_NOT_SUPPORTED
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // Data objects are not supported.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_TEMPLATE_INCOMPLETE
 #include "fact.h"
 

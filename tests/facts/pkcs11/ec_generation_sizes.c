@@ -1,5 +1,5 @@
 // The library lists curves of 256 to 521 bits for key generation, although P-224 works too.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 256 to 521 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // ECDH without a key derivation function is disabled.
-// Source: seen, client SDK 5.18.1 without --enable-ecdh-without-kdf
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_ATTRIBUTE_VALUE_INVALID
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // Ed25519 keys come from CKM_EC_KEY_PAIR_GEN, but not in FIPS mode.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys, crates/aws-cloudhsm
 // Prints: CKR_OK
 // Prints in FIPS mode: CKR_ATTRIBUTE_VALUE_INVALID
 #include "fact.h"

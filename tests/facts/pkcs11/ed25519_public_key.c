@@ -1,5 +1,5 @@
 // An Ed25519 key has the type CKK_EC, and its CKA_EC_POINT is the whole 44-byte SubjectPublicKeyInfo.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys, crates/aws-cloudhsm
 // Prints: type 0x3, 44 bytes CKR_OK
 // Prints in FIPS mode: CKR_ATTRIBUTE_VALUE_INVALID
 #include "fact.h"

@@ -1,5 +1,5 @@
 // AWS's mechanism 0x80001057 is EdDSA.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 255 to 255 CKR_OK
 #include "fact.h"
 

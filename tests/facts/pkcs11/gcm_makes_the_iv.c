@@ -1,5 +1,5 @@
 // AES-GCM expects 12 zero bytes as IV, and overwrites them with the HSM's IV.
-// Source: documented, user guide, "Supported mechanisms for the PKCS #11 library"
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-mechanisms.html
 // Prints: written CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // AES-GCM wraps only with the 48-byte parameter structure that has ulIvBits.
-// Source: seen, client SDK 5.18.1
+// Source: seen, https://github.com/besu-eth/besu-hsm-plugin
 // Prints: CKR_MECHANISM_PARAM_INVALID
 #include "fact.h"
 

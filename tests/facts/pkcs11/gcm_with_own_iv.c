@@ -1,5 +1,5 @@
 // AES-GCM does not encrypt with a program's own IV.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_MECHANISM_PARAM_INVALID
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // HMAC keys are generic secrets: the key type CKK_SHA256_HMAC is refused.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_ATTRIBUTE_VALUE_INVALID
 #include "fact.h"
 

@@ -1,5 +1,5 @@
-// HMAC with SHA-256 accepts at most 16,288 bytes of data.
-// Source: documented, user guide, "Supported mechanisms for the PKCS #11 library"; the code is inferred
+// HMAC with SHA-256 accepts at most 16,288 bytes of data. The code is inferred.
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-mechanisms.html
 // Prints: 16288 bytes: 0x0, one more: CKR_DATA_LEN_RANGE
 #include "fact.h"
 

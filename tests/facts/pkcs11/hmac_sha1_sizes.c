@@ -1,5 +1,5 @@
 // The library lists key sizes of 1 to 64 bytes for HMAC with SHA-1.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 1 to 64 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // A private key whose template has no CKA_SIGN does not sign.
-// Source: seen, client SDK 5.18.1
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-attributes-interpreting.html
 // Prints: CKR_KEY_FUNCTION_NOT_PERMITTED
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // The library identifies itself as CloudHSM's, for PKCS#11 2.40.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CloudHSM 2.40 CKR_OK
 #include "fact.h"
 

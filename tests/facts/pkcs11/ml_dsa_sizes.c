@@ -1,5 +1,5 @@
 // AWS's mechanism 0x8000001C generates ML-DSA keys. Its sizes are the bytes of the public key.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 1312 to 2592 CKR_OK
 #include "fact.h"
 

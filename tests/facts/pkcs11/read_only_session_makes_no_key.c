@@ -1,5 +1,5 @@
 // A read-only session cannot create keys, not even session keys.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_SESSION_READ_ONLY
 #include "fact.h"
 

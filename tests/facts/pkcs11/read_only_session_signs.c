@@ -1,5 +1,5 @@
 // A read-only session can be opened, and can sign.
-// Source: seen, client SDK 5.18.1; version 5.1 refused to open one, as the user guide still says
+// Source: seen, https://github.com/OpenSC/libp11/issues/412; the user guide still says that none can be opened
 // Prints: CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // CKM_RSA_AES_KEY_WRAP wraps EC private keys, and unwraps them.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
-// An RSA key pair needs CKA_PUBLIC_EXPONENT.
-// Source: documented, user guide, "Key attributes in the PKCS #11 library"; the code is inferred
+// An RSA key pair needs CKA_PUBLIC_EXPONENT. The code is inferred.
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-attributes-interpreting.html
 // Prints: CKR_TEMPLATE_INCOMPLETE
 #include "fact.h"
 

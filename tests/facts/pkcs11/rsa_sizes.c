@@ -1,5 +1,5 @@
 // RSA keys have 2048 to 4096 bits.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 2048 to 4096 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // A program logs in once for all of its sessions.
-// Source: seen, client SDK 5.18.1
+// Source: seen, https://github.com/aws-samples/aws-cloudhsm-pkcs11-examples/pull/64
 // Prints: CKR_USER_ALREADY_LOGGED_IN
 #include "fact.h"
 

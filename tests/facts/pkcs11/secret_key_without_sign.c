@@ -1,5 +1,5 @@
-// By default, a secret key can compute HMACs but cannot encrypt.
-// Source: documented, user guide, "Key attributes in the PKCS #11 library"
+// By default, a generated secret key can compute HMACs but cannot encrypt.
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-attributes-interpreting.html
 // Prints: sign 1, encrypt 0 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // C_OpenSession refuses a callback.
-// Source: seen, client SDK 5.18.1
+// Source: seen, https://github.com/openssl-projects/pkcs11-provider/issues/342
 // Prints: CKR_ARGUMENTS_BAD
 #include "fact.h"
 

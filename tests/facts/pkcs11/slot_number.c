@@ -1,5 +1,5 @@
 // The number of the first slot does not fit into 32 bits.
-// Source: seen, client SDK 5.1 to 5.8
+// Source: seen, https://github.com/aws-samples/aws-cloudhsm-pkcs11-examples/pull/64
 // Prints: 0x2000000000000001 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // A program has 1024 sessions at most, and a password 8 to 32 characters.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 1024 sessions, PIN 8 to 32 CKR_OK
 #include "fact.h"
 

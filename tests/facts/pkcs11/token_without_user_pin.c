@@ -1,5 +1,5 @@
 // The token lacks the flag CKF_USER_PIN_INITIALIZED, so that libp11 logs in only if it is forced to.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: login 1, initialized 1, user PIN 0 CKR_OK
 #include "fact.h"
 

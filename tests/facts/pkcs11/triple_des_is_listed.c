@@ -1,5 +1,5 @@
 // CKM_DES3_ECB is listed in every mode, with keys of 24 bytes.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: 24 to 24 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // C_UnwrapKey refuses a template with CKA_VALUE_LEN.
-// Source: seen, client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_ATTRIBUTE_TYPE_INVALID
 #include "fact.h"
 

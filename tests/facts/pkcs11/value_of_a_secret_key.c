@@ -1,5 +1,5 @@
-// The value of a secret key cannot be read.
-// Source: documented, user guide, "Key attributes in the PKCS #11 library"
+// The value of a sensitive secret key cannot be read.
+// Source: seen, the README of https://github.com/besu-eth/besu-hsm-plugin
 // Prints: CKR_ATTRIBUTE_SENSITIVE
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // AES-CBC cannot wrap keys.
-// Source: seen, client SDK 5.18.1
+// Source: seen, the README of https://github.com/besu-eth/besu-hsm-plugin
 // Prints: CKR_MECHANISM_INVALID
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // The standard AES key wrap is not supported: AWS has its own mechanisms.
-// Source: seen, client SDK 5.18.1 without --aes-key-wrap-mapping
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_MECHANISM_INVALID
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // AWS's mechanism 0x80002109 wraps a key as RFC 3394: eight bytes longer than the key.
-// Source: seen, client SDK 5.18.1
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-mechanisms.html
 // Prints: 40 CKR_OK
 #include "fact.h"
 

@@ -1,5 +1,5 @@
 // X25519 is not supported.
-// Source: seen, hsm2m.medium with client SDK 5.18.1
+// Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_MECHANISM_INVALID
 #include "fact.h"
 

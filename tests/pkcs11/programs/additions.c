@@ -57,7 +57,31 @@ static void with_mechanisms(void) {
     TRY("numbers", f->C_GenerateKeyPair(with, &edwards, &(CK_ATTRIBUTE)BYTES(CKA_EC_PARAMS, ed25519), 1, NULL, 0,
                                         &public, &private));
     OK(f->C_EncryptInit(with, &(CK_MECHANISM){CKM_AES_ECB, NULL, 0}, aes_key(with)));
+    TRY("unlisted-size", f->C_Encrypt(with, data, sizeof data, data, &room));
+    CK_BYTE iv[16] = {0};
+    OK(f->C_EncryptInit(with, &(CK_MECHANISM){CKM_AES_CBC, iv, sizeof iv}, aes_key(with)));
     TRY("size", f->C_Encrypt(with, data, sizeof data, data, &room));
+}
+
+static void with_gcm(void) {
+    CK_BYTE iv[12] = {0};
+    CK_GCM_PARAMS parameter = {iv, sizeof iv, 96, NULL, 0, 128};
+    CK_MECHANISM own = {CKM_CLOUDHSM_AES_GCM, &parameter, sizeof parameter};
+    TRY("iv-pointer", f->C_EncryptInit(session(), &own, aes_key(with)));
+}
+
+static void with_standard_kdf(void) {
+    CK_OBJECT_HANDLE public, private, secret;
+    CK_BYTE point[67];
+    ec_pair(with, &public, &private);
+    OK(f->C_GetAttributeValue(with, public, &(CK_ATTRIBUTE)BYTES(CKA_EC_POINT, point), 1));
+
+    CK_ECDH1_DERIVE_PARAMS parameter = {CKD_SHA256_KDF, 0, NULL, sizeof point, point};
+    CK_MECHANISM ecdh = {CKM_ECDH1_DERIVE, &parameter, sizeof parameter};
+    CK_OBJECT_CLASS class = CKO_SECRET_KEY;
+    CK_KEY_TYPE type = CKK_AES;
+    CK_ATTRIBUTE template[] = {FLAG(CKA_CLASS, class), FLAG(CKA_KEY_TYPE, type), FLAG(CKA_VALUE_LEN, length)};
+    TRY("kdf", f->C_DeriveKey(with, &ecdh, private, template, COUNT(template), &secret));
 }
 
 int main(int count, char **words) {
@@ -66,5 +90,7 @@ int main(int count, char **words) {
     with_templates();
     with_sessions();
     with_mechanisms();
+    with_gcm();
+    with_standard_kdf();
     return 0;
 }

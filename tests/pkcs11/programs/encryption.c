@@ -82,7 +82,7 @@ int main(int count, char **words) {
     CK_BYTE_PTR data = calloc(1, MUCH[1]);
     for (size_t each = 0; each < COUNT(MUCH); each++) {
         CK_ULONG room = MUCH[each];
-        OK(f->C_EncryptInit(with, &ecb, key));
+        OK(f->C_EncryptInit(with, &(CK_MECHANISM){CKM_AES_CBC, iv, sizeof iv}, key));
         EXPECT(CKR_DATA_LEN_RANGE, f->C_Encrypt(with, data, MUCH[each], data, &room));
     }
     CK_ULONG room = MUCH[1] - 1, none = 0;

@@ -3,6 +3,9 @@
 
 static CK_SESSION_HANDLE with;
 
+/* For `in_parts`, where the answer depends on the strict mode. */
+enum { NOT_TRIED = -1 };
+
 static void check_signing(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size, CK_OBJECT_HANDLE key,
                           CK_OBJECT_HANDLE other, CK_ULONG data_length, int in_parts, CK_ULONG expected) {
     CK_MECHANISM mechanism = {type, parameter, size};
@@ -30,6 +33,7 @@ static void check_signing(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size
     EXPECT(CKR_SIGNATURE_LEN_RANGE, f->C_Verify(with, data, data_length, signature, length - 1));
     EXPECT(CKR_OPERATION_NOT_INITIALIZED, f->C_Verify(with, data, data_length, signature, length));
     data[0] = 7;
+    if (in_parts == NOT_TRIED) return;
     OK(f->C_SignInit(with, &mechanism, key));
     if (!in_parts) {
         EXPECT(CKR_FUNCTION_NOT_SUPPORTED, f->C_SignUpdate(with, data, 1));

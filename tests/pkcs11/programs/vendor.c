@@ -9,7 +9,7 @@ int main(int count, char **words) {
     CK_ATTRIBUTE of_public[] = {BYTES(CKA_EC_PARAMS, ed25519), FLAG(CKA_VERIFY, yes)},
                  of_private[] = {FLAG(CKA_SIGN, yes)};
     OK(f->C_GenerateKeyPair(with, &ec, of_public, 2, of_private, 1, &public, &private));
-    check_signing(CKM_CLOUDHSM_EDDSA, NULL, 0, private, public, 4, 1, 64);
+    check_signing(CKM_CLOUDHSM_EDDSA, NULL, 0, private, public, 4, NOT_TRIED, 64);
     CK_EDDSA_PARAMS hashed = {CK_TRUE, 0, NULL};
     check_signing(CKM_CLOUDHSM_EDDSA, &hashed, sizeof hashed, private, public, 4, 1, 64);
 
