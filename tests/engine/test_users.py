@@ -197,3 +197,10 @@ def test_second_factor_must_be_an_rsa_2048_key(session):
     for wrong in (*others, b"", b"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", b"-----BEGIN x"):
         with refused(ReturnCode.PUBLIC_KEY_INVALID, "RSA key of 2048 bits", "openssl genrsa"):
             session.change_mfa(CRYPTO_USER, "alice", NEW, wrong, b"")
+
+
+def test_a_name_has_at_most_31_letters_digits_or_underscores(admin):
+    assert admin.create_user(CRYPTO_USER, "A_1" + "a" * 28, NEW).name == "a_1" + "a" * 28
+    for name in ("a" * 32, "a-b"):
+        with refused(ReturnCode.ARGUMENTS_BAD, "1 to 31"):
+            admin.create_user(CRYPTO_USER, name, NEW)
