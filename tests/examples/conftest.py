@@ -70,12 +70,16 @@ def server_key(served: Served, tmp_path_factory: pytest.TempPathFactory) -> Serv
     """A key pair created as in the READMEs of the server examples."""
     folder = tmp_path_factory.mktemp("server-key")
     made = ServerKey(folder / "server.p12", folder / "server.crt")
-    runner = Runner(find_jdk(), served.environment)
-    passwords = ["-storepass:env", "KEYSTORE_PASSWORD", "-keypass:env", "KEYSTORE_PASSWORD"]
-    store = ["-alias", "tls", "-keystore", str(made.keystore), "-storetype", "CloudHSM", *passwords]
-    names = ["-dname", "CN=localhost", "-ext", "san=dns:localhost,ip:127.0.0.1"]
-    generated = runner.bridge("keytool", "-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1", *names, *store)
+    runner = Runner(find_jdk(), {**served.environment, "HSMBRIDGE_KEYSTORE_PASSWORD": KEYSTORE_PASSWORD})
+    labels = ["--public-label", "tls-public", "--private-label", "tls"]
+    flags = ["--private-attributes", "sign=true", "extractable=false"]
+    generated = runner.bridge("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", *labels, *flags)
     assert generated.returncode == 0, generated
+
+    names = ["--subject", "CN=localhost", "--host", "localhost", "--host", "127.0.0.1"]
+    certified = runner.bridge("certificate", "self-signed", "--label", "tls", *names, "--keystore", str(made.keystore))
+    assert certified.returncode == 0, certified
+
     (entry,) = pkcs12.load_pkcs12(made.keystore.read_bytes(), KEYSTORE_PASSWORD.encode()).additional_certs
     made.certificate.write_bytes(entry.certificate.public_bytes(Encoding.PEM))
     return made

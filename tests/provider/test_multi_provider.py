@@ -159,3 +159,10 @@ def test_builders_keep_values_and_accept_null(jvm):
     assert logging.withLogInterval(None).build().getLogFile() is None
     with refused("java.lang.NullPointerException", "config is null"):
         java(f"{PROVIDER}.CloudHsmProvider")(None)
+
+
+@pytest.mark.parametrize("kind", ["hsm1", "hsm2m"])
+def test_both_cluster_types_are_accepted(jvm, kind):
+    cluster = builder("CloudHsmCluster").withClusterUniqueIdentifier("one").withClusterType(kind).build()
+    config = builder("CloudHsmProviderConfig").withCluster(cluster).build()
+    assert java("com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")(config).getName() == "one"

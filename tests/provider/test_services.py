@@ -29,3 +29,10 @@ def test_registered_provider_is_the_last(jvm):
     for kind in ("RSA", "EC"):
         generator = java("java.security.KeyPairGenerator").getInstance(kind)
         assert generator.getProvider().getName() != HSM
+
+
+def test_names_of_client_sdk_3_are_gone(jvm):
+    assert java("java.security.Security").getProvider("Cavium") is None
+    assert jvm.registered.getService("KeyStore", "Cavium") is None
+    with pytest.raises(java("java.lang.ClassNotFoundException")):
+        jvm.registered.getClass().getClassLoader().loadClass("com.cavium.cfm2.LoginManager")

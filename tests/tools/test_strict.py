@@ -1,5 +1,6 @@
 """keytool and jarsigner in the strict mode: what AWS documents works, and EC keys do not."""
 
+import sys
 from pathlib import Path
 
 from cli import command
@@ -9,7 +10,7 @@ from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
 from bridge.store.use_counts import read_uses
-from tools.conftest import STORE
+from tools.conftest import STORE, STOREPASS
 from tools.stock import stock_tools
 
 RSA = ("-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=signer")
@@ -60,6 +61,32 @@ def test_ml_dsa_keys_are_not_generated(any_tools, home):
     assert strict.keys() == {}
     if release(strict.jdk) >= 24:  # an older keytool refuses by itself
         assert "keytool-ml-dsa" in output
+
+
+def test_ml_dsa_key_of_the_hsm_gets_a_request_but_signs_no_jar_before_jdk_26(any_tools, home):
+    switch_check_off(home)
+    labels = ("--public-label", "pq-public", "--private-label", "pq", "--private-attributes", "sign=true")
+    pair = ("key", "generate-asymmetric-pair", "ml-dsa", "--mldsa-algorithm", "ML-DSA-44", *labels)
+    command.answer(command.run(home, command.ALICE, *pair))
+    any_tools.changed(HSMBRIDGE_KEYSTORE_PASSWORD=STOREPASS).run(
+        [sys.executable, "-m", "bridge.cli", "certificate", "self-signed", "--label", "pq", "--keystore", "keys.p12"],
+        code=0,
+        answers="",
+    )
+    strict = any_tools.changed(HSMBRIDGE_AS_AWS="true")
+
+    strict.keytool("-certreq", "-alias", "pq", *STORE, code=0 if release(strict.jdk) >= 24 else 1)
+    strict.jarsigner(
+        "-sigalg", "ML-DSA-44", *STORE, strict.make_jar(), "pq", code=0 if release(strict.jdk) >= 26 else 1
+    )
+
+
+def test_secret_key_of_an_unlisted_type_is_named(tools, home):
+    tools.keytool("-genseckey", "-alias", "aes", "-keyalg", "aes", "-keysize", "256", *STORE)
+    assert used_additions(home) == {"keytool-inside"}
+
+    tools.keytool("-genseckey", "-alias", "mac", "-keyalg", "HmacSHA256", "-keysize", "256", *STORE)
+    assert used_additions(home) == {"keytool-inside", "keytool-other-secret"}
 
 
 def test_ed25519_key_is_generated_and_signs(tools, home):

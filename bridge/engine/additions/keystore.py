@@ -98,6 +98,15 @@ ROWS = (
         source=guide("using_keystore_with_keytool_5"),
     ),
     Addition(
+        name="keytool-other-secret",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="lets keytool generate or import a secret key other than AES or DESede",
+        at_aws="not among the types that AWS lists for keytool",
+        remedy="Generate it with `cloudhsm-cli` or `KeyGenerator`",
+        source=guide("create_key_keytool_5"),
+    ),
+    Addition(
         name="keytool-inside",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,

@@ -1,5 +1,5 @@
 // A keystore's entry for a key in the HSM has the key's label as its alias.
-// Source: seen, client SDK 5.18
+// Source: seen, https://github.com/RadiumGu/pix-proxy-samples, CLOUDHSM_BCB_V2_HANDOFF.zh-CN.md
 // Prints: KeyStoreException: The given alias … does not match label…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;

@@ -1,5 +1,5 @@
 // A key without a label cannot become a keystore entry.
-// Source: seen, client SDK 5.18
+// Source: seen, https://github.com/RadiumGu/pix-proxy-samples, CLOUDHSM_BCB_V2_HANDOFF.zh-CN.md
 // Prints: KeyStoreException: The given alias … does not match label ""…
 
 import java.security.KeyStore;

@@ -1,5 +1,5 @@
 // A keystore finds no key if both halves of a pair have the label.
-// Source: documented, java-lib-migrate_to_sdk5
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/java-lib-migrate_to_sdk5.html
 // Prints: UnrecoverableKeyException: KeyStore should return only one key for the provided alias…
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

@@ -1,5 +1,5 @@
 // The label of a public key is an alias: containsAlias and aliases know it.
-// Source: documented, alternative-keystore_5
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/alternative-keystore_5.html
 // Prints: true, true
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

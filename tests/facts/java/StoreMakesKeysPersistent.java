@@ -1,5 +1,5 @@
 // KeyStore.store makes the session keys among its entries persistent.
-// Source: documented, AWS's sample KeyStoreExampleRunner
+// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/alternative-keystore_5.html
 // Prints: false, true
 import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

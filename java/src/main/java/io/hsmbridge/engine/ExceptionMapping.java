@@ -101,7 +101,8 @@ public final class ExceptionMapping {
   public static IllegalStateException agreement(HsmException e) {
     RuntimeException cause = unlessUnauthenticated(e);
     return new IllegalStateException(
-        cause.getMessage() + " To keep the secret in the HSM as a key, call generateSecret(\"AES\") or the like.",
+        cause.getMessage() + " To keep the secret in the HSM as a key, use an algorithm with a KDF, such as"
+            + " ECDHwithX963SHA256KDF, and call generateSecret(\"AES\").",
         cause);
   }
 

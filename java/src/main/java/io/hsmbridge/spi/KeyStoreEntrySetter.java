@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import javax.crypto.SecretKey;
 
 /** Adds keys to a keystore: labels keys of the HSM with their alias, and imports software keys. */
 final class KeyStoreEntrySetter {
@@ -113,7 +114,7 @@ final class KeyStoreEntrySetter {
     String label = entry.label();
     if (label.isEmpty()) {
       requireFree(alias);
-      reportMlDsaInKeytool(key);
+      reportTypeInKeytool(key);
       String addition = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
       connection.useAddition(addition, Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
       key.relabel(alias);
@@ -158,7 +159,7 @@ final class KeyStoreEntrySetter {
 
   private void importKey(String alias, Key key, Certificate[] chain) throws KeyStoreException {
     requireFree(alias);
-    reportMlDsaInKeytool(key);
+    reportTypeInKeytool(key);
     Engine engine = connection.engine();
     long handle;
     try {
@@ -180,11 +181,17 @@ final class KeyStoreEntrySetter {
             + ", with the alias as its label.");
   }
 
-  /** Reports a new ML-DSA key: AWS imports none, and its keytool imports every key that it generates. */
-  private void reportMlDsaInKeytool(Key key) throws KeyStoreException {
-    if (JvmEnvironment.TOOL.equals("keytool")
-        && Long.valueOf(Attributes.TYPE_ML_DSA).equals(SoftwareKeys.PAIR_TYPES.get(key.getAlgorithm()))) {
+  /** Reports a new key of a type that keytool does not bring into AWS's HSM. */
+  private void reportTypeInKeytool(Key key) throws KeyStoreException {
+    if (!JvmEnvironment.TOOL.equals("keytool")) {
+      return;
+    }
+
+    String algorithm = key.getAlgorithm();
+    if (Long.valueOf(Attributes.TYPE_ML_DSA).equals(SoftwareKeys.PAIR_TYPES.get(algorithm))) {
       connection.useAddition("keytool-ml-dsa", "", KeyStoreEntrySetter::toKeyStoreException);
+    } else if (key instanceof SecretKey && !algorithm.matches("(?i)AES|DESede|TripleDES")) {
+      connection.useAddition("keytool-other-secret", algorithm, KeyStoreEntrySetter::toKeyStoreException);
     }
   }
 
