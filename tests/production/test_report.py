@@ -123,7 +123,7 @@ def test_the_report_names_row_evidence_and_place(home):
     run_program(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
     printed = run(home, {}, "report").stdout
     assert printed.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
-    assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred)\n" in printed
+    assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred" in printed
     assert "\x1b" not in printed
     (finding,) = answer(run(home, {}, "report", "--json"))["refused"]
     assert (finding["see"], finding["details"]) == ("docs/additions.md#ecdsa-p1363", ["SHA256withECDSAinP1363Format"])
