@@ -172,9 +172,9 @@ def test_decryption_needs_an_iv(transformation):
 @pytest.mark.parametrize("transformation", [*[name for name in SOME_BLOCKS if "ECB" in name], *AES_WRAP])
 def test_ecb_and_key_wrap_take_no_iv_of_the_caller(transformation):
     key = secret(noise(24), transformation.split("/")[0].removesuffix("Wrap"))
+    has_default_iv = transformation in ("AESWrap/ECB/NoPadding", "AESWrap/ECB/PKCS5Padding")
     for mode in modes_of(transformation):
-        has_default_iv = transformation in ("AESWrap/ECB/NoPadding", "AESWrap/ECB/PKCS5Padding")
-    with refused(INVALID_PARAMETER, "only the default IV" if has_default_iv else "no parameters"):
+        with refused(INVALID_PARAMETER, "only the default IV" if has_default_iv else "no parameters"):
             cipher(transformation, mode, key, iv(bytes(16)))
         encoded = java("java.security.AlgorithmParameters").getInstance("AES")
         encoded.init(iv(bytes(16)))
