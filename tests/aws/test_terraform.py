@@ -15,6 +15,8 @@ from aws.container import Container
 from aws.key_store import PASSWORD
 from aws.proxy import KEY, USES, Running
 from aws.served import Served
+from bridge.engine.additions.table import ADDITIONS
+from bridge.production.report import collect
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "terraform" / "main.tf"
 
@@ -51,10 +53,13 @@ class Terraform:
         return done
 
 
-def test_the_example_makes_a_cluster(served, tmp_path):
-    terraform = Terraform(served, EXAMPLE, tmp_path)
-    assert "5 added, 0 changed" in terraform.apply()
-    assert "5 destroyed" in terraform.run("destroy", "-auto-approve")
+def test_the_example_makes_a_cluster(tmp_path):
+    with Served(tmp_path / "home") as served:
+        terraform = Terraform(served, EXAMPLE, tmp_path)
+        assert "5 added, 0 changed" in terraform.apply()
+        assert "5 destroyed" in terraform.run("destroy", "-auto-approve")
+    # The provider waits for each change.
+    assert [use for use in collect(served.home) if use.name in ADDITIONS] == []
 
 
 @pytest.fixture
