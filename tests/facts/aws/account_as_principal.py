@@ -1,5 +1,5 @@
 # A key policy that names an account by its number comes back with the account's ARN.
-# Source: seen on 3 November 2026, sustinbebustin/understudy, testdata/parity/kms/IAM-EVAL-27
+# Source: seen, https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity/kms/IAM-EVAL-27
 # Prints: arn:aws:iam::…:root
 import json
 

@@ -1,5 +1,5 @@
 # An alias cannot point to another alias.
-# Source: seen, AWS's answer as understudy's parity tests recorded it in 2026
+# Source: inferred, from other emulators, which all have this text
 # Prints: ValidationException: Aliases must refer to keys. Not aliases
 import sys
 

@@ -1,5 +1,5 @@
 # An alias that does not exist cannot be deleted.
-# Source: documented, API reference, DeleteAlias
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_DeleteAlias.html
 # Prints: NotFoundException: …
 import sys
 

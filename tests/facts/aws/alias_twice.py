@@ -1,5 +1,5 @@
 # An alias cannot be created twice.
-# Source: documented, API reference, CreateAlias
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_CreateAlias.html
 # Prints: AlreadyExistsException: …
 import sys
 

@@ -1,5 +1,5 @@
 # An alias begins with "alias/".
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: Alias must start with the prefix "alias/". Please see …
 import sys
 

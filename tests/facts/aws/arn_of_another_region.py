@@ -1,5 +1,5 @@
 # A client of one region does not find a key of another by its ARN.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: NotFoundException: Invalid arn …
 import boto3
 

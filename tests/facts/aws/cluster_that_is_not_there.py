@@ -1,5 +1,5 @@
 # For an unknown cluster, DescribeClusters returns an empty list, but ListTags fails.
-# Source: documented, API reference of cloudhsmv2, the errors of both
+# Source: inferred, from the errors in https://docs.aws.amazon.com/cloudhsm/latest/APIReference/
 # Prints: [], CloudHsmResourceNotFoundException: …
 import boto3
 

@@ -1,5 +1,5 @@
 # GenerateDataKey accepts KeySpec or NumberOfBytes, not both.
-# Source: documented, API reference, GenerateDataKey
+# Source: inferred, the code; https://docs.aws.amazon.com/kms/latest/APIReference/API_GenerateDataKey.html
 # Prints: ValidationException: …
 import boto3
 

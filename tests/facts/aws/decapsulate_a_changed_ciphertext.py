@@ -1,5 +1,5 @@
 # Decapsulate does not refuse a changed ciphertext: it returns another secret.
-# Source: documented, API reference of KMS, "Decapsulate"
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Decapsulate.html
 # Prints: 32 False
 import boto3
 

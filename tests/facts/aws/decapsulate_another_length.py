@@ -1,5 +1,5 @@
 # Decapsulate refuses a ciphertext whose length is not that of the key's spec.
-# Source: documented, API reference of KMS, "Decapsulate"; the text is the one that public tests expect of AWS
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Decapsulate.html; the text is inferred
 # Prints: InvalidCiphertextException: SharedSecretCiphertextBlob length mismatch for ML_KEM_768 KeySpec: …got 1568…
 import boto3
 

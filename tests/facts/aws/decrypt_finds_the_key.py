@@ -1,5 +1,5 @@
 # Decrypt needs no KeyId for a symmetric ciphertext.
-# Source: documented, API reference, Decrypt
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Decrypt.html
 # Prints: text True
 import boto3
 

@@ -1,5 +1,5 @@
 # Decrypt refuses a key that did not encrypt.
-# Source: documented, API reference, Decrypt
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Decrypt.html
 # Prints: IncorrectKeyException: …
 import boto3
 

@@ -1,5 +1,5 @@
 # A key is deleted after seven days at the earliest.
-# Source: documented, API reference, ScheduleKeyDeletion
+# Source: inferred, the code; https://docs.aws.amazon.com/kms/latest/APIReference/API_ScheduleKeyDeletion.html
 # Prints: ValidationException: …
 import boto3
 

@@ -1,5 +1,5 @@
 # Sign refuses a digest of the wrong length.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: Digest is invalid length for algorithm ECDSA_SHA_256.
 import boto3
 

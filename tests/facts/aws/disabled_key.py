@@ -1,5 +1,5 @@
 # A disabled key does not encrypt.
-# Source: documented, API reference, Encrypt
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Encrypt.html
 # Prints: DisabledException: … is disabled.
 import boto3
 

@@ -1,5 +1,5 @@
 # A dry run that would succeed ends in an exception.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2026
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: DryRunOperationException…
 import boto3
 

@@ -1,5 +1,5 @@
 # Ed25519ph signs a message (RAW) or its digest (PRE_HASH) alike, and hashes a DIGEST once more.
-# Source: documented, API reference, Sign
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Sign.html
 # Prints: True True, KMSInvalidSignatureException…
 import hashlib
 

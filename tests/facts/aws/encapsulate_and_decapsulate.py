@@ -1,5 +1,5 @@
 # Decapsulate returns the 32-byte secret of Encapsulate. The ciphertext has the length of FIPS 203.
-# Source: documented, API reference of KMS, "Encapsulate" and "KeyMetadata"
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Encapsulate.html
 # Prints: ['ML_KEM'] ['ML_KEM'] 32 1088 True
 import boto3
 

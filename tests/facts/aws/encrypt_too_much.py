@@ -1,5 +1,5 @@
 # Encrypt accepts at most 4096 bytes; larger data needs a data key.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: 1 validation error detected: Value at 'plaintext' failed to satisfy constraint: …
 import boto3
 

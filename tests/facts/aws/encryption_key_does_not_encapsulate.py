@@ -1,5 +1,5 @@
 # Encapsulate refuses a key of another usage.
-# Source: documented, API reference of KMS, "InvalidKeyUsageException"
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_Encapsulate.html
 # Prints: InvalidKeyUsageException…
 import boto3
 

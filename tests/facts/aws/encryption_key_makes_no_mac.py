@@ -1,5 +1,5 @@
 # An encryption key cannot generate a MAC.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: InvalidKeyUsageException: … key usage is ENCRYPT_DECRYPT which is not valid for GenerateMac.
 import boto3
 

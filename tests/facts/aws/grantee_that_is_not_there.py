@@ -1,5 +1,5 @@
 # A grant cannot name a role that does not exist.
-# Source: seen, for roles that were too new: pull request 3038 of hashicorp/terraform-provider-aws
+# Source: seen, for roles that were too new: https://github.com/hashicorp/terraform-provider-aws/pull/3038
 # Prints: InvalidArnException: ARN does not refer to a valid principal: …
 import sys
 

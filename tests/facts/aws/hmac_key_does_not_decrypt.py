@@ -1,5 +1,5 @@
 # Decrypt with an HMAC key is refused like one with a wrong key.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: IncorrectKeyException: The key ID in the request does not identify a CMK that can perform this operation.
 import boto3
 

@@ -1,5 +1,5 @@
 # An HMAC key does not sign.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: InvalidKeyUsageException: … key usage is GENERATE_VERIFY_MAC which is not valid for Sign.
 import boto3
 

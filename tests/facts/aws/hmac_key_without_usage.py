@@ -1,5 +1,5 @@
 # Only symmetric encryption keys are created without a usage.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: You must specify a KeyUsage value for all KMS keys except for symmetric encryption keys.
 import boto3
 

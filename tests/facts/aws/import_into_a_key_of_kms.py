@@ -1,5 +1,5 @@
 # Material is imported only into keys that were created for it.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: UnsupportedOperationException: … origin is AWS_KMS which is not valid for this operation.
 import boto3
 

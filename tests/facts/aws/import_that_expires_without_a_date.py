@@ -1,5 +1,5 @@
 # Imported material that expires needs a date.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: A validTo date must be set if the ExpirationModel is KEY_MATERIAL_EXPIRES
 import boto3
 from cryptography.hazmat.primitives import hashes, serialization

@@ -1,5 +1,5 @@
 # RSA keys do not support key agreement.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: KeyUsage KEY_AGREEMENT is not compatible with KeySpec RSA_2048
 import boto3
 

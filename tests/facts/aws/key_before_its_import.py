@@ -1,5 +1,5 @@
 # A key without its imported material does not encrypt.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: PendingImport, KMSInvalidStateException: arn:aws:kms:… is pending import.
 import boto3
 

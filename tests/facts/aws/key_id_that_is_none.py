@@ -1,5 +1,5 @@
 # A malformed key ID is reported as not found.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: NotFoundException: Invalid keyId 'payments'
 import boto3
 

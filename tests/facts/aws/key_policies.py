@@ -1,5 +1,5 @@
 # A key has one policy, whose name is default.
-# Source: documented, API reference, ListKeyPolicies
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_ListKeyPolicies.html
 # Prints: ['default']
 import boto3
 

@@ -1,5 +1,5 @@
 # PutKeyPolicy accepts only the name default.
-# Source: seen, github.com/sustinbebustin/understudy, testdata/parity/kms/R15
+# Source: seen, https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity/kms/R15
 # Prints: ValidationException: Invalid policy name
 import boto3
 

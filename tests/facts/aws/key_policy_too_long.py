@@ -1,5 +1,5 @@
 # Whitespace between the parts of a key policy does not count towards its size.
-# Source: seen, github.com/sustinbebustin/understudy, testdata/parity/kms/R15
+# Source: seen, https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity/kms/R15
 # Prints: taken, LimitExceededException: Keys support only policies up to 32768 … policy was 32769 characters long.
 import json
 

@@ -1,5 +1,5 @@
 # The error for an unknown key spec lists the valid ones.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: 1 validation error detected: Value 'AES_256' at 'keySpec' failed to satisfy …
 import boto3
 

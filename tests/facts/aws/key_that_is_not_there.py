@@ -1,5 +1,5 @@
 # The error for an unknown key has its ARN.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: NotFoundException: Key 'arn:aws:kms:…:key/mrk-d3b95762d3b95762d3b95762d3b95762' does not exist
 import boto3
 

@@ -1,5 +1,5 @@
 # A key whose deletion is scheduled does not encrypt.
-# Source: documented, developer guide, "Key states of AWS KMS keys"
+# Source: documented, https://docs.aws.amazon.com/kms/latest/developerguide/key-state.html
 # Prints: KMSInvalidStateException: … is pending deletion.
 import boto3
 

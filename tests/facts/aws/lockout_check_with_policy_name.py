@@ -1,5 +1,5 @@
 # The lockout check of a key policy sets the condition key kms:PolicyName to default.
-# Source: documented, API reference, PutKeyPolicy
+# Source: inferred, from https://docs.aws.amazon.com/kms/latest/APIReference/API_PutKeyPolicy.html
 # Prints: taken
 import json
 

@@ -1,5 +1,5 @@
 # An HMAC key has one algorithm.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: InvalidKeyUsageException: Algorithm HMAC_SHA_256 is incompatible with key spec HMAC_224.
 import boto3
 

@@ -1,5 +1,5 @@
 # An invalid marker is refused without a message.
-# Source: seen, AWS's answer as understudy's parity tests recorded it in 2026
+# Source: seen, https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity
 # Prints: InvalidMarkerException
 import boto3
 

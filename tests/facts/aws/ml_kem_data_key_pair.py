@@ -1,5 +1,5 @@
 # The private key of an ML-KEM data key pair is its seed, so it has the same length for every spec.
-# Source: documented, API reference of KMS, "GenerateDataKeyPair"
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_GenerateDataKeyPair.html
 # Prints: [86, 86]
 import boto3
 

@@ -1,5 +1,5 @@
 # A new multi-Region key is a primary key without replicas, and its identifier begins with mrk-.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: mrk- PRIMARY []
 import boto3
 

@@ -1,5 +1,5 @@
 # A presigned URL of STS is valid for 15 minutes, regardless of X-Amz-Expires.
-# Source: seen, issue 2167 of aws/aws-sdk-go, and the source of aws-iam-authenticator
+# Source: seen, https://github.com/aws/aws-sdk-go/issues/2167, and the source of aws-iam-authenticator
 # Prints: 200, 403
 from datetime import UTC, datetime, timedelta
 from unittest.mock import patch

@@ -1,5 +1,5 @@
 # A key policy cannot name a role that does not exist.
-# Source: seen, github.com/sustinbebustin/understudy, testdata/parity/kms/IAM-EVAL-29
+# Source: seen, https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity/kms/IAM-EVAL-29
 # Prints: MalformedPolicyDocumentException: Policy contains a statement with one or more invalid principals.…
 import json
 import sys

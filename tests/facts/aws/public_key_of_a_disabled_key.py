@@ -1,5 +1,5 @@
 # A disabled key returns its public key, but does not sign.
-# Source: documented, KMS developer guide, key-state
+# Source: documented, https://docs.aws.amazon.com/kms/latest/developerguide/key-state.html
 # Prints: True, DisabledException: arn:aws:kms:… is disabled.
 import boto3
 

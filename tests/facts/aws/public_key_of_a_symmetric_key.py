@@ -1,5 +1,5 @@
 # A symmetric key has no public key.
-# Source: documented, API reference, GetPublicKey
+# Source: inferred, from the errors of https://docs.aws.amazon.com/kms/latest/APIReference/API_GetPublicKey.html
 # Prints: UnsupportedOperationException…
 import boto3
 

@@ -1,5 +1,5 @@
 # GenerateRandom returns at most 1024 bytes.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: 1024, ValidationException: 1 validation error detected: Value '1025' at 'numberOfBytes' failed …
 import boto3
 

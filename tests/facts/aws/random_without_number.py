@@ -1,5 +1,5 @@
 # GenerateRandom needs the number of bytes.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: NumberOfBytes is required.
 import boto3
 

@@ -1,5 +1,5 @@
 # Rotating a disabled RSA key fails because it is disabled, not because it is an RSA key.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: DisabledException: arn:aws:kms:… is disabled.
 import boto3
 

@@ -1,5 +1,5 @@
 # Only symmetric keys rotate, and the refusal has no message.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: UnsupportedOperationException
 import boto3
 

@@ -1,5 +1,5 @@
 # A key with imported material rotates to newer material only, which must be imported before.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2026
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: KMSInvalidStateException: No available key material pending rotation for the key: arn:aws:kms:….
 import boto3
 from cryptography.hazmat.primitives import hashes, serialization

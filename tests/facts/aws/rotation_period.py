@@ -1,5 +1,5 @@
 # The default rotation period is 365 days.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: True 365
 import boto3
 

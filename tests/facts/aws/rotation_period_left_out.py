@@ -1,5 +1,5 @@
 # A call without a period sets 365 days, also for a key that had another.
-# Source: documented, API reference, EnableKeyRotation
+# Source: documented, https://docs.aws.amazon.com/kms/latest/APIReference/API_EnableKeyRotation.html
 # Prints: 365
 import boto3
 

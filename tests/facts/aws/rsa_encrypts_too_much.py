@@ -1,5 +1,5 @@
 # RSA-2048 with OAEP and SHA-1 encrypts 214 bytes at most.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: Algorithm RSAES_OAEP_SHA_1 and key spec RSA_2048 cannot … than 214 bytes.
 import boto3
 

@@ -1,5 +1,5 @@
 # DeriveSharedSecret refuses a malformed public key, without a message.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException
 import boto3
 

@@ -1,5 +1,5 @@
 # Sign accepts messages of at most 4096 bytes; for longer ones, send the digest.
-# Source: documented, API reference, Sign
+# Source: inferred, the code; https://docs.aws.amazon.com/kms/latest/APIReference/API_Sign.html
 # Prints: ValidationException: …
 import boto3
 

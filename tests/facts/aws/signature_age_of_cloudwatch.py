@@ -1,5 +1,5 @@
 # CloudWatch accepts a request signature for 5 minutes, then returns the error code of its older protocol.
-# Source: seen, issue 5192 of aws/aws-sdk-js-v3; the code as understudy's tests recorded it for SQS
+# Source: seen, https://github.com/aws/aws-sdk-js-v3/issues/5192; the code as understudy's tests recorded it for SQS
 # Prints: taken, SignatureDoesNotMatch: Signature expired: … is now earlier than … (… - 5 min.)
 from datetime import UTC, datetime, timedelta
 from unittest.mock import patch

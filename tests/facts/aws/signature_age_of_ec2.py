@@ -1,5 +1,5 @@
 # EC2 accepts a request signature for 5 minutes.
-# Source: seen, issue 3140 of hashicorp/packer
+# Source: seen, https://github.com/hashicorp/packer/issues/3140
 # Prints: taken, AuthFailure: AWS was not able to validate the provided access credentials…
 from datetime import UTC, datetime, timedelta
 from unittest.mock import patch

@@ -1,5 +1,5 @@
 # KMS accepts a request signature for 5 minutes.
-# Source: seen, issue 6400 of aws/aws-sdk-js-v3
+# Source: seen, https://github.com/aws/aws-sdk-js-v3/issues/6400
 # Prints: taken, InvalidSignatureException: Signature expired: … is now earlier than … (… - 5 min.)
 from datetime import UTC, datetime, timedelta
 from unittest.mock import patch

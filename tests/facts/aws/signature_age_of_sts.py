@@ -1,5 +1,5 @@
 # STS accepts a request signature for 15 minutes.
-# Source: seen, AWS's answers as understudy's tests recorded them in 2026
+# Source: seen, https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity
 # Prints: taken, SignatureDoesNotMatch: Signature expired: … is now earlier than … (… - 15 min.)
 from datetime import UTC, datetime, timedelta
 from unittest.mock import patch

@@ -1,5 +1,5 @@
 # A tag's value has 256 characters at most.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: ValidationException: … at 'tags.1.member.tagValue' failed to satisfy constraint: …
 import boto3
 

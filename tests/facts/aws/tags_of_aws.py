@@ -1,5 +1,5 @@
 # Tags that begin with "aws:", in any case, are reserved.
-# Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
+# Source: seen, https://github.com/localstack/localstack/blob/8b9a79f/tests/aws/services/kms/test_kms.snapshot.json
 # Prints: TagException: Tags beginning with aws: are reserved
 import boto3
 
