@@ -21,9 +21,12 @@ from bridge.store.private_files import OWNER_ONLY
 
 RATES = {
     HsmType.HSM1_MEDIUM: {KeyType.RSA: 1000, KeyType.EC: 250},
-    HsmType.HSM2M_MEDIUM: {KeyType.RSA: 1000, KeyType.EC: 1500},
+    HsmType.HSM2M_MEDIUM: {KeyType.RSA: 1000, KeyType.EC: 1500, KeyType.ML_DSA: 40},
 }
-"""Private-key operations per second for RSA-2048 and P-256 (user guide, "performance"); other sizes are unpublished."""
+"""Signatures per second and HSM for RSA-2048, P-256 and ML-DSA-44, in a cluster of two (user guide, "performance").
+
+AWS publishes no other size or operation, so these stand for all uses of such private keys.
+"""
 
 _WITH_PRIVATE_KEYS = frozenset({"sign", "decrypt"})
 _WITH_KEYS = frozenset({"sign", "verify", "encrypt", "decrypt", "random"})

@@ -21,6 +21,7 @@ from bridge.engine.settings import Settings
 from bridge.engine.storage_interface import Record
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
 from bridge.store.errors import tampering_error, translate_errors
+from bridge.store.home_layout import options_for_hsm
 from bridge.store.home_opening import open_hsm, read_master_key
 from bridge.store.hsm_folders import hsm_folders
 from bridge.store.sqlite_connections import DATABASE
@@ -171,10 +172,12 @@ class HsmGroup(Locking):
         """Return the first reachable HSM; raises ``DEVICE_REMOVED`` if there is none."""
         for hsm in self.reachable_hsms():
             return hsm
+        where = options_for_hsm(self.home)
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"No HSM of the cluster in {self.home} can be reached: `hsmbridge cluster list` shows them, "
-            "`hsmbridge cluster start-hsm` starts one, and `hsmbridge fault --clear` ends faults that were ordered.",
+            f"No HSM of the cluster in {self.home} can be reached: `hsmbridge cluster list{where}` shows them, "
+            f"`hsmbridge cluster start-hsm{where} HSM` starts one, and `hsmbridge fault --clear{where}` ends faults "
+            "that were ordered.",
         )
 
     def all(self) -> Sequence[Hsm]:

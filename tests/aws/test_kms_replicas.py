@@ -176,9 +176,9 @@ def test_a_replica_shows_the_descriptions_of_materials_before_their_import(kms, 
     assert found == [("first", "IMPORTED"), ("second", "PENDING_IMPORT")]
 
 
-@pytest.mark.parametrize("strictness", [Strictness.OFF, Strictness.ON])
+@pytest.mark.parametrize("strictness", [Strictness.ON, Strictness.LIMITS])
 def test_use_right_after_replication_or_promotion_is_recorded(region, kms, west, strictness):
-    strict = strictness is Strictness.ON
+    strict = strictness is Strictness.LIMITS
     with recording(region, strictness) as rows:
         key = new_replicated_key(kms)
         blob = encrypt(kms, key)

@@ -4,10 +4,12 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from cli.command import run
+from cli.command import process, run
+from server.daemon import until
 
 from aws.account import REGION, code_of
-from aws.customer import Customer, activate, add_alice, session_in
+from aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer, activate, add_alice, session_in
+from aws.served import Served
 from aws.strict import recording
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.service_names import CONFIGURE_AGENT
@@ -199,3 +201,36 @@ def test_cluster_keeps_its_vpc_but_not_an_empty_subnet(script):
     zone = {"ClusterId": script.cluster, "AvailabilityZone": f"{REGION}a"}
     assert code_of(script.api.create_hsm, **zone) == "CloudHsmInvalidRequestException"
     assert code_of(script.ec2.delete_vpc, VpcId=script.vpc) == "DependencyViolation"
+
+
+def test_clients_over_tls_are_named_and_do_not_find_a_deleted_hsm(tmp_path, tmp_path_factory):
+    authority = Authority()
+    ca = tmp_path / "customerCA.crt"
+    ca.write_text(authority.certificate)
+    # The path of a cluster's socket must be short.
+    with Served(tmp_path_factory.mktemp("tls") / "home") as served:
+        api = served.client("cloudhsmv2")
+        named = {"ClusterId": api.create_cluster(**NEW)["Cluster"]["ClusterId"]}
+        api.describe_clusters()
+        api.create_hsm(**named, AvailabilityZone=f"{REGION}a")
+        (cluster,) = api.describe_clusters()["Clusters"]
+        (first,) = cluster["Hsms"]
+        signed = authority.sign(cluster["Certificates"]["ClusterCsr"])
+        api.initialize_cluster(**named, SignedCert=signed, TrustAnchor=authority.certificate)
+
+        options = ["--cluster-id", named["ClusterId"], "--endpoint", served.url, "--region", REGION]
+        configured = process(tmp_path, served.variables, "configure", *options, "--config", tmp_path / "jce.cfg")
+        assert configured.returncode == 0, configured.stderr
+        door = ["--endpoint", f"{first['EniIp']}:2223", "--hsm-ca-cert", str(ca)]
+        activated = run(tmp_path, {}, "cluster", "activate", "--password", ADMIN_PASSWORD.decode(), *door)
+        assert activated.exit_code == 0, activated.output
+        assert {use[:2] for use in collect(served.home) if use.name in WAITING} == {
+            ("cluster-at-once", "cluster activate")
+        }
+
+        api.describe_clusters()
+        api.create_hsm(**named, AvailabilityZone=f"{REGION}a")
+        api.describe_clusters()
+        api.delete_hsm(**named, HsmId=first["HsmId"])
+        api.describe_clusters()
+        until(lambda: run(tmp_path, {}, "user", "list", *door).exit_code, "the deleted HSM no longer answers")

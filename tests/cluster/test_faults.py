@@ -220,3 +220,13 @@ def test_invalid_order_is_refused(cluster, faults, message):
 def test_each_kind_has_operations():
     names = {name.partition("_")[0] for name in dir(Session)}
     assert set(KINDS) - names == {"all"}
+
+
+def test_real_limit_covers_ml_dsa(program):
+    _, private = program.session.generate_key_pair(MechanismType.ML_DSA_KEY_PAIR_GEN, {Attribute.PARAMETER_SET: 1}, {})
+
+    def sign() -> bytes:
+        return program.session.sign(private, MechanismType.ML_DSA, b"message")
+
+    order(program.cluster, real_limit=True)
+    assert "".join(map(outcome, [sign] * 41)) == "." * 40 + "B"

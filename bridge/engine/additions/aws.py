@@ -76,7 +76,7 @@ ROWS = (
         evidence=Evidence.DOCUMENTED,
         use="has a policy of over 6,144 characters for a user, 10,240 for a role or 2,048 for its trust",
         at_aws="LimitExceeded",
-        remedy="Split the policy, or ask for a higher quota of trust policies",
+        remedy="Shorten it here. In production, attach several policies, or ask for a higher quota of trust policies",
         source=iam_guide("reference_iam-quotas"),
     ),
     Addition(
@@ -90,12 +90,12 @@ ROWS = (
     ),
     Addition(
         name="replica-at-once",
-        effect=Effect.REFUSE,
+        effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
         use="uses a new replica or primary key immediately",
-        at_aws="KMSInvalidStateException for seconds",
+        at_aws="possibly KMSInvalidStateException, for seconds",
         remedy="Wait until DescribeKey reports neither Creating nor Updating",
-        source=f"{_KMS_API}/API_ReplicateKey.html",
+        source=kms_guide("key-state"),
     ),
     Addition(
         name="rsa-aes-for-secrets",

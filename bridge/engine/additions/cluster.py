@@ -6,6 +6,7 @@ from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
 
 _MEASURED = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/README-CloudHSM.md"
+_TIMES = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/PIX_CLOUDHSM_ASSESSMENT.md"
 _ADDING_AN_HSM = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/CLOUDHSM_ADD_HSM_FAQ.md"
 
 ROWS = (
@@ -53,10 +54,10 @@ ROWS = (
         name="latency",
         effect=Effect.TELL,
         evidence=Evidence.SEEN,
-        use="expects a signature within 1 ms",
-        at_aws="about 2 ms; a command takes 0.5 s",
+        use="relies on the speed of a local HSM",
+        at_aws="each operation crosses the network, and a command that signs takes 0.5 s",
         remedy="Test with `hsmbridge fault --slow 2`",
-        source=_MEASURED,
+        source=_TIMES,
     ),
     Addition(
         name="clients",
@@ -103,6 +104,46 @@ ROWS = (
         at_aws="no error, but the new HSM may never get the change",
         remedy="First call DescribeClusters until the HSM is ACTIVE",
         source=_ADDING_AN_HSM,
+    ),
+    Addition(
+        name="replicate-inconsistent-key",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="replicates a key that differs between the HSMs of its cluster",
+        at_aws="the command fails",
+        remedy="First give each HSM the key's owner, until `key list --verbose` shows nothing inconsistent",
+        source=guide("troubleshoot-sdk5-key-replicate-failures"),
+        text="The selected key is not synchronized throughout the cluster",
+    ),
+    Addition(
+        name="replicate-inconsistent-user",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="replicates a user who differs between the HSMs of the cluster",
+        at_aws="the command fails",
+        remedy="First repeat the command that an HSM missed, until `user list` shows nothing inconsistent",
+        source=guide("troubleshoot-sdk5-user-replicate-failures"),
+        text="Specified user is inconsistent across the cluster",
+    ),
+    Addition(
+        name="replicate-user-to-hsm1",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="replicates a user from an hsm2m.medium to an hsm1.medium",
+        at_aws="the command fails",
+        remedy="Create the user there with `user create`",
+        source=guide("troubleshoot-sdk5-user-replicate-failures"),
+        text="User replicate failed on 1 of 1 connections",
+    ),
+    Addition(
+        name="anchor-repair",
+        effect=Effect.REFUSE,
+        evidence=Evidence.SEEN,
+        use="registers a trust anchor that some of the HSMs have",
+        at_aws="the others get it, but the command fails",
+        remedy="Ignore this error, and check the result with `cluster mtls list-trust-anchors`",
+        source=_ADDING_AN_HSM,
+        text="Certificate error received from Hsm. Trust anchor is already installed in Hsm",
     ),
     Addition(
         name="no-network",
