@@ -2,6 +2,8 @@
 
 import os
 import shutil
+from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +11,9 @@ import pytest
 from conftest import PASSWORDS
 from server.daemon import Daemon, serving, short_home
 
+from bridge.cluster import Cluster
+from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.production.report import Use, collect
 from bridge.store import create_home, read_audit
 from cli.command import ADMIN, ALICE, Cli
 from cli.dialogue import dialogue
@@ -141,3 +146,24 @@ def test_no_password_is_shown_or_logged(cli, home, clone_home):
     shown = "".join(cli.run(command).output for command in (USER, KEY, KEY))
     shown += repr([*read_audit(home), *read_audit(clone_home)])
     assert not [password for password in (*PASSWORDS.values(), b"carols-password") if password.decode() in shown]
+
+
+def test_another_version_at_the_destination_is_not_replaced(cli):
+    cli.ok(KEY)
+    cli.ok("key set-attribute --filter attr.label=k --name label --value other --cluster-id two")
+    assert "The destination has that key already" in cli.refused(KEY)
+
+    cli.ok("user create --username carol --role crypto-user --password another-password --cluster-id two")
+    assert "already" in cli.refused(USER)
+
+
+def test_user_is_not_replicated_to_an_hsm1(cli, clone_home):
+    with closing(Cluster(clone_home)) as clone, clone.first().transaction(local=True) as transaction:
+        transaction.put(replace(clone.settings, hsm_type=HsmType.HSM1_MEDIUM))
+    pin = f"admin:{PASSWORDS['admin'].decode()}"
+    logins = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": pin}
+    logins |= {f"DESTINATION_{name}": value for name, value in logins.items()}
+    assert cli.refused(USER, HSMBRIDGE_AS_AWS="true", **logins).startswith("User replicate failed on 1 of 1")
+
+    assert cli.ok(USER)["user"]["username"] == "carol"
+    assert collect(clone_home)[Use("replicate-user-to-hsm1")] == 2

@@ -17,6 +17,7 @@ from bridge.cli.key_and_user_json import new_key_json, user_json
 from bridge.cli.login_sessions import Credentials, credentials, interactive_session, open_session
 from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role, Session
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.quorum import Approval
 
 _DESTINATION = "DESTINATION_"
@@ -74,6 +75,8 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
           --source-cluster-id cluster-1 --destination-cluster-id cluster-2
     """
     with _clone_sessions(source, destination, Role.ADMIN) as (origin, target):
+        if origin.settings.hsm_type is HsmType.HSM2M_MEDIUM and target.settings.hsm_type is HsmType.HSM1_MEDIUM:
+            note_addition(target, "replicate-user-to-hsm1")
         copy = target.insert_masked_user(origin.extract_masked_user(role, username), approval)
         return {"user": user_json(copy, target.partial_users(), {}), "message": "Successfully replicated user"}
 
