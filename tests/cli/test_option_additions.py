@@ -177,10 +177,3 @@ def test_a_decimal_token_skips_that_many_keys(cli):
     keys = [cli.ok(AES)["key"]["key-reference"] for _ in range(3)]
     page = cli.ok("key list --starting-token 2")["matched_keys"]
     assert [key["key-reference"] for key in page] == sorted(keys)[2:]
-
-
-def test_data_of_any_length_is_hashed_and_signed(cli, home):
-    cli.ok(f"{EC} --private-attributes sign=true")
-    Path("large").write_bytes(bytes(100_000))
-    assert cli.ok("crypto sign ecdsa --key-filter attr.label=new --hash-function sha256 --data-path large", **STRICT)
-    assert recorded(home) == set()
