@@ -135,6 +135,10 @@ def self_signed(
             if out is not None:
                 _write_pem(signed, out)
             publish()
+
+    if isinstance(public, EllipticCurvePublicKey):  # with AWS, jarsigner takes no such key
+        click.echo(f"Wrote the certificate to {printable(keystore)}.")
+        return
     click.echo(f"Wrote the certificate to {printable(keystore)}. Sign a jar with it:")
     click.echo(f"  hsmbridge jarsigner -keystore {for_shell(keystore)} -storetype CloudHSM app.jar {for_shell(label)}")
 

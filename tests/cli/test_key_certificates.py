@@ -145,11 +145,12 @@ def test_keystore_file_gains_the_certificate_and_keeps_others(home, session, tmp
         certificates = load_pkcs12(file.read_bytes(), b"store-password").additional_certs
         return {each.friendly_name: each.certificate.serial_number for each in certificates}
 
-    for label in ("first", "second key"):
-        make_pair(session, label, ec("secp256r1"))
+    for label, kind in (("first", ec("secp256r1")), ("second key", RSA)):
+        make_pair(session, label, kind)
         code, output = fill(label)
         assert code == 0, output
-        assert f"hsmbridge jarsigner -keystore {file} -storetype CloudHSM app.jar" in output
+        advises_jarsigner = f"hsmbridge jarsigner -keystore {file} -storetype CloudHSM app.jar" in output
+        assert advises_jarsigner == (kind is RSA)  # with AWS, it takes no EC key
     before = content()
     assert set(before) == {b"first".hex().encode(), b"second key".hex().encode()}
 

@@ -98,7 +98,7 @@ def test_provider_name_generates_pairs_but_not_secret_keys_in_the_hsm(desk):
     # keytool asks the first provider for a secret key, and ignores -providerName.
     output = desk.keytool("-genseckey", "-alias", "outside", *AES, "-providerName", "CloudHSM")
     assert IN_SOFTWARE.format("outside") in output
-    assert "`hsmbridge keytool`." in output
+    assert "KeyGenerator, with the alias as its label." in output
     assert desk.tools.keys()["outside"][Attribute.LOCAL] is False
 
 
