@@ -1,3 +1,4 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfFixedInputData;
 import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfParameterSpec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
@@ -23,6 +24,7 @@ import java.security.spec.RSAPrivateCrtKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import javax.crypto.SecretKeyFactory;
 
@@ -50,7 +52,10 @@ final class FactoryTargets extends Targets {
   private void addPrivate(String algorithm, byte[] valid, String signature) throws Exception {
     KeyFactory factory = Jca.factory(algorithm);
     add("PKCS#8 for " + algorithm, valid, SPEC, input -> factory.generatePrivate(new PKCS8EncodedKeySpec(input)));
-    add("VALUE for " + algorithm, valid, SPEC, input -> factory.generatePrivate(Jca.map(KeyAttribute.VALUE, input)));
+    // A map with only VALUE lacks RSA's private exponent.
+    Set<Class<?>> refusals = algorithm.equals("RSA") ? Set.of(AttributeException.class) : SPEC;
+    add("VALUE for " + algorithm, valid, refusals,
+        input -> factory.generatePrivate(Jca.map(KeyAttribute.VALUE, input)));
     add("private key to translate for " + algorithm, valid, KEY,
         input -> factory.translateKey(new Private(algorithm, input)));
     add("private key given to " + signature, valid, KEY,
