@@ -167,6 +167,15 @@ def test_destroyed_key_is_refused_everywhere(account):
         account.store().setKeyEntry("gone", pair.getPrivate(), None, chain_for(pair.getPublic()))
 
 
+def test_a_cached_key_that_another_program_has_destroyed_is_not_found(account):
+    handle = new_aes(account.session, LABEL="cached", TOKEN=True)
+    mac = instance("Mac", "AESCMAC", account.provider)
+    mac.init(account.store().getKey("cached", None))
+    account.session.destroy(handle)
+    with refused("com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException", "Key not found"):
+        mac.doFinal(DATA)
+
+
 def test_key_destroyed_by_another_program_counts_as_destroyed(account):
     handle = new_aes(account.session, LABEL="shared", TOKEN=True)
     key = account.store().getKey("shared", None)

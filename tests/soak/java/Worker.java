@@ -1,3 +1,4 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import java.io.IOException;
@@ -38,7 +39,7 @@ final class Worker implements Runnable {
   private static final List<Class<? extends Exception>> DOCUMENTED =
       List.of(
           GeneralSecurityException.class, ProviderException.class, IllegalStateException.class,
-          DestroyFailedException.class, IOException.class);
+          KeyUsageException.class, DestroyFailedException.class, IOException.class);
 
   private final Stock stock;
   private final Load load;

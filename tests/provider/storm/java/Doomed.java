@@ -1,3 +1,4 @@
+import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import java.security.InvalidKeyException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -62,7 +63,7 @@ final class Doomed {
     Keys others = slots.get(task.random().nextInt(COUNT));
     try {
       use.run(task, keys, others);
-    } catch (InvalidKeyException | IllegalStateException | SignatureException e) {
+    } catch (InvalidKeyException | IllegalStateException | KeyUsageException | SignatureException e) {
       // The destroying thread marks the Java object a moment after the HSM has deleted the key. The secret goes first.
       for (int wait = 0; !keys.secret().isDestroyed() && !others.secret().isDestroyed(); wait++) {
         if (wait == 500) {

@@ -166,8 +166,8 @@ public final class ExceptionMapping {
       return new AttributeException(message, e);
     }
     if (e.isMissingKey()) {
-      // The key was destroyed after the operation was initialised, by another thread or program.
-      return new IllegalStateException(message, e);
+      // Another thread or program has destroyed the key. Programs drop a cached key on this class and these words.
+      return new KeyUsageException("Key not found. " + message, e);
     }
     if (code == ReturnCodes.PIN_INCORRECT || code == ReturnCodes.PIN_LOCKED) {
       // The daemon lost the session, and logging in to a new one failed.
