@@ -146,6 +146,7 @@ _MEANINGS = {
     "HSMBRIDGE_ANY_PRINCIPAL": "true: policies and grants may name users and roles that do not exist",
     "HSMBRIDGE_SDK_VERSION": "the version of AWS's client",
     "HSMBRIDGE_RATE": "requests per second in production",
+    "HSMBRIDGE_REPORT_VERBOSE": "true: the report also has the operations, and what describes this machine",
     "HSMBRIDGE_REPORT": "the file for the report in JSON",
     "HSMBRIDGE_CONFIG": "the configuration file",
     "HSMBRIDGE_APPROVAL_FILE": "the file in which approvers sign, for a key that needs approvals",

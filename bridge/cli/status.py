@@ -10,6 +10,7 @@ from pathlib import Path
 
 import click
 
+from bridge import __version__
 from bridge.cli.cluster_addresses import has_only_a_socket
 from bridge.cli.cluster_home import warn_of_lost_cluster
 from bridge.cli.help import environment
@@ -19,9 +20,10 @@ from bridge.cli.which_hsm_explanation import hsms_in_use, sentences
 from bridge.engine import HsmError
 from bridge.engine.strict_mode import Strictness
 from bridge.locate.default_hsm import default_hsm
-from bridge.production.report import collect, report_of
+from bridge.production.report import collect, folders_of, report_of
 from bridge.production.report_formats import VERDICTS
 from bridge.quoting import printable
+from bridge.server.home_lock import record_older_daemons
 from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
@@ -82,11 +84,15 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
 
 
 def _production_notes(home: Path) -> Iterator[tuple[str, str, str]]:
-    """Yield the home's strictness and the report's verdict, if any: a JSON field, its value, and a sentence."""
+    """Yield the strictness, older clients and verdict of a home, if any: a JSON field, its value, and a sentence."""
     with suppress(HsmError):
         if (strictness := home_strictness(home)) is not Strictness.OFF:
             yield "as-aws", strictness.value, f"The HSM is strict with all programs while {home / AS_AWS} exists."
+        record_older_daemons(folders_of(home))
         if uses := collect(home):
+            if older := sorted({use.detail for use in uses if use.name == "older-client"}):
+                names = ", ".join(older)
+                yield "older-clients", names, f"Programs have used {names}, older than this hsmbridge {__version__}."
             verdict = report_of(uses)["verdict"]
             yield (
                 "production",
@@ -102,6 +108,8 @@ def _json(daemon: Status) -> dict[str, object]:
     if daemon.info:
         data |= {"mode": daemon.info.get("MODE"), "answered-after-seconds": round(daemon.seconds, 6)}
     data |= daemon.facts
+    if daemon.facts.get("version", __version__) != __version__:
+        data["command-version"] = __version__
     if daemon.counters:
         data |= {scalar.name.lower().replace("_", "-"): value for scalar, value in daemon.counters.scalars.items()}
     if daemon.hsm_metrics:
@@ -157,6 +165,9 @@ def _text_lines(daemon: Status) -> Iterator[str]:
         yield f"  {daemon.problem}"
     if daemon.info:
         yield _row("version", f"{daemon.info.get('VERSION')}, mode {daemon.info.get('MODE')}")
+    if facts.get("version", __version__) != __version__:
+        stop = f"`hsmbridge serve --stop{options_for_hsm(daemon.home)}`"
+        yield _row("", f"This command has version {__version__}: {stop} ends that daemon.")
     if daemon.started:
         yield _row("started", f"{daemon.started:%Y-%m-%d %H:%M:%S %Z}, {_age(daemon.started)} ago")
     if "daemon-as-aws" in facts:

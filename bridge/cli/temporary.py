@@ -26,7 +26,14 @@ _shape_options = options(
 
 
 @click.command(
-    epilog=environment("HSMBRIDGE_AS_AWS", "HSMBRIDGE_ANY_PRINCIPAL", "HSMBRIDGE_RATE", "HSMBRIDGE_REPORT", "TMPDIR")
+    epilog=environment(
+        "HSMBRIDGE_AS_AWS",
+        "HSMBRIDGE_ANY_PRINCIPAL",
+        "HSMBRIDGE_RATE",
+        "HSMBRIDGE_REPORT",
+        "HSMBRIDGE_REPORT_VERBOSE",
+        "TMPDIR",
+    )
 )
 @click.option("--aws", is_flag=True, help="Serve AWS's API instead.")
 @_shape_options

@@ -15,6 +15,7 @@ from bridge.cluster.key_sync import apply_changes, have_same_keys, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
 from bridge.engine.cluster_peers import Peers
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.habits import Programs
 from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
 from bridge.engine.objects import HsmObject
 from bridge.engine.settings import Settings
@@ -62,6 +63,7 @@ class HsmGroup(Locking):
         self._profiles = profiles
         self.presence = HomePresence(home)
         self.uses = Uses(home)
+        self._programs = Programs()
         self._hsms: dict[Path, Hsm] = {}
         self._warnings: set[str] = set()
         self._loaded_change: object = None
@@ -123,7 +125,9 @@ class HsmGroup(Locking):
         if folder != self.home and folder.name != hsm.membership.identifier:
             # Both would give the same handles to different keys.
             raise tampering_error(folder, f"it is a copy of {hsm.membership.identifier}, and copies belong elsewhere")
-        hsm.notify, hsm.tally = self.invalidate, self.uses
+        hsm.notify = self.invalidate
+        hsm.tally = self.uses
+        hsm.programs = self._programs
         hsm.peers = _OtherHsms(self, hsm)
         return hsm
 

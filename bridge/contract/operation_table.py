@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from bridge.contract.value_encoding import InvalidValue, attributes_to_wire, from_wire, to_wire
 from bridge.engine import KeyInfo, Role, Session
 from bridge.engine.attribute_defaults_and_rules import parse
+from bridge.engine.habits import Request
 from bridge.engine.objects import Certificate
 from bridge.engine.operation_flags import Marks, marks_of
 from bridge.engine.parameters import encode
@@ -83,7 +84,7 @@ _CODECS: Mapping[str, Codec] = {
     "tuple[int, int]": Codec((tuple,), _pair, list),
     **{
         word.__name__: Codec((str,), partial(from_wire, word), to_wire)
-        for word in (MtlsEnforcement, Role, Service, Strictness)
+        for word in (MtlsEnforcement, Request, Role, Service, Strictness)
     },
     **{
         record.__name__: Codec((dict,), partial(from_wire, record), to_wire)

@@ -27,6 +27,7 @@ RULES = {
     "imports": bool,
     "unique_labels": bool,
     "as_aws": str,
+    "program": str,
     "component": str,
     "ecdh_without_kdf": bool,
     "weak_hash": bool,

@@ -168,6 +168,7 @@ class Crypto(Part):
                     "of it, if the mechanism allows.",
                 )
             counter[0] += 1
+            self._context.session.program.operations += 1
             if signature is not None:
                 try:
                     result = function(obj.key, parameter, data, signature)

@@ -15,6 +15,7 @@ from bridge.engine.cluster_membership import Membership
 from bridge.engine.cluster_peers import Peers
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.habits import Programs
 from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.quorum import Token
@@ -44,6 +45,7 @@ class State(Locking):
             is unreachable.
         peers: the rest of the cluster; None if the HSM is used alone.
         tally: counts what programs use.
+        programs: the programs that use it, and their requests.
         session_keys: counts the session keys that take room in this HSM.
         uncounted_failures: wrong passwords that could not be written to the storage.
         notify: called under this state's lock when the membership changes.
@@ -74,6 +76,7 @@ class State(Locking):
         self.membership = Membership()
         self.peers: Peers | None = None
         self.tally = NO_TALLY
+        self.programs = Programs()
         self.notify: Callable[[], None] = lambda: None
         self.uncounted_failures: dict[tuple[Role, str], int] = defaultdict(int)
         stored = storage.changes_since(0)

@@ -43,7 +43,9 @@ class KeySearch(Part):
             user = self._context.viewer()
             if SECRET_VALUES & template.keys():
                 raise HsmError(ReturnCode.ATTRIBUTE_SENSITIVE, "Keys cannot be found by their secret value.")
-            self._context.count("find")
+            # A client that notes its program's searches also makes others, and answers some from its cache.
+            if self._context.rules.program is None:
+                self._context.count("find")
             label = template.get(Attribute.LABEL)
             found = self._search(
                 user, lambda obj: template.items() <= obj.attributes.items(), label if isinstance(label, str) else None

@@ -12,6 +12,7 @@ from bridge.engine.key_import import KeyImport
 from bridge.engine.key_search import KeySearch
 from bridge.engine.key_sharing import KeySharing
 from bridge.engine.login_logout import Login
+from bridge.engine.program_requests import ProgramRequests
 from bridge.engine.quorum.values_and_tokens import QuorumManagement
 from bridge.engine.settings_management import SettingsManagement
 from bridge.engine.user_management import UserManagement
@@ -33,6 +34,7 @@ class Session(
     Wrapping,
     Masking,
     Certificates,
+    ProgramRequests,
 ):
     """One user's session with one HSM, from :meth:`Hsm.open_session`; thread-safe.
 

@@ -22,7 +22,7 @@ from bridge.engine.passwords import PasswordHasher
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
 from bridge.engine.settings import ClientSwitches, Settings
 from bridge.engine.storage_interface import Transaction
-from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
+from bridge.engine.strict_mode import AVAILABILITY_CHECK, NO_TALLY, Strictness, use_addition
 from bridge.engine.users import Actor, Role
 
 _DATA_ERRORS = frozenset(
@@ -56,6 +56,7 @@ class SessionRules:
         max_secret_bytes: the longest generic secret to generate; AWS's clients differ.
         internal: whether it is hsmbridge's own session, which the report and the home's strict mode ignore.
         exempt_from: an addition that does not apply to this kind of client.
+        program: the client's name for its process, if the client notes its program's requests.
         local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
         hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
     """
@@ -72,6 +73,7 @@ class SessionRules:
     as_aws: Strictness = Strictness.OFF
     internal: bool = False
     exempt_from: str | None = None
+    program: str | None = None
     local: bool = False
     hasher: PasswordHasher | None = None
 
@@ -87,7 +89,7 @@ class Context:
         self.session = session
         self.ivs = {} if ivs is None else ivs
         self._membership = hsm.membership
-        self._tally = NO_TALLY if rules.internal else hsm.tally
+        self.tally = NO_TALLY if rules.internal else hsm.tally
 
     @property
     def settings(self) -> Settings:
@@ -99,29 +101,29 @@ class Context:
         if name == self.rules.exempt_from:
             return
         is_known = self.session.user is not None or self.rules.door.is_owner
-        use_addition(self._tally if is_known else self.session.before_login, self.rules.as_aws, name, detail, place)
+        use_addition(self.tally if is_known else self.session.before_login, self.rules.as_aws, name, detail, place)
 
     def count_login(self) -> None:
         """Count a login, and the additions that were used before it."""
         self.count("login")
         for use in self.session.before_login.drain():
-            self._tally.counter(*use)[0] += 1
+            self.tally.counter(*use)[0] += 1
         if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
             self.use_addition("hsm1")
 
     def count(self, operation: str, obj: HsmObject | None = None) -> None:
         """Count an operation for the report."""
         self.counter(operation, obj)[0] += 1
+        if obj is not None:
+            self.session.program.operations += 1
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
         """Return the counter of an operation with this kind of key, and record the additions that the key needs."""
         if obj is None:
-            return self._tally.counter(operation)
+            return self.tally.counter(operation)
         self.record_key_kind(obj.attributes)
         is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
-        return self._tally.counter(
-            operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else "")
-        )
+        return self.tally.counter(operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else ""))
 
     def record_key_kind(self, attributes: Attributes, detail: str = "") -> None:
         """Record the addition for a kind of key that some types or modes of HSM lack."""
@@ -170,7 +172,10 @@ class Context:
 
     def _min_copies(self) -> int:
         """Return the number of HSMs that must hold a token key, and record the use of a single HSM."""
-        requested, clustered = self.rules.min_hsms, self.hsm.membership.clustered
+        requested = self.rules.min_hsms
+        clustered = self.hsm.membership.clustered
+        if requested is None or requested >= MIN_KEY_COPIES:
+            self.count(AVAILABILITY_CHECK)
         if not clustered:
             self.use_addition("key-on-one-hsm")
         if requested is not None:

@@ -10,6 +10,7 @@ from typing import Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.habits import Pile, Piles, Program
 from bridge.engine.objects import HsmObject
 from bridge.engine.session_key_count import SessionKeyCount
 from bridge.engine.strict_mode import PendingUses
@@ -37,7 +38,8 @@ class SessionState(Locking):
     """The login and the session keys of one session; thread-safe.
 
     ``number`` names the session in the audit log. ``version`` changes with the login and the session keys, and never
-    repeats. ``before_login`` holds the additions that were used before the login.
+    repeats. ``before_login`` holds the additions that were used before the login. ``program`` is the process that
+    the session belongs to.
     """
 
     def __init__(self, presence: Presence) -> None:
@@ -46,7 +48,9 @@ class SessionState(Locking):
         self.closed = False
         self.version = 0
         self.before_login = PendingUses()
+        self.program = Program()
         self._presence = presence
+        self._piles = Piles()
         self._keys: dict[int, HsmObject] = {}
         self._counted_in: dict[int, SessionKeyCount] = {}
         self._challenge: bytes | None = None
@@ -87,6 +91,7 @@ class SessionState(Locking):
         self._presence.leave(user)
         self.user = None
         self._keys.clear()
+        self._piles = Piles()
         for handle, count in self._counted_in.items():
             count.discard(handle)
         self._counted_in.clear()
@@ -130,9 +135,20 @@ class SessionState(Locking):
         """Remove a session key, if it still exists."""
         with self._lock:
             self._keys.pop(handle, None)
+            self._piles.remove(handle, by_program=True)
             if (count := self._counted_in.pop(handle, None)) is not None:
                 count.discard(handle)
             self._bump_version()
+
+    def add_to_pile(self, handle: int, path: int) -> Pile | None:
+        """Note the path that made a key, and return that path's session keys; None if it is no session key."""
+        with self._lock:
+            return self._piles.add(handle, path) if handle in self._keys else None
+
+    def abandon(self, handle: int) -> None:
+        """Note that the program will not destroy a session key itself."""
+        with self._lock:
+            self._piles.remove(handle, by_program=False)
 
     def key_lock(self) -> AbstractContextManager[object]:
         """Return the lock for changes of existing session keys."""

@@ -67,6 +67,14 @@ class Tally:
 
 NO_TALLY = Tally()
 
+AVAILABILITY_CHECK = "availability-check"
+"""The name of the counter of token keys that were created or found while the key availability check was on."""
+
+
+def withdraw(counter: memoryview) -> None:
+    """Take one use off a counter, unless it has been cleared since."""
+    counter[0] = max(0, counter[0] - 1)
+
 
 class PendingUses(Tally):
     """Holds a few uses until a tally takes them."""

@@ -121,8 +121,12 @@ class JPypeHost:
         rules = session_rules(
             {**options, **self._rules}, repeats="repeats" not in requested or bool(requested["repeats"])
         )
+        session = found.open_session(rules)
+        if rules.program is None:
+            session.use_addition("older-client", "hsmbridge-jce")
+
         number = next(self._numbers)
-        self._sessions[number] = RequestContext(found.open_session(rules), os.fspath(found.home))
+        self._sessions[number] = RequestContext(session, os.fspath(found.home))
         return number
 
     @java_method

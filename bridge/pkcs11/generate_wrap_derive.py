@@ -9,6 +9,7 @@ from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectCla
 from bridge.engine.attributes import KEY_TYPES, Attributes, Template, Value, number
 from bridge.engine.attributes import template as nested_template
 from bridge.engine.curves import ED25519_PARAMS
+from bridge.engine.habits import Request
 from bridge.engine.mechanisms import mechanism as engine_mechanism
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.parameters import CounterKdf, Ecdh, Gcm
@@ -27,6 +28,12 @@ _UNWRAP_CODES = {
     ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.UNWRAPPING_KEY_HANDLE_INVALID,
     ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.UNWRAPPING_KEY_TYPE_INCONSISTENT,
     **NEW_KEY_CODES,
+}
+_FUNCTIONS = {
+    Call.GENERATE: "C_GenerateKey or C_GenerateKeyPair",
+    Call.CREATE: "C_CreateObject",
+    Call.UNWRAP: "C_UnwrapKey",
+    Call.DERIVE: "C_DeriveKey",
 }
 _MANDATORY = (Attribute.CLASS, Attribute.KEY_TYPE)  # to unwrap and to derive
 _OPENSSL_ENGINE_BITS = (2048, 3072, 4096)  # user guide, "openssl-key-types"
@@ -106,6 +113,7 @@ class KeyCalls(Calls):
         self._keys.handles.add(key)
         if not attributes[Attribute.TOKEN]:
             self._state(session).keys.add(key)
+            self._note(Request.SESSION_KEY, key, _FUNCTIONS[call])
 
         defaults = with_defaults({}, ObjectClass(number(attributes, Attribute.CLASS)))
         # AWS has the defaults of a secret key only for generated ones.

@@ -9,6 +9,7 @@ from contextlib import suppress
 from bridge.cluster.faults_and_rate_limits import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes, number
+from bridge.engine.habits import Request
 from bridge.engine.limits import CERTIFICATE_RATES
 from bridge.engine.objects import Certificate
 from bridge.engine.operation_flags import operation
@@ -126,6 +127,7 @@ class ObjectCalls(KeyCalls):
             self._use_certificates("read")
             return [certificates.read_attribute(certificate, number) for number in requested]
         attributes = self._key_attributes(handle, _FOREIGN_HANDLE)
+        self._note(Request.ATTRIBUTES, hash((handle, *requested)), "C_GetAttributeValue")
         return [self._key_attribute(handle, number, attributes) for number in requested]
 
     def _is_hidden(self, number: int, attributes: Attributes) -> bool:
@@ -171,6 +173,7 @@ class ObjectCalls(KeyCalls):
             self._use_certificates("read")
         if self._session.logged_in and not certificates.is_certificate(wanted):
             keys = self._find_keys(wanted)
+            self._note(Request.SEARCH, hash(tuple(keys)) if keys else 0, "C_FindObjectsInit")
             self._keys.handles.update(keys)
             found += keys
         state.found = found

@@ -11,6 +11,7 @@ from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.attributes import Attributes
+from bridge.engine.habits import Request
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
 from bridge.engine.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
 from bridge.engine.settings import ClientSwitches
@@ -34,6 +35,7 @@ _AVAILABILITY = "availability"
 
 KEY_CODES = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
 
+_ONLY_PATH = 1
 _STANDARD_KDFS = range(2, 9)  # CKD_SHA1_KDF to CKD_SHA512_KDF
 
 
@@ -71,6 +73,7 @@ class Calls:
         ``behavior``: ``standard`` allows what PKCS#11 has and CloudHSM's library refuses; ``certificates``;
         ``availability``. ``configuration``, which older daemons ignore: ``no-address`` (no file names the HSM),
         ``no-check``, ``no-retry``, the key wrap mapping, and from a tree ``component=NAME`` with its switches.
+        The option ``program`` ends with the program's name, after a space.
         """
         self._session: Session = served.session
         self._home = Path(served.home)
@@ -87,15 +90,22 @@ class Calls:
         self._retries = "no-retry" not in configuration
         self._is_openssl_engine = "component=dyn" in configuration
         self._keys = keys_of(self._session)
+        self._program_name = str(options.get("program", "")).partition(" ")[2]
+        self._is_initializing = "session" not in options
         if self._is_openssl_engine:
             self._keys.has_any_handle = True  # its reference files name keys across runs, as AWS's do
-        if "no-address" in configuration and "session" not in options:
+        if "no-address" in configuration and self._is_initializing:
             self._session.use_addition("no-configuration", "PKCS#11")
 
     def _use_addition(self, name: str, detail: str, code: ReturnCode) -> None:
         """Record the use of an addition, which the strict mode refuses with this code."""
         with map_codes({ADDITIONS[name].code: code}):
             self._session.use_addition(name, detail)
+
+    def _note(self, request: Request, subject: int, function: str) -> None:
+        """Note a request for the report on habits. The module knows no callers, so the whole program is one path."""
+        place = f"{function} in {self._program_name}" if self._program_name else function
+        self._session.note_request(request, subject, _ONLY_PATH, place)
 
     def _ask_for(self, name: str, detail: str, code: ReturnCode) -> None:
         """Record the use of a mechanism, parameter or attribute that AWS lacks, or refuse it with this code.

@@ -8,6 +8,7 @@ from __future__ import annotations
 from contextlib import suppress
 
 from bridge.engine import Attribute, HsmError, ReturnCode, Role
+from bridge.engine.habits import Request
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
 from bridge.engine.operation_flags import operation
 from bridge.pkcs11.attributes import long_bytes
@@ -80,6 +81,12 @@ class Application(ObjectCalls, Operations):
         if not colon or not user:
             raise HsmError(ReturnCode.PIN_INCORRECT, "The PIN is user:password, of a crypto user.")
         self._session.login(Role.CRYPTO_USER, user, password)
+
+        # Nothing is noted before a login.
+        if self._is_initializing:
+            self._is_initializing = False
+            self._note(Request.CONNECTION, 1, "C_Initialize")
+        self._note(Request.LOGIN, hash(user), "C_Login")
         if session == _SLOT:
             self._keys.has_any_handle = True
 
@@ -108,5 +115,6 @@ class Application(ObjectCalls, Operations):
         for key in state.keys:
             with suppress(HsmError):  # it was destroyed, or lost at logout
                 if not self._session.attributes(key)[Attribute.TOKEN]:
+                    self._note(Request.ABANDONED_KEY, key, "C_CloseSession")
                     self._session.destroy(key)
             self._keys.forget(key)

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from bridge.cluster.faults_and_rate_limits import RATES
-from bridge.engine import KeyType
 from bridge.engine.additions.rows import Effect, Evidence
-from bridge.engine.additions.table import ADDITIONS, DEPRECATED, FORBIDDEN
+from bridge.engine.additions.table import ADDITIONS, DEPRECATED, FORBIDDEN, needs_hsm2m, needs_non_fips
 from bridge.engine.hsm_types_and_modes import HsmType
-from bridge.engine.limits import MIN_KEY_COPIES
+from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
+from bridge.engine.strict_mode import AVAILABILITY_CHECK
+from bridge.production.sizing import SOURCE, Size, size_for
+from bridge.production.twin_cluster import TWIN, Production, judged_against_twin, production_of
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import SERVICE, clusters_in
 from bridge.store.retired_uses import retired_folders
@@ -23,21 +23,32 @@ __all__ = ["Report", "Use", "collect", "folders_of", "report_of"]
 
 Report = dict[str, Any]  # as in JSON; docs/production.md explains the fields
 
-_RATES_OF_SIX = {
-    HsmType.HSM1_MEDIUM: {KeyType.RSA: 5000, KeyType.EC: 1500},
-    HsmType.HSM2M_MEDIUM: {KeyType.RSA: 5000, KeyType.EC: 7000},
-}
-"""Signatures per second of six HSMs; only the first three add their whole rate (user guide, "performance")."""
-
-_PUBLISHED = {("sign", "RSA 2048"), ("sign", "EC secp256r1")}
-
 SECTIONS = {
     "refused": "AWS refuses",
     "may-be-refused": "AWS may refuse",
     "limits": "Above AWS's limits",
+    "habits": "Habits that stop production",
+    "not-recorded": "Cannot be judged",
     "needs": "Production needs",
     "notes": "Check yourself",
 }
+
+_SECTION_OF = {
+    Effect.LIMIT: "limits",
+    Effect.HABIT: "habits",
+    Effect.HIDE: "not-recorded",
+    Effect.NEED: "needs",
+    Effect.TELL: "notes",
+}
+
+# Nobody knows whether production reaches a limit that a test reached, or has the load at which a habit hurts.
+_DOUBTS = ("may-be-refused", "limits", "habits", "not-recorded")
+
+_ONLY_DEPRECATED = frozenset({"hsm1", "sdk3"})
+_NOT_OPERATIONS = frozenset({AVAILABILITY_CHECK, TWIN})
+_WITH_KEYS = frozenset(
+    {"generate", "import", "destroy", "sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "derive", "clear-keys"}
+)
 
 
 def folders_of(home: Path) -> list[Path]:
@@ -47,45 +58,73 @@ def folders_of(home: Path) -> list[Path]:
 
 def collect(home: Path) -> Counter[Use]:
     """Return the uses in all :func:`folders_of` a home."""
+    uses = Counter[Use]()
     with translate_errors(home):
-        return sum(map(read_uses, folders_of(home)), Counter[Use]())
+        for folder in folders_of(home):
+            uses += judged_against_twin(folder, read_uses(folder))
+    return uses
 
 
 def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
     """Build the report; ``rate`` is production's number of requests per second."""
     used = {use.name for use in uses}
-    found: Report = {section: [] for section in SECTIONS}
-    for name in ADDITIONS:
-        # These two appear only under "deprecated".
-        if name in used - {"hsm1", "sdk3"}:
-            found[_section(name)].append(_finding(name, [use for use in uses if use.name == name]))
-    non_fips = any(name.startswith("fips-") for name in used)
-    hsm_type = HsmType.HSM1_MEDIUM if "hsm1" in used else HsmType.HSM2M_MEDIUM
-    operations = [
-        {"operation": use.name, "key": use.detail, "count": count, **_sizing(use, hsm_type, rate)}
-        for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0]))
-        if use.name not in ADDITIONS
-    ]
-    # It is unknown whether production reaches a limit that a test reached, and whether it retries then.
-    doubts = found["may-be-refused"] or found["limits"] or any(use.detail == FORBIDDEN for use in uses)
+    twin = _smallest_twin(uses)
+    production_hsms = twin.hsms if twin and twin.hsms else None
+
+    tested_type = HsmType.HSM1_MEDIUM if "hsm1" in used else HsmType.HSM2M_MEDIUM
+    hsm_type = twin.hsm_type if twin else tested_type
+    searches = _searches_per_request(uses)
+    sizes = {use: size for use in uses if rate and (size := size_for(use, hsm_type, rate, searches))}
+    hsms = max((size.hsms for size in sizes.values()), default=None)
+
+    findings = list(uses)
+    if hsms is not None and hsms > (production_hsms or MAX_HSMS):
+        findings.append(Use("too-few-hsms"))
+    sections = _sections(findings)
+
     return {
-        "verdict": "fails" if found["refused"] else "may-fail" if doubts else "passes" if uses else "empty",
-        **found,
-        # An hsm1.medium is always in FIPS mode.
-        "hsm-type": HsmType.HSM2M_MEDIUM.value if non_fips or "hsm2m-only" in used else "any",
-        "mode": "NON_FIPS" if non_fips else "any",
+        "verdict": _verdict(sections, findings),
+        **sections,
+        "hsm-type": HsmType.HSM2M_MEDIUM.value if any(map(needs_hsm2m, used)) else "any",
+        "mode": "NON_FIPS" if any(map(needs_non_fips, used)) else "any",
         "deprecated": [{**_finding(name, []), "what": what} for name, what in DEPRECATED.items() if name in used],
-        "operations": operations,
+        "operations": _operations(uses, sizes),
         "rate": rate,
-        "hsms": max((each["hsms"] for each in operations if "hsms" in each), default=None),
+        "searches-per-request": searches,
+        "hsms": hsms and max(hsms, MIN_KEY_COPIES),
+        "advised-hsms": _advised_hsms(hsms, checks_availability=AVAILABILITY_CHECK in used),
+        "production-hsms": production_hsms,
     }
+
+
+def _verdict(sections: Report, uses: Sequence[Use]) -> str:
+    if sections["refused"]:
+        return "fails"
+    if any(sections[name] for name in _DOUBTS) or any(use.detail == FORBIDDEN for use in uses):
+        return "may-fail"
+    return "passes" if any(map(_uses_a_key, uses)) else "empty"
+
+
+def _uses_a_key(use: Use) -> bool:
+    if use.name == "KMS":
+        return not use.detail.startswith(("List", "GenerateRandom")) and "CustomKeyStore" not in use.detail
+    return use.name in _WITH_KEYS
+
+
+def _sections(uses: Sequence[Use]) -> Report:
+    """Return the findings of each section, in the order of the table."""
+    sections: Report = {section: [] for section in SECTIONS}
+    used = {use.name for use in uses} - _ONLY_DEPRECATED
+    for name in filter(used.__contains__, ADDITIONS):
+        sections[_section(name)].append(_finding(name, [use for use in uses if use.name == name]))
+    return sections
 
 
 def _section(name: str) -> str:
     row = ADDITIONS[name]
     if row.effect is Effect.REFUSE:
         return "refused" if row.evidence in (Evidence.SEEN, Evidence.DOCUMENTED) else "may-be-refused"
-    return {Effect.LIMIT: "limits", Effect.NEED: "needs", Effect.TELL: "notes"}[row.effect]
+    return _SECTION_OF[row.effect]
 
 
 def _finding(name: str, uses: Sequence[Use]) -> Report:
@@ -94,7 +133,7 @@ def _finding(name: str, uses: Sequence[Use]) -> Report:
         "row": name,
         "evidence": row.evidence.value,
         "source": row.source,
-        "see": f"docs/additions.md#{name}",
+        "see": row.source,
         "use": row.use,
         "at-aws": row.at_aws,
         "remedy": row.remedy,
@@ -103,14 +142,35 @@ def _finding(name: str, uses: Sequence[Use]) -> Report:
     }
 
 
-def _sizing(use: Use, hsm_type: HsmType, rate: int | None) -> Report:
-    """Return the number of HSMs for the rate, at one such operation per request; nothing if AWS publishes no speed."""
-    kind = {"RSA": KeyType.RSA, "EC": KeyType.EC}.get(use.detail.partition(" ")[0])
-    if rate is None or kind is None or use.name not in ("sign", "decrypt", "unwrap", "derive"):
-        return {}
-    one = RATES[hsm_type][kind]
-    further = (_RATES_OF_SIX[hsm_type][kind] - 3 * one) / 3
-    hsms = rate / one if rate <= 3 * one else 3 + (rate - 3 * one) / further
-    hsms = max(MIN_KEY_COPIES, math.ceil(round(hsms, 6)))
-    evidence = Evidence.DOCUMENTED if use[:2] in _PUBLISHED and hsms <= 6 else Evidence.INFERRED
-    return {"hsms": hsms, "evidence": evidence.value, "source": "performance"}
+def _smallest_twin(uses: Mapping[Use, int]) -> Production | None:
+    """Return the cluster that a run is judged against: of several twins, the one with the fewest HSMs."""
+    twins = filter(None, (production_of(use.detail) for use in uses if use.name == TWIN))
+    return min(twins, key=lambda twin: twin.hsms or MAX_HSMS, default=None)
+
+
+def _searches_per_request(uses: Mapping[Use, int]) -> int:
+    """Return the searches that come with each operation; those of a program without the habit are its start-up."""
+    if not any(use.name == "search-for-each-operation" for use in uses):
+        return 0
+    searches = sum(count for use, count in uses.items() if use.name == "find")
+    operations = sum(count for use, count in uses.items() if use.name in _WITH_KEYS)
+    return max(1, round(searches / max(1, operations)))
+
+
+def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size]) -> list[Report]:
+    """Return the operations, the most frequent first, with the HSMs that the rate takes if each request does one."""
+    operations = []
+    for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0])):
+        if use.name in ADDITIONS or use.name in _NOT_OPERATIONS:
+            continue
+        operation: Report = {"operation": use.name, "key": use.detail, "count": count}
+        if size := sizes.get(use):
+            operation |= {"hsms": max(size.hsms, MIN_KEY_COPIES), "evidence": size.evidence.value, "source": SOURCE}
+        operations.append(operation)
+    return operations
+
+
+def _advised_hsms(for_rate: int | None, *, checks_availability: bool) -> int | None:
+    """Return the HSMs with which a program goes on while AWS replaces one; None if nothing depends on their number."""
+    needed = max(for_rate or 0, MIN_KEY_COPIES if checks_availability else 0)
+    return needed + 1 if needed else None

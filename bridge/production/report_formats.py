@@ -5,77 +5,141 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 
+from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.report import SECTIONS, Report
+from bridge.production.sizing import SOURCE
 from bridge.quoting import printable
 
-_MAX_SHOWN = 3
+VERBOSE = "HSMBRIDGE_REPORT_VERBOSE"
+
 VERDICTS = {
     "fails": "This would fail in production.",
     "may-fail": "This may fail in production.",
     "passes": "Nothing was used that AWS is known to refuse.",
-    "empty": "Nothing has been recorded: run your tests first.",
+    "empty": "No key was used, so there is nothing to judge: run your tests first.",
 }
 
-
-def lines(report: Report) -> Iterator[str]:
-    """Return the report as lines of text."""
-    return map(printable, _lines(report))
+_MAX_SHOWN = 3
+_MAX_KINDS = 4
 
 
-def _lines(report: Report) -> Iterator[str]:
-    yield VERDICTS[report["verdict"]]
-    if report["verdict"] == "empty":
+def lines(report: Report, *, verbose: bool = False, how_to_ask: str = "--verbose") -> Iterator[str]:
+    """Return the report as lines of text: at most five if it has no finding about the program, unless ``verbose``.
+
+    ``how_to_ask`` is what the reader types for the verbose form.
+    """
+    return map(printable, _lines(report, verbose, how_to_ask))
+
+
+def _lines(report: Report, verbose: bool, how_to_ask: str) -> Iterator[str]:
+    yield f"hsmbridge: {VERDICTS[report['verdict']]}"
+    hidden = () if verbose else ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
+    shown = {section: [each for each in report[section] if each["row"] not in hidden] for section in SECTIONS}
+    if verbose or report["deprecated"] or any(shown.values()):
+        yield from _findings(report, shown)
+        yield from _operations(report)
+        yield ""
+    elif report["verdict"] != "empty":
+        yield from _summary(report)
+    else:
         return
+
+    if verbose:
+        yield "`hsmbridge report --table` prints all that hsmbridge can find."
+    else:
+        set_up = [each["row"] for each in report["notes"] if each["row"] in ABOUT_THE_SET_UP]
+        also = f", and the notes {', '.join(set_up)}" if set_up else ""
+        yield f"  {how_to_ask} adds what describes this machine{also}."
+
+
+def _summary(report: Report) -> Iterator[str]:
+    kinds = [f"{each['count']:,} {each['operation']} {each['key']}".rstrip() for each in report["operations"]]
+    yield f"  Operations: {_first_few(kinds, _MAX_KINDS)}."
+    yield f"  Production needs {_cluster(report)}."
+    if report["rate"] is not None:
+        yield f"  {_rate_sentence(report)}"
+
+
+def _cluster(report: Report) -> str:
+    """Describe the cluster that the run needs."""
+    hsm_type = "any type of HSM" if report["hsm-type"] == "any" else report["hsm-type"]
+    mode = "either mode" if report["mode"] == "any" else f"{report['mode']} mode"
+    text = f"{hsm_type} in {mode}"
+
+    advised = report["advised-hsms"]
+    if advised is None or advised > MAX_HSMS:
+        return text
+    return f"{text}, and {advised} HSMs to go on while AWS replaces one"
+
+
+def _findings(report: Report, shown: Report) -> Iterator[str]:
     for section, title in SECTIONS.items():
-        if report[section] or section == "needs":
+        if shown[section] or section == "needs":
             yield from ("", title)
         if section == "needs":
-            mode = "FIPS or NON_FIPS mode" if report["mode"] == "any" else f"{report['mode']} mode"
-            yield f"  {report['hsm-type'].replace('any', 'any type of HSM')}, in {mode}"
-        for finding in report[section]:
+            yield f"  {_cluster(report)}"
+        for finding in shown[section]:
             yield from _finding_lines(finding)
+
     if report["deprecated"]:
         yield from ("", "Deprecated at AWS")
-        yield from (
-            f"  {each['row']} (documented: compliance-dep-notif): {each['what']}." for each in report["deprecated"]
-        )
-    if report["operations"]:
-        yield from ("", "Operations", *map(_operation_line, report["operations"]), *_wrap(_size_advice(report), "  "))
-    yield from ("", "`hsmbridge report --table` prints all rows; docs/additions.md has them too.")
+        for each in report["deprecated"]:
+            yield f"  {each['row']}: {each['what']}."
 
 
 def _finding_lines(finding: Report) -> Iterator[str]:
     yield f"  {finding['row']} ({': '.join(filter(None, (finding['evidence'], finding['source'])))})"
     details = f": {_first_few(finding['details'])}" if finding["details"] else ""
     yield from _wrap(f"The program {finding['use']}{details}. AWS: {finding['at-aws']}. {finding['remedy']}.")
+
     places = finding["places"]
     yield from (f"    at {place}" for place in places[:_MAX_SHOWN])
     if len(places) > _MAX_SHOWN:
         yield f"    and at {len(places) - _MAX_SHOWN} more places"
 
 
-def _first_few(words: Sequence[str]) -> str:
-    return ", ".join(words[:_MAX_SHOWN]) + (", …" if words[_MAX_SHOWN:] else "")
-
-
-def _wrap(text: str, indent: str = "    ") -> list[str]:
-    return textwrap.wrap(text, 100, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False)
-
-
-def _operation_line(each: Report) -> str:
-    sized = f"{each['hsms']} HSMs ({each['evidence']}: {each['source']})" if "hsms" in each else ""
-    return f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}{sized}".rstrip()
+def _operations(report: Report) -> Iterator[str]:
+    if not report["operations"]:
+        return
+    yield from ("", "Operations")
+    for each in report["operations"]:
+        sized = f"{_number_of_hsms(each['hsms'])} ({each['evidence']})" if "hsms" in each else ""
+        yield f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}{sized}".rstrip()
+    yield from _wrap(_size_advice(report), "  ")
 
 
 def _size_advice(report: Report) -> str:
-    rate, hsms = report["rate"], report["hsms"]
-    if rate is None:
+    if report["rate"] is None:
         return "Name production's requests a second (--rate or HSMBRIDGE_RATE) to learn how many HSMs they take."
+    if report["hsms"] is None:
+        return _rate_sentence(report)
+    searches = report["searches-per-request"]
+    work = f"and searches {searches} time{'s' * (searches > 1)}" if searches else "once"
+    return (
+        f"{_rate_sentence(report)} This assumes that each request does the slowest of these {work}. AWS publishes the "
+        f"speed of signatures with RSA 2048, secp256r1 and ML-DSA-44 only, and longer keys take more HSMs: {SOURCE}"
+    )
+
+
+def _rate_sentence(report: Report) -> str:
+    hsms = report["hsms"]
     if hsms is None:
         return "AWS publishes the speed of none of these operations: measure it with a cluster."
-    more = f" A cluster has at most {MAX_HSMS}." if hsms > MAX_HSMS else " Add one, to survive the loss of an HSM."
-    return (
-        f"{rate:,} requests a second take {hsms} HSMs, if each does the slowest of these once.{more} AWS publishes "
-        "the speed of signatures with RSA 2048 and secp256r1 only; longer keys take more HSMs."
+    production = f", and production has {report['production-hsms']}" if report["production-hsms"] else ""
+    return f"{report['rate']:,} requests a second take {_number_of_hsms(hsms)}{production}."
+
+
+def _number_of_hsms(hsms: int) -> str:
+    return f"more than {MAX_HSMS} HSMs" if hsms > MAX_HSMS else f"{hsms} HSMs"
+
+
+def _first_few(words: Sequence[str], most: int = _MAX_SHOWN) -> str:
+    return ", ".join(words[:most]) + (", …" if words[most:] else "")
+
+
+def _wrap(text: str, indent: str = "    ") -> list[str]:
+    """Wrap text, but never inside an address."""
+    return textwrap.wrap(
+        text, 100, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False
     )

@@ -19,10 +19,12 @@ from bridge.engine.limits import MAX_HSMS
 from bridge.engine.new_keys import require_free_label, require_room
 from bridge.engine.passwords import PasswordHasher
 from bridge.engine.users import Actor, new_user, require_name
+from bridge.production.twin_cluster import Production, write_production
 from bridge.production.twin_files import Node, read_outputs
 from bridge.production.twin_keys import Note, PlannedKey, generate_keys, planned_keys, users_of
 from bridge.quoting import message_line
 from bridge.store.backup_file_format import Progress
+from bridge.store.errors import translate_errors
 from bridge.store.home_creation import create_home, staged_home
 
 _log = logging.getLogger(__name__)
@@ -43,6 +45,7 @@ class Plan:
         hsms: their number; None if it is not specified.
         user: the default login, the crypto user who owns the most keys; None if the files name none.
         notes: the differences from the files that cannot be avoided.
+        production: the cluster that the files describe, whatever options override; None if they describe none.
     """
 
     hsm_type: HsmType
@@ -52,6 +55,7 @@ class Plan:
     users: Sequence[Actor] = ()
     keys: Sequence[PlannedKey] = ()
     notes: Sequence[str] = ()
+    production: Production | None = None
 
 
 def plan_of(
@@ -65,12 +69,13 @@ def plan_of(
         differences[difference].append(repr(name))
 
     cluster = _cluster([output for output in found if "Clusters" in output])
-    from_file = [cluster.field(name, str) if cluster else "" for name in ("HsmType", "Mode")]
-    if cluster and hsms is None:
-        hsms = sum("DELETE" not in hsm.field("State", str) for hsm in cluster.field("Hsms", list)) or None
+    production = _production(cluster) if cluster else None
+    if production and hsms is None:
+        hsms = production.hsms or None
+    mode = mode or (cluster.field("Mode", str) if cluster else None)
     with cluster.locate_errors() if cluster else nullcontext():
-        kind = _one_of(HsmType, hsm_type or from_file[0] or HsmType.HSM2M_MEDIUM)
-        chosen_mode = mode_of(kind, _one_of(Mode, mode or from_file[1]) if mode or from_file[1] else None)
+        kind = _one_of(HsmType, hsm_type or (production.hsm_type if production else HsmType.HSM2M_MEDIUM))
+        chosen_mode = mode_of(kind, _one_of(Mode, mode) if mode else None)
         if hsms is not None and not 1 <= hsms <= MAX_HSMS:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {MAX_HSMS} HSMs, not {hsms}.")
     keys = planned_keys([output for output in found if "matched_keys" in output], chosen_mode, PROFILES[kind], note)
@@ -82,7 +87,16 @@ def plan_of(
         f"{difference}: {', '.join(names[:5])}{' and more' * (len(names) > 5)}"
         for difference, names in differences.items()
     ]
-    return Plan(kind, chosen_mode, hsms, user, tuple(users), tuple(keys), tuple(notes))
+    return Plan(kind, chosen_mode, hsms, user, tuple(users), tuple(keys), tuple(notes), production)
+
+
+def _production(cluster: Node) -> Production:
+    hsm_type = cluster.field("HsmType", str) or HsmType.HSM2M_MEDIUM
+    mode = cluster.field("Mode", str)
+    hsms = sum("DELETE" not in hsm.field("State", str) for hsm in cluster.field("Hsms", list))
+    with cluster.locate_errors():
+        kind = _one_of(HsmType, hsm_type)
+        return Production(kind, _one_of(Mode, mode) if mode else mode_of(kind, None), hsms)
 
 
 def _one_of(names: Iterable[Any], text: str) -> Any:
@@ -146,7 +160,7 @@ def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login:
 
     ``login`` has the user, passwords and passphrase for :func:`create_home`. The user is added if the plan lacks it.
     """
-    plain = not (plan.users or plan.keys or plan.notes or (plan.hsms or 1) > 1)
+    plain = not (plan.users or plan.keys or plan.notes or plan.production or (plan.hsms or 1) > 1)
     with nullcontext(home) if plain else staged_home(home) as new:
         create_home(new, mode=plan.mode, hsm_type=plan.hsm_type, **login)
         if not plain:
@@ -198,5 +212,8 @@ def fill(
             require_free_label(key, hsm.keys_with_label(key.label) if key.label else ())
             transaction.put(key)
             transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=key.handle))
+    if plan.production:
+        with translate_errors(cluster.home):
+            write_production(cluster.home, plan.production)
     for note in plan.notes:
         _log.warning("In the twin, %s.", message_line(note))

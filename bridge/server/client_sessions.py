@@ -27,6 +27,7 @@ from bridge.server.metrics import Counters, Tally
 from bridge.server.peer_identity import door_of
 
 OWNER_SESSIONS = 200  # extra ones for the home's owner, so that network clients cannot take them all
+_RECORDING_CLIENTS = ("hsmbridge-jce", "hsmbridge-pkcs11")  # since 0.3.0 they name their program
 _CLIENT_NAME = re.compile(r"[ -~]{0,64}")
 
 _log = logging.getLogger(__name__)
@@ -97,6 +98,8 @@ class Sessions:
         session = cluster.open_session(session_rules(rules, door=door, as_aws=self.as_aws), state)
         if len(self._entries) >= MAX_CLIENTS and door.is_owner:
             session.use_addition("clients")
+        if client_name.startswith(_RECORDING_CLIENTS) and "program" not in rules:
+            session.use_addition("older-client", client_name)
         served = RequestContext(session, str(cluster.home), client_name, reword=reword)
         entry = Entry(name, identity, cluster, state, served)
         with self._lock:

@@ -6,18 +6,20 @@ import fcntl
 import json
 import os
 import time
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.listeners import SOCKET
+from bridge.server.older_daemons import mark_as_known, record_if_older
 from bridge.store.home_layout import options_for_hsm
 from bridge.store.private_files import open_shared, replace_file
 from bridge.store.sqlite_connections import DATABASE
 
 LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"  # the lock file holds the process id
 _LOCK_TRIES, _PAUSE_SECONDS = 5, 0.02
+_PID_BYTES = 20
 
 
 class AlreadyServed(HsmError):
@@ -50,6 +52,7 @@ class HomeLock:
         for _ in range(_LOCK_TRIES):
             with suppress(BlockingIOError):
                 fcntl.flock(self._descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                record_if_older(self._home, os.pread(self._descriptor, _PID_BYTES, 0), has_ended=True)
                 os.ftruncate(self._descriptor, 0)
                 return
             # is_served holds the lock for a moment too.
@@ -58,7 +61,9 @@ class HomeLock:
 
     def write_pid(self) -> None:
         """Write this process's id into the lock file."""
-        os.pwrite(self._descriptor, b"%d" % os.getpid(), 0)
+        pid = b"%d" % os.getpid()
+        mark_as_known(self._home, pid)
+        os.pwrite(self._descriptor, pid, 0)
 
     def write_record(self, facts: Mapping[str, object]) -> None:
         """Write the status file, for other processes to read."""
@@ -108,3 +113,10 @@ def is_served(home: Path) -> bool:
     finally:
         os.close(descriptor)
     return False
+
+
+def record_older_daemons(folders: Iterable[Path]) -> None:
+    """Tell the report of each folder whose last daemon, running or not, is too old to record all uses."""
+    for folder in folders:
+        with suppress(OSError):  # it has never had a daemon
+            record_if_older(folder, (folder / LOCK).read_bytes(), has_ended=not is_served(folder))

@@ -26,8 +26,12 @@ from bridge.typing_override import override
 
 FOLDER = "uses"
 
-_SLOT, _COUNT, _SIZE = 256, 8, 128 * 1024
-_FREE_FOR_DETAILS, _FREE_FOR_PLACES = 128, 256
+_SLOT = 256
+_COUNT = 8
+_SIZE = 256 * 1024  # files of version 0.2.0 have half of it, and grow when they are used
+
+_FREE_FOR_PLACES = 512
+_FREE_FOR_DETAILS = 256
 """With fewer free slots, uses are counted without details or places, so that there is room for every name."""
 
 

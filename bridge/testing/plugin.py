@@ -57,10 +57,10 @@ def _shape(request: pytest.FixtureRequest) -> Any:
 
 
 def _record_uses(request: pytest.FixtureRequest, uses: list[Any]) -> None:
-    from bridge.testing.run_report import with_test_name
+    from bridge.testing.run_report import added_up, with_test_name
 
     recorded = request.config.stash.setdefault(_USES, [])
-    recorded += with_test_name(request.node.nodeid, uses)
+    recorded[:] = added_up(recorded + with_test_name(request.node.nodeid, uses))
     # A worker of pytest-xdist sends this when it ends.
     getattr(request.config, "workeroutput", {})["cloudhsm"] = recorded
 

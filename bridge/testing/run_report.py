@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.additions.table import ABOUT_THE_MACHINE, ADDITIONS
 from bridge.production.report import collect, report_of
-from bridge.production.report_formats import lines
+from bridge.production.report_formats import VERBOSE, lines
 from bridge.store.private_files import replace_file
 from bridge.store.use_counts import Use
-from bridge.text import absolute_path, setting
+from bridge.text import TRUE_WORDS, absolute_path, setting
 
 Rows = list[Sequence[Any]]  # Uses in the form that is sent between processes: name, detail, place, count.
 
@@ -26,23 +26,38 @@ def usage_rows(home: Path) -> Rows:
 
 def with_test_name(test: str, rows: Rows) -> Rows:
     """Set the test as the place of each addition that has no place and does not concern the machine."""
-    named = ADDITIONS.keys() - {"other-system", "other-jdk"}
+    named = ADDITIONS.keys() - ABOUT_THE_MACHINE
     return [(name, detail, place or (test if name in named else ""), times) for name, detail, place, times in rows]
+
+
+def added_up(rows: Rows) -> Rows:
+    """Return one row for each use, so that the rows of a run do not grow with the number of its tests."""
+    return [(*use, times) for use, times in _uses_of(rows).items()]
+
+
+def _uses_of(rows: Rows) -> Counter[Use]:
+    uses = Counter[Use]()
+    for *use, times in rows:
+        uses[Use(*use)] += times
+    return uses
 
 
 def build_report(rows: Rows, rate: int | None = None) -> dict[str, Any]:
     """Return the report, including its rows."""
-    uses = Counter[Use]()
-    for *use, times in rows:
-        uses[Use(*use)] += times
-    return {**report_of(uses, rate), "uses": [(*use, times) for use, times in uses.items()]}
+    return {**report_of(_uses_of(rows), rate), "uses": added_up(rows)}
+
+
+def report_lines(report: dict[str, Any]) -> list[str]:
+    """Return a report as text, in the form that the environment asks for."""
+    verbose = setting(VERBOSE).strip().lower() in TRUE_WORDS
+    return list(lines(report, verbose=verbose, how_to_ask=f"{VERBOSE}=true"))
 
 
 def publish(rows: Rows, file: str = "", rate: str = "", *, append: bool = False) -> str:
     """Return the report as text, and write or append its JSON. File and rate default to environment variables."""
     file, rate = file or setting("HSMBRIDGE_REPORT"), (rate or setting("HSMBRIDGE_RATE")).strip()
     number = int(rate) if rate.isdecimal() else 0
-    text = list(lines(build_report(rows, number or None))) if rows else []
+    text = report_lines(build_report(rows, number or None)) if rows else []
     if rate and not number:
         text.append(f"The rate {rate!r} is left out: give the requests per second as a whole number above 0.")
     try:

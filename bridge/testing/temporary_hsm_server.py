@@ -15,12 +15,11 @@ from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
 from bridge.pkcs11 import INTERFACE
 from bridge.process_privacy import forget_secrets
-from bridge.production.report_formats import lines
 from bridge.server.daemon_startup import Service, serve_in_background
 from bridge.server.home_lock import LOG
 from bridge.testing.folder_cleanup import lock_folder, new_folder, remove_hsm
 from bridge.testing.hsm import TemporaryHsm
-from bridge.testing.run_report import Rows, publish, usage_rows, with_test_name
+from bridge.testing.run_report import Rows, added_up, publish, report_lines, usage_rows, with_test_name
 from bridge.text import strip_bom_and_newline, words
 
 _IDLE_SECONDS = 300.0  # Ends the daemons if this process is killed.
@@ -72,7 +71,7 @@ class _Server:
         if name == "report":
             return {"text": publish(sum(map(_usage_rows, self.hsms.values()), self.uses), append=True)}
         if name == "used":
-            self.uses += json.loads(rest)
+            self.uses = added_up(self.uses + json.loads(rest))
             return {}
         if not name or name.startswith("-"):
             hsm = TemporaryHsm(self.folder, **self.parse_options(words(line)))
@@ -84,9 +83,9 @@ class _Server:
         match words(rest):
             case [] if not more:
                 with self.hsms.pop(name) as hsm:
-                    self.uses += _usage_rows(hsm)
+                    self.uses = added_up(self.uses + _usage_rows(hsm))
             case ["report"]:
-                return {"text": "\n".join(lines(self.hsms[name].report()))}
+                return {"text": "\n".join(report_lines(self.hsms[name].report()))}
             case ["drill", drill]:
                 with suppress(_Stopped):
                     outcome = self.hsms[name].drill(drill.lower().replace("_", "-"), self._call)

@@ -22,7 +22,7 @@ from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import Use, collect, report_of
-from bridge.production.report_formats import lines
+from bridge.production.report_formats import VERDICTS, lines
 from bridge.store.home_layout import set_strictness
 from bridge.store.use_counts import Uses, clear_uses, read_uses
 
@@ -83,7 +83,7 @@ def test_many_places_leave_room_for_every_row(tmp_path):
     for use, count in read_uses(tmp_path).items():
         found[use.name] += count
     assert found == {**dict.fromkeys((*ADDITIONS, *"abcdefghijklmnop"), 1), "hkdf": 2001}
-    assert (tmp_path / "uses/0").stat().st_size == 128 * 1024
+    assert (tmp_path / "uses/0").stat().st_size == 256 * 1024
 
 
 def test_running_program_keeps_counting_after_a_clear(tmp_path):
@@ -122,11 +122,12 @@ def test_programs_work_where_nothing_can_be_counted(home):
 def test_the_report_names_row_evidence_and_place(home):
     run_program(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
     printed = run(home, {}, "report").stdout
-    assert printed.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
+    assert printed.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
     assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred" in printed
     assert "\x1b" not in printed
     (finding,) = answer(run(home, {}, "report", "--json"))["refused"]
-    assert (finding["see"], finding["details"]) == ("docs/additions.md#ecdsa-p1363", ["SHA256withECDSAinP1363Format"])
+    assert finding["details"] == ["SHA256withECDSAinP1363Format"]
+    assert finding["source"].startswith("https://")
 
 
 def test_check_fails_for_a_refused_row_and_for_no_run_at_all(home):
@@ -136,7 +137,7 @@ def test_check_fails_for_a_refused_row_and_for_no_run_at_all(home):
     run_program(home, ("keytool-ec",))
     assert run(home, {}, "report", "--check").exit_code == 3
     assert run(home, {}, "report", "--clear").stdout == ""
-    assert run(home, {}, "report").stdout == "Nothing has been recorded: run your tests first.\n"
+    assert run(home, {}, "report").stdout == f"hsmbridge: {VERDICTS['empty']}\n"
 
 
 def test_there_is_no_report_of_a_folder_without_an_hsm(tmp_path):
@@ -172,7 +173,7 @@ def test_an_hsm1_is_deprecated_and_slower(tmp_path):
     ],
 )
 def test_the_type_and_the_mode_follow_from_the_rows(row, needed):
-    report = report_of({Use(row): 1})
+    report = report_of({Use(row): 1, P256: 1})
     assert (report["hsm-type"], report["mode"], report["verdict"]) == (*needed, "passes")
 
 

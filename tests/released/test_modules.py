@@ -12,6 +12,7 @@ from pkcs11.cryptoki import Program
 from server.daemon import running
 
 from bridge.pkcs11 import build
+from bridge.store.use_counts import Use, read_uses
 from released.conftest import HERE
 
 CC = (*(build.compiler() or ["cc"]), "-std=c11", "-pthread", f"-I{build.HEADERS}")
@@ -33,6 +34,7 @@ def module(
 def test_c_program_works(module, tmp_path, topic):
     subprocess.run([*CC, PROGRAMS / f"{topic}.c", "-o", tmp_path / topic, "-ldl"], check=True)
     assert module.run(*module.arguments(tmp_path / topic)) == ""
+    assert Use("older-client", "hsmbridge-pkcs11") in read_uses(module.daemon.home)
 
 
 def test_token_info_equals_the_current_modules(module, tmp_path, monkeypatch):

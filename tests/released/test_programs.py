@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from facts.test_facts import RUN
 from server.daemon import PATIENCE, Daemon, serving
 from store.tampering import execute
 
+from bridge import __version__
 from bridge.store.schema import VERSION
 
 COMMAND = "import sys; from bridge.cli import main; sys.argv[0] = 'hsmbridge'; sys.exit(main())"
@@ -54,6 +56,36 @@ def test_the_jar_of_the_released_version_works(daemon, package, tmp_path):
     command = (sys.executable, RUN, "--jar", package.jar, *options)
     ran = subprocess.run(command, env=clean_environment(daemon.home, ALICE), stdout=subprocess.PIPE, text=True)
     assert ran.returncode == 0, ran.stdout
+
+    assert hidden_by(daemon.home) == ["older-client"]
+    assert "Programs have used hsmbridge-jce 0.1.0, older than this" in run(daemon.home, {}, "status").stdout
+
+
+def hidden_by(home: Path) -> list[str]:
+    """Return the report's reasons why it cannot judge a run."""
+    report = answer(run(home, {}, "report", "--json"))
+    rows = [each["row"] for each in report["not-recorded"]]
+    assert (report["verdict"] == "may-fail") is bool(rows)
+    return rows
+
+
+@pytest.mark.parametrize("is_replaced", [False, True])
+def test_the_report_cannot_judge_what_a_released_daemon_has_served(released, package, is_replaced):
+    home = released / "home"
+    with package.start(COMMAND, "serve", "--workers=1", HSMBRIDGE_HOME=str(home)) as old:
+        assert old.wait(PATIENCE) == 0
+    try:
+        assert f"This command has version {__version__}" in run(home, {}, "status").stdout
+        run(home, {}, "report", "--clear")
+        assert hidden_by(home) == ["older-daemon"]
+        run(home, {}, "report", "--clear")
+    finally:
+        assert process(home, {}, "serve", "--stop").returncode == 0
+
+    with serving(Daemon(home, "--workers", "1")) if is_replaced else nullcontext():
+        assert hidden_by(home) == ["older-daemon"]
+        run(home, {}, "report", "--clear")
+        assert hidden_by(home) == []
 
 
 def test_the_client_in_python_of_the_released_version_works(daemon, package):

@@ -24,7 +24,8 @@ SIGNATURES = _by_method(
         "template": "importKey importForUse find",
         "string bytes": "login",
         "string optional": "generateToken tokenInfo",
-        "string string string": "useAddition",
+        "string string string": "useAddition withdrawAddition",
+        "string integer integer string": "noteRequest",
         "integer template": "generateKey checkGeneration setAttributes",
         "integer template template": "generateKeyPair",
         "integer integer parameter bytes": "sign encrypt decrypt",
@@ -97,6 +98,8 @@ def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
     wrapped = peer.call("wrap", aes, M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, None, aes)
     return {name: () for name, types in SIGNATURES.items() if not types} | {
         "useAddition": ("ecdsa-p1363", "NONEwithECDSAinP1363Format", "Test.main(Test.java:1)"),
+        "withdrawAddition": ("gcm-iv-not-read", "", "Test.main(Test.java:1)"),
+        "noteRequest": ("search", 1, 1, "Test.main(Test.java:1)"),
         "login": ("alice", b"alice-password"),
         "generateKey": (M.AES_KEY_GEN, AES),
         "generateKeyPair": (M.EC_KEY_PAIR_GEN, PAIR, {"LABEL": "private"}),

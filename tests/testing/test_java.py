@@ -16,6 +16,7 @@ from needs import needs
 from server.daemon import is_alive, sockets, until
 from short_lived import QUICK_START, compile_java
 
+from bridge.engine.additions.table import DOORS
 from bridge.jvm import find_jdk, jar_path
 from testing.conftest import TWIN, Machine
 
@@ -38,8 +39,8 @@ def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.Comple
 def assert_only_reports(ran: subprocess.CompletedProcess[str]) -> None:
     """Assert that a program succeeded, with only one report on its standard error."""
     assert ran.returncode == 0, ran
-    assert re.fullmatch(r"(Nothing was used|This (may|would) fail) .*has them too\.\n", ran.stderr, re.DOTALL), ran
-    assert ran.stderr.count("\nOperations\n") == 1
+    assert re.fullmatch(r"hsmbridge: [^\n]*\n(.*adds what describes this machine.*\n)?", ran.stderr, re.DOTALL), ran
+    assert ran.stderr.count("hsmbridge: ") == 1
 
 
 @dataclass(frozen=True)
@@ -173,7 +174,7 @@ def test_junit_4_reports_an_addition_and_strict_testng_fails_for_it(machine, cla
 
     ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
     assert "OK (3 tests)" in ran.stdout, ran
-    assert ran.stderr.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
+    assert ran.stderr.startswith("hsmbridge: This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
     assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:48)\n" in ran.stderr
     report = json.loads(file.read_text())
     found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]
@@ -187,3 +188,76 @@ def test_junit_4_reports_an_addition_and_strict_testng_fails_for_it(machine, cla
     assert re.search(r"FAILED: \S*signsForTheBrowser\s+java.security.NoSuchAlgorithmException", ran.stdout), ran
     assert "Total tests run: 3, Passes: 2, Failures: 1, Skips: 0" in ran.stdout
     assert [each["count"] for each in json.loads(file.read_text())["operations"] if each["operation"] == "sign"] == [3]
+
+
+HABITS = {
+    "searchesEachTime": "search-for-each-operation",
+    "searchesByAttributesEachTime": "search-for-each-operation",
+    "asksWhetherTheKeyExistsEachTime": "search-for-each-operation",
+    "connectsEachTime": "connection-for-each-operation",
+    "logsInEachTime": "login-for-each-operation",
+    "keepsSessionKeys": "session-keys-never-destroyed",
+    "keepsPublicKeys": "session-keys-never-destroyed",
+    "keepsItsOwnIv": "gcm-iv-not-read",
+    "readsTheIvTooEarly": "gcm-iv-not-read",
+    "sharesASignature": "shared-by-threads",
+    "sharesACipher": "shared-by-threads",
+    "streamsTooMuch": "swallowed-refusal",
+}
+NO_HABITS = (
+    "searchesEachKeyOnce",
+    "searchesWhenItsCacheExpires",
+    "destroysSessionKeysAtTheEnd",
+    "readsTheIvBack",
+    "handsACipherOver",
+    "streamsWhatFits",
+    "hearsOfTooMuch",
+)
+
+
+def reports_of(ran: subprocess.CompletedProcess[str]) -> dict[str, str]:
+    """Return the reports that a program has printed, by the line before each."""
+    assert ran.returncode == 0, ran.stderr
+    return dict(part.strip().split("\n", 1) for part in ran.stdout.split("=== ")[1:])
+
+
+def habits_in(report: str) -> list[str]:
+    return [row.name for row in DOORS["habits"] if f"\n  {row.name} (documented: https://" in report]
+
+
+def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(machine, classes):
+    del machine.environment["HSM_USER"]  # one of the programs logs in itself
+    del machine.environment["HSM_PASSWORD"]
+    reports = reports_of(java(machine, f"{jar_path()}:{classes}", "Habits", *HABITS, *NO_HABITS))
+
+    for program, row in HABITS.items():
+        assert habits_in(reports[program]) == [row], program
+        assert re.match("hsmbridge: This (may|would) fail", reports[program]), program
+    assert re.search(r"\n    at Habits.searchesEachTime\(Habits.java:\d+\)\n", reports["searchesEachTime"])
+    assert re.search(r"\n    at Habits.stream\(Habits.java:\d+\)\n", reports["streamsTooMuch"])
+    assert [program for program, text in reports.items() if "  second-provider (" in text] == ["connectsEachTime"]
+    assert re.search(r"\n +25  find\n", reports["searchesEachTime"])
+    assert re.search(r"\n +25  find\n", reports["searchesByAttributesEachTime"])
+
+    for program in NO_HABITS:
+        assert reports[program].startswith("hsmbridge: Nothing was used that AWS is known to refuse."), program
+        assert len(reports[program].splitlines()) <= 5, program
+
+
+def test_the_strict_mode_does_not_let_a_stream_swallow_a_refusal(machine, classes):
+    machine.environment["HSMBRIDGE_AS_AWS"] = "true"
+    ran = java(machine, f"{jar_path()}:{classes}", "Habits", "streamsTooMuch")
+    assert ran.returncode == 1
+    assert "(swallowed-refusal, documented)" in ran.stderr
+
+
+@needs("mvn")
+def test_many_tests_that_each_search_once_are_no_habit_and_a_loop_in_one_test_is(machine, classpath):
+    repeated = {"Junit5Repeated": 25, "Junit4Parameterized": 25, "TestngRepeated": 50}
+    loops = {"Junit5Loop": 1, "Junit4Loop": 1, "TestngLoop": 1}
+    reports = reports_of(java(machine, classpath, "ManyTests", *repeated, *loops))
+
+    for name, passed in repeated.items():
+        assert habits_in(reports[f"{name} {passed}"]) == [], name
+    for name, passed in loops.items():
+        assert habits_in(reports[f"{name} {passed}"]) == ["search-for-each-operation"], name

@@ -30,6 +30,15 @@ ROWS = (
         remedy="Put the jar on the class path, and name the provider's class",
     ),
     Addition(
+        name="second-provider",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="calls `new CloudHsmProvider()` a second time",
+        at_aws="it failed in 2022, and programs still catch `HSM connection is already initialized`",
+        remedy='Create it once, and get it with `Security.getProvider("CloudHSM")` afterwards',
+        source="https://github.com/mc1arke/aws-hsmv5-testpack",
+    ),
+    Addition(
         name="wrong-address",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,

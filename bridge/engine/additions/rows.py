@@ -11,6 +11,8 @@ class Effect(StrEnum):
 
     REFUSE = "refuse"
     LIMIT = "limit"
+    HABIT = "habit"  # it works, and harms a program in production
+    HIDE = "hide"  # it keeps uses from the report
     NEED = "need"  # production needs a type, a mode or a setting
     TELL = "tell"  # it can only be reported
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from bridge.engine.additions import aws, clients, cluster, command_line, jce, keystore, pkcs11
+from bridge.engine.additions import aws, clients, cluster, command_line, habits, jce, keystore, pkcs11, verdict
 from bridge.engine.additions.rows import Addition
 
 DOORS: Mapping[str, tuple[Addition, ...]] = {
@@ -12,6 +12,8 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     "every client": clients.ROWS,
     "cluster": cluster.ROWS,
     "AWS's API": aws.ROWS,
+    "habits": habits.ROWS,
+    "the whole run": verdict.ROWS,
 }
 
 FORBIDDEN = "this HSM's type or mode has refused it"
@@ -28,3 +30,19 @@ DEPRECATED: Mapping[str, str] = {
     "fips-pkcs1-encryption": "RSA PKCS#1 v1.5 encryption: FIPS mode refuses it, since 2024",
 }
 """The rows for features that AWS has deprecated (user guide, "compliance-dep-notif")."""
+
+ABOUT_THE_MACHINE = frozenset({"other-system", "other-jdk", "no-configuration", "key-on-one-hsm"})
+"""The rows that describe where a test runs. The report's text has them only on request."""
+
+ABOUT_THE_SET_UP = frozenset({"own-commands", "own-options", "import-private-keys", "test-login", "clock"})
+"""The rows that describe how a test was prepared. The report's text only names them, unless it is asked for more."""
+
+
+def needs_non_fips(name: str) -> bool:
+    """Return whether a row is refused in FIPS mode."""
+    return name.startswith("fips-")
+
+
+def needs_hsm2m(name: str) -> bool:
+    """Return whether a row is refused by an hsm1.medium, which is always in FIPS mode."""
+    return name == "hsm2m-only" or needs_non_fips(name)

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* program_invocation_short_name */
 #include "link.h"
 
 #include "log.h"
@@ -5,10 +6,13 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 static const CK_RV DEVICE_BUSY = 0x800000bb; /* the daemon's own code, not in PKCS#11 */
@@ -118,17 +122,39 @@ static void write_option(Writer *writer, const char *name, const char *value) {
     write_text(writer, value);
 }
 
+/* Names this process for the report: "PID-TIME NAME". In containers, many short programs have the same id. */
+static void name_program(char *text, size_t room) {
+    static _Atomic long long first_call;
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    long long unset = 0;
+    atomic_compare_exchange_strong(&first_call, &unset, now.tv_sec * 1000000000LL + now.tv_nsec);
+#ifdef __APPLE__
+    const char *name = getprogname();
+#else
+    const char *name = program_invocation_short_name;
+#endif
+    snprintf(text, room, "%ld-%lld %s", (long)getpid(), (long long)first_call, name);
+
+    /* The protocol's strings are UTF-8, and a file's name may not be. */
+    for (char *at = text; *at; at++)
+        if (*at < ' ' || *at > '~') *at = '?';
+}
+
 static CK_RV send_hello(int socket, Slot *slot, bool join) {
     Call call = {0};
     const Place *place = &slot->place;
+    char program[96];
+    name_program(program, sizeof program);
     char strictness[64];
     bool is_strict = !join && setting("HSMBRIDGE_AS_AWS", strictness, sizeof strictness) &&
                      strcasecmp(strictness, "false") && strcmp(strictness, "0");
     write_request(&call, "hello", 2);
     write_array(&call.request, 1);
     write_number(&call.request, 1);
-    write_map(&call.request, 4u + join + is_strict + (*place->cluster != '\0'));
+    write_map(&call.request, 5u + join + is_strict + (*place->cluster != '\0'));
     write_option(&call.request, "client", "hsmbridge-pkcs11");
+    write_option(&call.request, "program", program);
     write_option(&call.request, "interface", "pkcs11");
     write_option(&call.request, "behavior", place->options);
     write_option(&call.request, "configuration", place->more);

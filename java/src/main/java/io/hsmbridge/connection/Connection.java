@@ -25,11 +25,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import javax.security.auth.login.LoginException;
 
 /** A provider's session with the HSM, and its login; the keys made through the provider share it. */
 public final class Connection {
+
+  private static final int MAX_REPORTED = 1024;
 
   private static final AtomicReference<Connection> LENT = new AtomicReference<>();
 
@@ -39,11 +40,8 @@ public final class Connection {
    */
   private static final AtomicReference<RefusedLogin> LAST_REFUSED = new AtomicReference<>();
 
-  /** Matches the stack frames of the JDK, by their module, and those of hsmbridge. */
-  private static final Pattern LIBRARY_FRAME =
-      Pattern.compile("(java|jdk)\\..*|[^/]*/(io\\.hsmbridge|com\\.amazonaws\\.cloudhsm\\.jce|org\\.jpype)\\..*");
-
   private final Approvals approvals = new Approvals(this);
+  private final Habits habits = new Habits(this);
   private final Set<List<String>> reportedAdditions = ConcurrentHashMap.newKeySet();
   private final JvmEnvironment environment;
   private final boolean hasLimits;
@@ -154,6 +152,10 @@ public final class Connection {
     return approvals;
   }
 
+  public Habits habits() {
+    return habits;
+  }
+
   /** Reports the additions in a provider's environment to the engine, on the provider's first use. */
   public void reportEnvironment(Provider provider) {
     environment.report(provider, (name, detail) -> useAddition(name, detail, () -> "", ExceptionMapping::unchecked));
@@ -190,7 +192,7 @@ public final class Connection {
    */
   public <E extends Exception> void useAddition(String name, String detail, Function<HsmException, E> exception)
       throws E {
-    useAddition(name, detail, Connection::callSite, exception);
+    useAddition(name, detail, () -> CallSite.current().place(), exception);
   }
 
   private <E extends Exception> void useAddition(
@@ -209,25 +211,11 @@ public final class Connection {
         return;
       }
     }
-    reportedAdditions.add(List.of(name, detail));
-  }
-
-  /** Returns the program's nearest frame, and the test that called it from another file (frameworks use reflection). */
-  private static String callSite() {
-    StackTraceElement nearest = null;
-    StackTraceElement last = null;
-    for (StackTraceElement at : new Throwable().getStackTrace()) {
-      if (!LIBRARY_FRAME.matcher(at.getModuleName() + "/" + at.getClassName()).matches()) {
-        nearest = nearest == null ? at : nearest;
-        last = at;
-      } else if (last != null && at.getClassName().equals("java.lang.reflect.Method")) {
-        break;
-      }
+    // A detail may be a label, and those have no end.
+    if (reportedAdditions.size() >= MAX_REPORTED) {
+      reportedAdditions.clear();
     }
-    String place = nearest == null ? "" : nearest.toString().replaceFirst(".*/", "");
-    return last == null || Objects.equals(last.getFileName(), nearest.getFileName())
-        ? place
-        : place + " from " + last.getMethodName() + "(" + last.getFileName() + ":" + last.getLineNumber() + ")";
+    reportedAdditions.add(List.of(name, detail));
   }
 
   /** Signs as {@link Engine#sign} does, with approvals if the HSM requires them. */
@@ -311,6 +299,7 @@ public final class Connection {
       credentials.passTo(engine()::login);
       explicitLogin = true;
       join(credentials.user());
+      habits.loggedIn(credentials.user());
     } catch (HsmException e) {
       throw ExceptionMapping.login(e);
     }

@@ -253,6 +253,22 @@ public abstract class Engine {
     call(Method.USE_ADDITION, MessageReader::nil, name, detail, callSite);
   }
 
+  /** Takes back one {@link #useAddition} with the same arguments; the engine allows that for few rows. */
+  public void withdrawAddition(String name, String detail, String callSite) {
+    call(Method.WITHDRAW_ADDITION, MessageReader::nil, name, detail, callSite);
+  }
+
+  /**
+   * Notes a request of the program, so that the engine can find its habits.
+   *
+   * @param request {@code connection}, {@code login}, {@code search}, {@code attributes} or {@code session-key}
+   * @param subject the handle of a session key; else equal for requests about the same thing, and 0 if none was found
+   * @param path equal for requests to which the same calls have led; with 0, the request is only counted
+   */
+  public void noteRequest(String request, long subject, long path, String callSite) {
+    call(Method.NOTE_REQUEST, MessageReader::nil, request, subject, path, callSite);
+  }
+
   private static Long orNull(long key) {
     return key == 0 ? null : key;
   }

@@ -33,7 +33,9 @@ public enum Method {
   DERIVE("derive", false),
   DERIVE_VALUE("deriveValue", true),
   STRICTNESS("strictness", true),
-  USE_ADDITION("useAddition", true);
+  USE_ADDITION("useAddition", true),
+  WITHDRAW_ADDITION("withdrawAddition", false),
+  NOTE_REQUEST("noteRequest", false);
 
   /** Whether it may be sent again if the first answer is lost. */
   public final boolean repeatable;

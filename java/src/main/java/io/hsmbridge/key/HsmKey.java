@@ -100,7 +100,9 @@ public abstract class HsmKey implements Key, Destroyable {
       return null;
     }
     try {
-      return connection.engine().export(handle);
+      byte[] encoded = connection.engine().export(handle);
+      connection.habits().readValue(handle);
+      return encoded;
     } catch (HsmException e) {
       if (e.isMissingKey() || NOT_EXPORTABLE.contains(e.code())) {
         return null;

@@ -20,14 +20,22 @@ public final class KeyObjects {
 
   private KeyObjects() {}
 
-  /** Creates the object for a handle; asks the engine for the key's attributes. */
+  /** Creates the object for a new key; asks the engine for the key's attributes. */
   public static HsmKey of(Connection connection, long handle) {
-    return of(connection, handle, connection.engine().attributes(handle));
+    return of(connection, handle, attributesOfNew(connection, handle));
   }
 
   /** Creates the object for a secret key with a specific algorithm name, such as {@code HmacSHA1}. */
   public static HsmSecretKey ofSecret(Connection connection, long handle, String algorithm) {
-    return new HsmSecretKey(algorithm, connection, handle, connection.engine().attributes(handle));
+    return new HsmSecretKey(algorithm, connection, handle, attributesOfNew(connection, handle));
+  }
+
+  private static Map<String, Object> attributesOfNew(Connection connection, long handle) {
+    Map<String, Object> attributes = connection.engine().attributes(handle);
+    if (Boolean.FALSE.equals(attributes.get(Attributes.TOKEN))) {
+      connection.habits().madeSessionKey(handle);
+    }
+    return attributes;
   }
 
   /** Creates the object for a key whose attributes are already known. */

@@ -80,6 +80,7 @@ public final class AttributeSearch {
 
   private List<Key> keysOf(long... handles) {
     List<KeyStoreEntry> entries = KeyStoreEntry.readExisting(connection.engine(), handles);
+    connection.habits().searched(entries.stream().mapToLong(KeyStoreEntry::handle).toArray());
     return entries.stream().map(entry -> (Key) entry.key(connection)).toList();
   }
 }

@@ -15,6 +15,12 @@ abstract class DataCipher extends CipherSpi {
   /** Null in the modes that wrap and unwrap keys. */
   CipherInput input;
 
+  final OwnThread ownThread;
+
+  DataCipher(OwnThread ownThread) {
+    this.ownThread = ownThread;
+  }
+
   /** Drops collected data. */
   void restart() {
     if (input != null) {
@@ -107,6 +113,7 @@ abstract class DataCipher extends CipherSpi {
   }
 
   private byte[] finish(byte[] data, int offset, int length) throws IllegalBlockSizeException, BadPaddingException {
+    ownThread.finishes();
     try {
       return input.finish(data, offset, length);
     } catch (HsmException e) {

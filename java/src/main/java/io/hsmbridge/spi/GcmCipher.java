@@ -3,6 +3,7 @@ package io.hsmbridge.spi;
 import static io.hsmbridge.engine.Mechanisms.AES_GCM;
 import static io.hsmbridge.engine.Mechanisms.CLOUDHSM_AES_GCM;
 import static io.hsmbridge.engine.ReturnCodes.AEAD_DECRYPT_FAILED;
+import static io.hsmbridge.engine.ReturnCodes.DATA_LEN_RANGE;
 import static io.hsmbridge.engine.ReturnCodes.ENCRYPTED_DATA_LEN_RANGE;
 
 import io.hsmbridge.connection.Connection;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Arrays;
+import javax.crypto.CipherOutputStream;
 import javax.crypto.spec.GCMParameterSpec;
 
 /**
@@ -32,6 +34,14 @@ final class GcmCipher extends HsmCipher {
   private final ByteArrayOutputStream aad = new ByteArrayOutputStream();
   private SinglePartInput data;
 
+  /** Whether the program has an IV that is not the HSM's: its own, or the zeros. */
+  private boolean hasOtherIv;
+
+  private boolean hasGeneratedIv;
+
+  /** Withdraws the finding that the program has not read the HSM's IV; null if there is none. */
+  private Runnable withdrawal;
+
   GcmCipher(Connection connection, Transformation transformation) {
     super(connection, transformation);
   }
@@ -39,6 +49,9 @@ final class GcmCipher extends HsmCipher {
   @Override
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     iv = isEncrypting() ? new byte[IV_SIZE] : null;
+    hasOtherIv = spec != null;
+    hasGeneratedIv = false;
+    withdrawal = null;
     if (spec == null) {
       if (!isEncrypting()) {
         throw new InvalidAlgorithmParameterException(
@@ -67,7 +80,7 @@ final class GcmCipher extends HsmCipher {
   CipherInput newInput() {
     data =
         isEncrypting()
-            ? new SinglePartInput(plain -> stripIv(apply(plain)), size -> size + TAG_SIZE)
+            ? new SinglePartInput(plain -> stripIv(applyOrReport(plain)), size -> size + TAG_SIZE)
             : new SinglePartInput(this::decrypt, size -> Math.max(0, size - TAG_SIZE));
     return data;
   }
@@ -75,13 +88,30 @@ final class GcmCipher extends HsmCipher {
   /** Reports data that is too short for a tag as a wrong tag, as SunJCE does. */
   private byte[] decrypt(byte[] sealed) {
     try {
-      return apply(sealed);
+      return applyOrReport(sealed);
     } catch (HsmException e) {
       if (e.code() == ENCRYPTED_DATA_LEN_RANGE) {
         throw new HsmException(AEAD_DECRYPT_FAILED, e.getMessage());
       }
       throw e;
     }
+  }
+
+  /** Reports data that is too long if the program will not hear of it. SunJCE has no such limit. */
+  private byte[] applyOrReport(byte[] input) {
+    try {
+      return apply(input);
+    } catch (HsmException e) {
+      if (e.code() == DATA_LEN_RANGE && isClosingStream()) {
+        connection.useAddition("swallowed-refusal", "");
+      }
+      throw e;
+    }
+  }
+
+  private static boolean isClosingStream() {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(CipherOutputStream.class.getName())));
   }
 
   @Override
@@ -97,7 +127,21 @@ final class GcmCipher extends HsmCipher {
   @Override
   byte[] stripIv(byte[] sealed) {
     iv = Arrays.copyOf(sealed, IV_SIZE);
+    hasGeneratedIv = true;
+    if (hasOtherIv && withdrawal == null) {
+      withdrawal = connection.habits().encryptedWithOtherIv();
+    }
     return Arrays.copyOfRange(sealed, IV_SIZE, sealed.length);
+  }
+
+  @Override
+  void onReadIv() {
+    hasOtherIv |= !hasGeneratedIv;
+    Runnable pending = withdrawal;
+    withdrawal = null;
+    if (pending != null) {
+      pending.run();
+    }
   }
 
   @Override

@@ -60,6 +60,7 @@ abstract class HsmCipher extends DataCipher {
   private Map<String, Object> unwrapTemplate;
 
   HsmCipher(Connection connection, Transformation transformation) {
+    super(new OwnThread(connection, "Cipher"));
     this.connection = connection;
     this.transformation = transformation;
   }
@@ -104,6 +105,9 @@ abstract class HsmCipher extends DataCipher {
   byte[] stripIv(byte[] wrapped) {
     return wrapped;
   }
+
+  /** Runs when the program reads the IV, alone or in the parameters. */
+  void onReadIv() {}
 
   final boolean isEncrypting() {
     return mode == Cipher.ENCRYPT_MODE || mode == Cipher.WRAP_MODE;
@@ -230,6 +234,7 @@ abstract class HsmCipher extends DataCipher {
 
   @Override
   protected final byte[] engineWrap(Key payload) throws IllegalBlockSizeException, InvalidKeyException {
+    ownThread.finishes();
     if (!(payload instanceof HsmKey wrapped)) {
       throw new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.");
     }
@@ -247,6 +252,7 @@ abstract class HsmCipher extends DataCipher {
   @Override
   protected final Key engineUnwrap(byte[] wrapped, String algorithm, int kind)
       throws InvalidKeyException, NoSuchAlgorithmException {
+    ownThread.finishes();
     Map<String, Object> template = AttributeTemplates.forUnwrapping(unwrapTemplate, algorithm, kind);
     if (wrapped == null) {
       throw new InvalidKeyException("The wrapped key is null.");
@@ -275,11 +281,13 @@ abstract class HsmCipher extends DataCipher {
 
   @Override
   protected final byte[] engineGetIV() {
+    onReadIv();
     return iv == null ? null : iv.clone();
   }
 
   @Override
   protected final AlgorithmParameters engineGetParameters() {
+    onReadIv();
     AlgorithmParameterSpec spec = parameters();
     if (spec == null) {
       return null;

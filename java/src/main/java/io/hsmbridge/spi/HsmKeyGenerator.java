@@ -20,11 +20,13 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
 
   private final Connection connection;
   private final SecretAlgorithm algorithm;
+  private final OwnThread ownThread;
   private Map<String, Object> template;
 
   HsmKeyGenerator(Connection connection, SecretAlgorithm algorithm) {
     this.connection = connection;
     this.algorithm = algorithm;
+    this.ownThread = new OwnThread(connection, "KeyGenerator");
     template = ofSize(algorithm.defaultBits);
   }
 
@@ -65,6 +67,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
 
   @Override
   protected SecretKey engineGenerateKey() {
+    ownThread.finishes();
     try {
       long handle = connection.engine().generateKey(algorithm.generation, template);
       return KeyObjects.ofSecret(connection, handle, algorithm.standardName);

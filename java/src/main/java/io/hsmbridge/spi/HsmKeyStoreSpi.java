@@ -91,6 +91,8 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   /** Lists public keys last, because Tomcat and others take the first key entry if no alias is configured. */
   private Set<String> aliases() {
     KeyStoreAliasLookup.Labels labels = unchecked(keys::labels);
+    connection.habits().listed();
+
     Set<String> sorted = new TreeSet<>(labels.ofPrivateAndSecretKeys());
     sorted.addAll(certificates.aliases());
 
@@ -101,7 +103,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public boolean engineContainsAlias(String alias) {
-    return !certificates.chain(alias).isEmpty() || !withLabel(alias).isEmpty();
+    return !certificates.chain(alias).isEmpty() || !searchForProgram(alias).isEmpty();
   }
 
   /**
@@ -110,7 +112,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
    */
   @Override
   public boolean engineIsKeyEntry(String alias) {
-    List<KeyStoreEntry> all = withLabel(alias);
+    List<KeyStoreEntry> all = searchForProgram(alias);
     return all.stream().anyMatch(key -> !key.isPublicKey()) || all.size() == 1 && certificates.chain(alias).isEmpty();
   }
 
@@ -132,7 +134,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Key engineGetKey(String alias, char[] password) throws UnrecoverableKeyException {
-    List<KeyStoreEntry> all = withLabel(alias);
+    List<KeyStoreEntry> all = searchForProgram(alias);
     List<KeyStoreEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
     List<KeyStoreEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
@@ -282,13 +284,23 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     return unchecked(() -> keys.find(alias));
   }
 
+  /** Returns the keys with a label, where AWS's keystore would ask the cluster for them. */
+  private List<KeyStoreEntry> searchForProgram(String alias) {
+    List<KeyStoreEntry> found = withLabel(alias);
+    // KeyStoreWithAttributes asks for the empty alias, to learn whether the keystore is loaded.
+    if (!alias.isEmpty()) {
+      connection.habits().searched(found.stream().mapToLong(KeyStoreEntry::handle).toArray());
+    }
+    return found;
+  }
+
   private List<KeyStoreEntry> withLabel(String alias) {
     return unchecked(() -> keys.keys(alias));
   }
 
   /** Returns the private and secret keys with a label or, if nothing else has the alias, the public keys. */
   private List<KeyStoreEntry> keysOfEntry(String alias) {
-    List<KeyStoreEntry> all = withLabel(alias);
+    List<KeyStoreEntry> all = searchForProgram(alias);
     List<KeyStoreEntry> others = all.stream().filter(key -> !key.isPublicKey()).toList();
     return others.isEmpty() && certificates.chain(alias).isEmpty() ? all : others;
   }

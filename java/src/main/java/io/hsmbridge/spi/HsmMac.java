@@ -27,6 +27,7 @@ final class HsmMac extends MacSpi {
   private final int length;
   private final long keyType;
   private final ByteArrayOutputStream data = new ByteArrayOutputStream();
+  private final OwnThread ownThread;
   private KeyInUse key;
 
   private HsmMac(Connection connection, long mechanism, int length, long keyType) {
@@ -34,6 +35,7 @@ final class HsmMac extends MacSpi {
     this.mechanism = mechanism;
     this.length = length;
     this.keyType = keyType;
+    this.ownThread = new OwnThread(connection, "Mac");
   }
 
   static HsmMac hmac(Connection connection, Hash hash) {
@@ -82,6 +84,7 @@ final class HsmMac extends MacSpi {
     if (key == null) {
       throw new IllegalStateException("The message authentication code has no key: call init first.");
     }
+    ownThread.finishes();
     try {
       return key.sign(mechanism, null, data.toByteArray());
     } catch (HsmException e) {

@@ -26,6 +26,7 @@ class HsmSignature extends SignatureSpi {
   final Connection connection;
   private final long mechanism;
   private final List<String> keyAlgorithms;
+  private final OwnThread ownThread;
   private SignatureInput input;
   private KeyInUse key;
   private boolean started;
@@ -36,6 +37,7 @@ class HsmSignature extends SignatureSpi {
     this.mechanism = mechanism;
     this.input = input;
     this.keyAlgorithms = List.of(keyAlgorithms);
+    this.ownThread = new OwnThread(connection, "Signature");
   }
 
   void requireKey(Key candidate) throws InvalidKeyException {
@@ -160,6 +162,7 @@ class HsmSignature extends SignatureSpi {
   }
 
   private byte[] finish() throws SignatureException {
+    ownThread.finishes();
     started = false;
     byte[] data = input().finish();
     if (key == null) {

@@ -3,6 +3,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.Credentials;
+import io.hsmbridge.connection.DefaultProviders;
 import io.hsmbridge.connection.JdkProviderLoader;
 import io.hsmbridge.connection.LoginCallbacks;
 import io.hsmbridge.connection.ReplaceableProvider;
@@ -68,6 +69,8 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     Services.of(this, connection).forEach(this::putService);
     if (byProgram) {
       ReplaceableProvider.removeOffered();
+      connection.habits().connected();
+      DefaultProviders.created(connection);
     }
   }
 
@@ -92,6 +95,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
         Connection.forCluster(
             ConfigValues.cluster(config.getCluster()), ConfigValues.logging(config.getCloudHsmLogging()));
     Services.of(this, connection).forEach(this::putService);
+    connection.habits().connected();
   }
 
   private static String nameFor(CloudHsmProviderConfig config) {

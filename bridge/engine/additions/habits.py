@@ -1,0 +1,84 @@
+"""The habits of programs: each call is right, and production suffers from their number or their order."""
+
+from bridge.engine.additions.rows import Addition, Effect, Evidence
+from bridge.engine.additions.sources import guide
+from bridge.engine.errors import ReturnCode
+
+_BEST_PRACTICES = guide("bp-application-integration")
+_KNOWN_ISSUES = guide("ki-jce-sdk")
+
+ROWS = (
+    Addition(
+        name="search-for-each-operation",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="searches for the same key again for each operation",
+        at_aws="each search asks every HSM, so it is slow, and more HSMs do not help",
+        remedy="Find the key once, and keep the `Key` or its handle",
+        source=_BEST_PRACTICES,
+    ),
+    Addition(
+        name="attributes-for-each-operation",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="reads the same attributes of a key again for each operation",
+        at_aws="each read is a request to the cluster",
+        remedy="Read them once, and keep them",
+        source=_BEST_PRACTICES,
+    ),
+    Addition(
+        name="login-for-each-operation",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="logs in again for each operation",
+        at_aws="a login is slow, and one is enough for all threads and sessions",
+        remedy="Log in once, when the program starts",
+        source=_BEST_PRACTICES,
+    ),
+    Addition(
+        name="connection-for-each-operation",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="creates a provider, or calls `C_Initialize`, for each operation",
+        at_aws="each connects to every HSM, and a program should do that once",
+        remedy="Do it when the program starts, and share the provider or the library",
+        source=_BEST_PRACTICES,
+    ),
+    Addition(
+        name="session-keys-never-destroyed",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="keeps making session keys, and does not destroy them",
+        at_aws="they fill the HSM, which then refuses all new keys",
+        remedy="Call `destroy` or `C_DestroyObject` after the last use, for both halves of a pair",
+        source=_KNOWN_ISSUES,
+    ),
+    Addition(
+        name="gcm-iv-not-read",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="encrypts with AES-GCM, and keeps its own IV or one that it read too early",
+        at_aws="the HSM uses an IV of its own, so nobody can decrypt the data",
+        remedy="Store what `getIV()` returns after `doFinal` or `wrap`",
+        source=guide("java-lib-supported_5"),
+    ),
+    Addition(
+        name="shared-by-threads",
+        effect=Effect.HABIT,
+        evidence=Evidence.DOCUMENTED,
+        use="uses one JCA object in several threads",
+        at_aws="each must stay in its own thread",
+        remedy="Call `getInstance` in each thread; they can share the provider and the key",
+        source=_BEST_PRACTICES,
+    ),
+    Addition(
+        name="swallowed-refusal",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="loses data, because the JDK's `CipherOutputStream.close` hides that the HSM refused it",
+        at_aws="AES-GCM takes at most 16,000 bytes",
+        remedy="Encrypt pieces with `doFinal`, each with its own IV, or use AES-CBC",
+        source=_KNOWN_ISSUES,
+        code=ReturnCode.FUNCTION_FAILED,
+    ),
+)

@@ -1,0 +1,42 @@
+"""Findings about a whole run: production is too small for it, or a part of hsmbridge was too old to record it."""
+
+from bridge.engine import limits
+from bridge.engine.additions.rows import Addition, Effect, Evidence
+from bridge.engine.additions.sources import guide
+
+ROWS = (
+    Addition(
+        name="too-few-hsms",
+        effect=Effect.LIMIT,
+        evidence=Evidence.DOCUMENTED,
+        use="needs more HSMs for its rate than production has",
+        at_aws=f"requests are throttled, and a cluster has at most {limits.MAX_HSMS} HSMs",
+        remedy="Add HSMs or clusters, or do fewer operations for each request",
+        source=guide("performance"),
+    ),
+    Addition(
+        name="unlike-the-twin",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="needs another type or mode of HSM than the twin's files describe",
+        at_aws="refused",
+        remedy="Test the twin without `--hsm-type` and `--mode`, to see where it fails",
+        source=guide("cluster-hsm-types"),
+    ),
+    Addition(
+        name="older-client",
+        effect=Effect.HIDE,
+        evidence=Evidence.UNKNOWN,
+        use="uses an older jar or PKCS#11 module of hsmbridge, which does not record all that it does",
+        at_aws="it may refuse what was not recorded",
+        remedy="Update the jar or the module: `hsmbridge jar` and `hsmbridge pkcs11` print their paths",
+    ),
+    Addition(
+        name="older-daemon",
+        effect=Effect.HIDE,
+        evidence=Evidence.UNKNOWN,
+        use="may have used an older daemon of hsmbridge, which does not record all that it does",
+        at_aws="it may refuse what was not recorded",
+        remedy="Run `hsmbridge serve --stop` or `hsmbridge aws --stop`, then `hsmbridge report --clear`",
+    ),
+)

@@ -1,0 +1,68 @@
+"""Operations by which a client says what its program does, for the report."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.habits import SESSION_KEYS, Request
+from bridge.engine.operation_flags import operation
+from bridge.engine.session_context import Part
+from bridge.engine.strict_mode import withdraw
+
+_HABITS: Mapping[Request, str] = {
+    Request.CONNECTION: "connection-for-each-operation",
+    Request.LOGIN: "login-for-each-operation",
+    Request.SEARCH: "search-for-each-operation",
+    Request.ATTRIBUTES: "attributes-for-each-operation",
+}
+
+_WITHDRAWABLE = frozenset({"gcm-iv-not-read"})
+"""Rows that a client records when it cannot know yet, because a program may end at any time."""
+
+
+class ProgramRequests(Part):
+    """These operations change nothing in the HSM, and do nothing without a login."""
+
+    @operation(quick=True)
+    def note_request(self, request: Request, subject: int, path: int, place: str) -> None:
+        """Note a request of the program, also one that its client answered from a cache, and record a habit.
+
+        ``subject`` is the handle of a session key. For other requests it is equal if they are about the same thing,
+        and 0 if a search found nothing. ``path`` is explained in :mod:`bridge.engine.habits`; with 0, the request is
+        only counted. ``place`` is in the user's program.
+        """
+        context = self._context
+        session = context.session
+        if session.user is None:
+            return
+
+        if context.rules.program is not None:
+            session.program = self._hsm.programs.named(context.rules.program)
+            if request is Request.SEARCH:
+                context.count("find")
+        if not subject or not path:
+            return
+
+        if request is Request.ABANDONED_KEY:
+            session.abandon(subject)
+        elif request is Request.SESSION_KEY:
+            self._note_session_key(subject, path, place)
+        elif self._hsm.programs.is_habit(session.program, request, subject, path):
+            context.use_addition(_HABITS[request], "", place)
+
+    def _note_session_key(self, handle: int, path: int, place: str) -> None:
+        session = self._context.session
+        with session.key_lock():
+            pile = session.add_to_pile(handle, path)
+            if pile is not None and pile.keys >= SESSION_KEYS and pile.finding is None:
+                pile.finding = self._context.tally.counter("session-keys-never-destroyed", "", place)
+                pile.finding[0] += 1
+
+    @operation(quick=True)
+    def withdraw_addition(self, name: str, detail: str, place: str) -> None:
+        """Take back one :meth:`use_addition` with the same arguments; raises ``ARGUMENTS_BAD`` for most rows."""
+        if name not in _WITHDRAWABLE:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A use of {name[:32]!r} cannot be withdrawn.")
+        if self._context.session.user is not None:
+            withdraw(self._context.tally.counter(name, detail, place))

@@ -1,0 +1,83 @@
+"""The number of HSMs that a rate of requests takes, by the figures that AWS publishes."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from bridge.cluster.faults_and_rate_limits import RATES
+from bridge.engine import KeyType
+from bridge.engine.additions.rows import Evidence
+from bridge.engine.additions.sources import guide
+from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.limits import MAX_HSMS
+from bridge.store.use_counts import Use
+
+SOURCE = guide("performance")
+NO_CLUSTER_IS_ENOUGH = MAX_HSMS + 1
+
+_WITH_PRIVATE_KEYS = frozenset({"sign", "decrypt", "unwrap", "derive"})
+_PUBLISHED = frozenset({("sign", "RSA 2048"), ("sign", "EC secp256r1")})
+_LARGEST_PUBLISHED = 6
+
+
+class Speeds(NamedTuple):
+    """The signatures per second of clusters with two, three and six HSMs."""
+
+    two: int
+    three: int
+    six: int
+
+
+def _speeds(hsm_type: HsmType, kind: KeyType, six: int) -> Speeds:
+    one = RATES[hsm_type][kind]
+    return Speeds(2 * one, 3 * one, six)
+
+
+_SPEEDS: Mapping[HsmType, Mapping[str, Speeds]] = {
+    HsmType.HSM1_MEDIUM: {
+        "RSA": _speeds(HsmType.HSM1_MEDIUM, KeyType.RSA, 5000),
+        "EC": _speeds(HsmType.HSM1_MEDIUM, KeyType.EC, 1500),
+    },
+    HsmType.HSM2M_MEDIUM: {
+        "RSA": _speeds(HsmType.HSM2M_MEDIUM, KeyType.RSA, 5000),
+        "EC": _speeds(HsmType.HSM2M_MEDIUM, KeyType.EC, 7000),
+        "ML-DSA": Speeds(80, 140, 190),  # ML-DSA-44; the larger sets are slower
+    },
+}
+
+
+class Size(NamedTuple):
+    """A number of HSMs, and how well it is known."""
+
+    hsms: int
+    evidence: Evidence
+
+
+def size_for(use: Use, hsm_type: HsmType, rate: int, searches: int) -> Size | None:
+    """Return the size for requests that each do an operation once; None if AWS publishes no speed of its kind.
+
+    Each request also makes ``searches`` searches. Every HSM serves each of them, and AWS does not say how quickly.
+    This assumes that a search costs an HSM as much as a signature with its quickest kind of key.
+    """
+    free = 1 - rate * searches / max(RATES[hsm_type].values())  # the part of each HSM's time that searches leave
+    if free <= 0:
+        return Size(NO_CLUSTER_IS_ENOUGH, Evidence.INFERRED) if use.name == "find" else None
+
+    speeds = _SPEEDS[hsm_type].get(use.detail.partition(" ")[0])
+    if speeds is None or use.name not in _WITH_PRIVATE_KEYS:
+        return None
+
+    hsms = _hsms(speeds, rate / free)
+    is_published = (use.name, use.detail) in _PUBLISHED and hsms <= _LARGEST_PUBLISHED and not searches
+    return Size(hsms, Evidence.DOCUMENTED if is_published else Evidence.INFERRED)
+
+
+def _hsms(speeds: Speeds, rate: float) -> int:
+    if rate <= speeds.two:
+        return 1 if rate <= speeds.two / 2 else 2
+    if rate <= speeds.three:
+        return 3
+    each_further = (speeds.six - speeds.three) / 3
+    return 3 + math.ceil(round((rate - speeds.three) / each_further, 6))

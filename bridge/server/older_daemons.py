@@ -1,0 +1,39 @@
+"""Notice that a daemon of a release before 0.3.0 has served a folder: it does not record all that programs use.
+
+Every daemon writes its process id into the lock file, where it stays. Newer ones first write it into a second file.
+"""
+
+from __future__ import annotations
+
+from contextlib import closing, suppress
+from pathlib import Path
+
+from bridge.engine.strict_mode import Strictness, use_addition
+from bridge.store.private_files import replace_file
+from bridge.store.use_counts import FOLDER, Uses
+
+_KNOWN = Path(FOLDER, "daemon")
+
+
+def mark_as_known(folder: Path, pid: bytes) -> None:
+    """Note that the report need not warn of the daemon with this process id."""
+    with suppress(OSError):  # where nothing can be written, nothing is recorded either
+        (folder / FOLDER).mkdir(mode=0o700, exist_ok=True)
+        replace_file(folder / _KNOWN, pid)
+
+
+def record_if_older(folder: Path, pid: bytes, *, has_ended: bool) -> None:
+    """Record the daemon whose process id the lock file holds, if it is older; one that has ended only once."""
+    if not pid or pid == _known_pid(folder):
+        return
+    with closing(Uses(folder)) as uses:
+        use_addition(uses, Strictness.OFF, "older-daemon")
+    if has_ended:
+        mark_as_known(folder, pid)
+
+
+def _known_pid(folder: Path) -> bytes:
+    try:
+        return (folder / _KNOWN).read_bytes()
+    except OSError:
+        return b""

@@ -1,0 +1,137 @@
+package io.hsmbridge.connection;
+
+import java.lang.StackWalker.Option;
+import java.lang.StackWalker.StackFrame;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The place from which the program has called the provider, and the calls that led there. */
+final class CallSite {
+
+  private static final StackWalker WALKER =
+      StackWalker.getInstance(Set.of(Option.RETAIN_CLASS_REFERENCE, Option.SHOW_REFLECT_FRAMES));
+
+  private static final List<String> JDK_MODULES = List.of("java.", "jdk.");
+
+  /** The JDK's classes for reflection belong to no module. */
+  private static final List<String> LIBRARIES =
+      List.of("io.hsmbridge.", "com.amazonaws.cloudhsm.jce.", "org.jpype.", "jdk.internal.");
+
+  private static final List<String> OWN_CALLERS = List.of("io.hsmbridge.testing.", "io.hsmbridge.launcher.");
+
+  private static final List<String> TEST_RUNNERS =
+      List.of("org.junit.", "junit.framework.", "org.testng.", "org.spockframework.", "io.kotest.", "io.cucumber.");
+
+  private final List<StackFrame> frames;
+
+  private CallSite(List<StackFrame> frames) {
+    this.frames = frames;
+  }
+
+  /** Returns the call site of the current thread. */
+  static CallSite current() {
+    return new CallSite(WALKER.walk(Stream::toList));
+  }
+
+  /** Returns the program's nearest frame, and the test that called it from another file (frameworks use reflection). */
+  String place() {
+    StackFrame nearest = null;
+    StackFrame last = null;
+    for (StackFrame frame : frames) {
+      if (isOfProgram(frame)) {
+        nearest = nearest == null ? frame : nearest;
+        last = frame;
+      } else if (last != null && frame.getDeclaringClass() == Method.class) {
+        break;
+      }
+    }
+    if (nearest == null) {
+      return "";
+    }
+
+    String place = nearest.toStackTraceElement().toString();
+    place = place.substring(place.lastIndexOf('/') + 1);
+    if (Objects.equals(last.getFileName(), nearest.getFileName())) {
+      return place;
+    }
+    return place + " from " + last.getMethodName() + "(" + last.getFileName() + ":" + last.getLineNumber() + ")";
+  }
+
+  /**
+   * Returns a positive number that is equal for equal calls of the program. Returns 0 where a test runner may repeat
+   * these calls for each test, as in a set-up method or a parameterized test: such a repetition is not the program's.
+   */
+  long path() {
+    long hash = 0;
+    boolean isUnderRunner = false;
+    boolean isInSingleTest = false;
+    StackFrame called = null;
+    for (StackFrame frame : frames) {
+      if (startsWithAny(frame.getClassName(), TEST_RUNNERS)) {
+        isUnderRunner = true;
+        isInSingleTest = isInSingleTest || called != null && isSingleTest(called);
+        called = null;
+      } else if (isOfProgram(frame)) {
+        hash = hash * 1_000_003 + frame.getClassName().hashCode();
+        hash = hash * 1_000_003 + frame.getMethodName().hashCode();
+        hash = hash * 1_000_003 + frame.getByteCodeIndex();
+        called = frame;
+      }
+    }
+    return isUnderRunner && !isInSingleTest ? 0 : hash >>> 1 | 1;
+  }
+
+  /** Returns whether hsmbridge's fixtures or its launcher have called the provider. */
+  boolean isOwnCall() {
+    return frames.stream()
+        .takeWhile(frame -> !isOfProgram(frame))
+        .anyMatch(frame -> startsWithAny(frame.getClassName(), OWN_CALLERS));
+  }
+
+  /** Returns whether the calls come from a program in Java, and not from a test runner or from Python. */
+  boolean isOutsideTests() {
+    return frames.stream().anyMatch(CallSite::isOfProgram)
+        && frames.stream().noneMatch(frame -> startsWithAny(frame.getClassName(), TEST_RUNNERS));
+  }
+
+  /** Returns whether a method is a test that runs once. Only names are compared: the jar depends on no runner. */
+  private static boolean isSingleTest(StackFrame frame) {
+    Class<?> type = frame.getDeclaringClass();
+    try {
+      boolean isTest =
+          Arrays.stream(type.getDeclaredMethods())
+              .filter(method -> method.getName().equals(frame.getMethodName()))
+              .flatMap(method -> Arrays.stream(method.getAnnotations()))
+              .anyMatch(CallSite::marksSingleTest);
+      return isTest && !Arrays.toString(type.getAnnotations()).contains("Parameterized");
+    } catch (LinkageError e) {
+      return false; // one of its methods names a class that is missing
+    }
+  }
+
+  /** TestNG repeats a test that has a data provider or a count. */
+  private static boolean marksSingleTest(Annotation annotation) {
+    return annotation.annotationType().getSimpleName().equals("Test")
+        && !annotation.toString().matches("(?s).*(dataProvider=\"[^\"]|invocationCount=(?!1\\b)).*");
+  }
+
+  private static boolean isOfProgram(StackFrame frame) {
+    String module = frame.getDeclaringClass().getModule().getName();
+    boolean isOfJdk = module != null && startsWithAny(module, JDK_MODULES);
+    return !isOfJdk && !startsWithAny(frame.getClassName(), LIBRARIES);
+  }
+
+  private static boolean startsWithAny(String name, List<String> prefixes) {
+    for (String prefix : prefixes) {
+      if (name.startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

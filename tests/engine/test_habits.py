@@ -1,0 +1,157 @@
+"""The rules that tell a habit from a program's start-up, and the size of their state."""
+
+import tracemalloc
+from contextlib import closing
+
+import pytest
+from conftest import log_in
+
+from bridge.cluster import Cluster
+from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
+from bridge.engine.habits import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
+from bridge.store.use_counts import Use, clear_uses, read_uses
+from engine.keys import new_aes, refused
+
+PATH = 7
+SEARCHES = Use("search-for-each-operation", "", "here")
+PILE = Use("session-keys-never-destroyed", "", "here")
+
+
+@pytest.fixture
+def cluster(home):
+    with closing(Cluster(home)) as opened:
+        yield opened
+
+
+def client(cluster, program="one"):
+    return log_in(cluster, "alice", SessionRules(program=program))
+
+
+def is_habit(requests, operations=1):
+    """Return whether pairs of a subject and a path are a habit, if each is followed by some operations."""
+    programs = Programs()
+    program = Program()
+    found = False
+    for subject, path in requests:
+        found |= programs.is_habit(program, Request.SEARCH, subject, path)
+        program.operations += operations
+    return found
+
+
+def test_a_request_becomes_a_habit_with_its_twentieth_repeat():
+    assert not is_habit([(1, PATH)] * REPEATS)
+    assert is_habit([(1, PATH)] * (REPEATS + 1))
+
+
+def test_a_server_with_many_keys_has_the_habit_too():
+    assert is_habit([(key, PATH) for key in range(100)] * 2)
+
+
+def test_each_key_and_each_path_may_ask_once():
+    assert not is_habit((key, PATH) for key in range(1000))
+    assert not is_habit((1, path) for path in range(1000))
+
+
+@pytest.mark.parametrize(
+    ("operations", "expected"), [(0, False), (OPERATIONS_PER_REQUEST, True), (OPERATIONS_PER_REQUEST + 1, False)]
+)
+def test_a_habit_has_a_few_operations_between_its_requests(operations, expected):
+    assert is_habit([(1, PATH)] * 100, operations) is expected
+
+
+def test_memory_stops_growing():
+    programs = Programs()
+
+    def ask(numbers):
+        for number in numbers:
+            programs.is_habit(programs.named(str(number // 10)), Request.SEARCH, number, number)
+        return tracemalloc.get_traced_memory()[0]
+
+    tracemalloc.start()
+    try:
+        full = ask(range(30_000))
+        later = ask(range(30_000, 120_000))
+    finally:
+        tracemalloc.stop()
+    assert later < 1.2 * full
+
+
+def search_and_use(session, key):
+    session.note_request(Request.SEARCH, key, PATH, "here")
+    session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+
+
+def test_the_sessions_of_one_program_share_its_habits(cluster):
+    key = new_aes(client(cluster), TOKEN=True)
+    sessions = [client(cluster), client(cluster)]
+    for _ in range(REPEATS // 2 + 1):
+        for session in sessions:
+            search_and_use(session, key)
+    assert SEARCHES in read_uses(cluster.home)
+
+
+def test_short_programs_that_each_search_once_have_no_habit(cluster):
+    key = new_aes(client(cluster), TOKEN=True)
+    for number in range(2 * REPEATS):
+        search_and_use(client(cluster, str(number)), key)
+    uses = read_uses(cluster.home)
+    assert SEARCHES not in uses
+    assert uses[Use("find")] == 2 * REPEATS
+
+
+def test_only_the_searches_of_the_program_are_counted(cluster):
+    session = client(cluster)
+    session.find({})
+    assert Use("find") not in read_uses(cluster.home)
+    session.note_request(Request.SEARCH, 0, 0, "")
+    client(cluster, None).find({})
+    assert read_uses(cluster.home)[Use("find")] == 2
+
+
+def test_a_request_without_a_login_is_ignored(cluster):
+    cluster.open_session(SessionRules(program="one")).note_request(Request.SEARCH, 1, PATH, "here")
+    assert not read_uses(cluster.home)
+
+
+def pile(session, count, **attributes):
+    keys = [new_aes(session, **attributes) for _ in range(count)]
+    for key in keys:
+        session.note_request(Request.SESSION_KEY, key, PATH, "here")
+    return keys
+
+
+def test_a_pile_of_session_keys_is_named_until_the_program_clears_it(cluster):
+    session = client(cluster)
+    pile(session, SESSION_KEYS - 1)
+    assert PILE not in read_uses(cluster.home)
+    (last,) = pile(session, 1)
+    assert PILE in read_uses(cluster.home)
+    session.set_attributes(last, {Attribute.TOKEN: True})
+    assert PILE not in read_uses(cluster.home)
+
+
+def test_a_pile_stays_named_if_only_the_end_of_its_session_clears_it(cluster):
+    session = client(cluster)
+    for key in pile(session, SESSION_KEYS):
+        session.note_request(Request.ABANDONED_KEY, key, PATH, "")
+        session.destroy(key)
+    session.logout()
+    assert PILE in read_uses(cluster.home)
+
+
+def test_token_keys_are_no_pile(cluster):
+    pile(client(cluster), SESSION_KEYS, TOKEN=True)
+    assert PILE not in read_uses(cluster.home)
+
+
+def test_a_use_that_was_cleared_is_not_withdrawn_again(cluster):
+    session = client(cluster)
+    session.use_addition("gcm-iv-not-read", "", "here")
+    clear_uses(cluster.home)
+    session.withdraw_addition("gcm-iv-not-read", "", "here")
+    assert not read_uses(cluster.home)
+
+
+def test_a_client_cannot_withdraw_a_refusal(cluster):
+    with refused(ReturnCode.ARGUMENTS_BAD, "cannot be withdrawn"):
+        client(cluster).withdraw_addition("ecdsa-p1363", "", "")

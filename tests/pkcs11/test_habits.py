@@ -1,0 +1,101 @@
+"""The habits of C programs, and programs that look like them."""
+
+import pytest
+
+from bridge.engine import Attribute, MechanismType
+from bridge.engine.additions.table import DOORS
+from bridge.engine.habits import REPEATS, SESSION_KEYS
+from bridge.store.use_counts import Use, clear_uses, read_uses
+from pkcs11.conftest import PIN
+
+HABITS = {row.name for row in DOORS["habits"]}
+AES = {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True}
+REQUESTS = range(REPEATS + 1)
+
+
+@pytest.fixture
+def habits(module):
+    """Return the habits that were recorded since the test began, each with the function that it names."""
+    clear_uses(module.daemon.home)
+    return lambda: {use.name: use.place.split()[0] for use in read_uses(module.daemon.home) if use.name in HABITS}
+
+
+def new_key(program, label=b""):
+    return program.generate_key(MechanismType.AES_KEY_GEN, {**AES, Attribute.LABEL: label})
+
+
+def use(program, key):
+    program.encrypt(key, MechanismType.AES_ECB, bytes(16))
+
+
+def test_a_search_for_each_operation(module, start, habits):
+    program = start()
+    new_key(program, b"habit")
+    for _ in REQUESTS:
+        use(program, *program.find({Attribute.LABEL: b"habit"}))
+    assert habits() == {"search-for-each-operation": "C_FindObjectsInit"}
+    assert read_uses(module.daemon.home)[Use("find")] == len(REQUESTS)
+
+
+def test_a_read_of_attributes_for_each_operation(start, habits):
+    program = start()
+    key = new_key(program)
+    for _ in REQUESTS:
+        program.try_read(key, Attribute.KEY_TYPE)
+        use(program, key)
+    assert habits() == {"attributes-for-each-operation": "C_GetAttributeValue"}
+
+
+def test_a_tool_that_reads_every_key_twice_has_no_habit(start, habits):
+    program = start()
+    keys = [new_key(program) for _ in REQUESTS]
+    for key in keys:
+        program.try_read(key, Attribute.LABEL)
+        program.try_read(key, Attribute.LABEL)
+        use(program, key)
+    assert habits() == {}
+
+
+def test_a_login_for_each_operation(start, habits):
+    program = start()
+    for _ in REQUESTS:
+        new_key(program)
+        program.logout()
+        program.login(PIN)
+    assert habits() == {"login-for-each-operation": "C_Login"}
+
+
+def test_an_initialization_for_each_operation(start, habits):
+    program = start()
+    for _ in REQUESTS:
+        new_key(program)
+        assert program.code("C_Finalize", 0) == 0
+        assert program.code("C_Initialize", 0) == 0
+        program.open_session()
+        program.login(PIN)
+    assert habits()["connection-for-each-operation"] == "C_Initialize"
+
+
+def test_many_short_programs_have_no_habit(start, habits):
+    for _ in REQUESTS:
+        program = start()
+        new_key(program)
+        assert program.code("C_Finalize", 0) == 0
+    assert habits() == {}
+
+
+def test_session_keys_that_only_the_end_of_their_session_destroys(start, habits):
+    program = start()
+    for _ in range(SESSION_KEYS):
+        new_key(program)
+    program.close_session()
+    assert habits() == {"session-keys-never-destroyed": "C_GenerateKey"}
+
+
+def test_a_session_for_each_key_is_no_habit(start, habits):
+    program = start()
+    for _ in range(SESSION_KEYS):
+        program.open_session()
+        new_key(program)
+        program.close_session()
+    assert habits() == {}

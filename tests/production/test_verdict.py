@@ -1,0 +1,150 @@
+"""The verdict: against a twin, for a rate, for a run without keys; and what its text leaves out."""
+
+import json
+import re
+
+import pytest
+from cli.command import ADMIN, ALICE, answer, run
+
+from bridge.engine.additions.rows import Evidence
+from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, ADDITIONS
+from bridge.engine.strict_mode import AVAILABILITY_CHECK
+from bridge.production.report import Use, report_of
+from bridge.production.report_formats import lines
+
+RSA = Use("sign", "RSA 2048")
+SEARCHES = {Use("search-for-each-operation"): 1, Use("find"): 300}
+USUAL = {RSA: 1, **{Use(name): 1 for name in ABOUT_THE_MACHINE | ABOUT_THE_SET_UP}}
+
+
+def twin(tmp_path, *options, hsms=2, mode="FIPS"):
+    file = tmp_path / "cluster.json"
+    file.write_text(json.dumps({"Clusters": [{"HsmType": "hsm2m.medium", "Mode": mode, "Hsms": [{}] * hsms}]}))
+    home = tmp_path / "twin"
+    assert run(home, {**ADMIN, **ALICE}, "init", "--twin", str(file), *options).exit_code == 0
+    return home
+
+
+def generate_and_sign(home, curve="secp256r1", mechanism=("ecdsa", "--hash-function", "sha256")):
+    labels = ("--public-label", "public", "--private-label", "private", "--private-attributes", "sign=true")
+    answer(run(home, ALICE, "key", "generate-asymmetric-pair", "ec", "--curve", curve, *labels))
+    answer(run(home, ALICE, "crypto", "sign", *mechanism, "--key-filter", "attr.label=private", "--data", "aGVsbG8="))
+
+
+def report(home, *options):
+    return answer(run(home, {}, "report", "--json", *options))
+
+
+@pytest.mark.parametrize(("hsms", "most"), [(1, 1500), (2, 3000), (3, 4500)])
+def test_a_rate_passes_only_if_productions_hsms_can_serve_it(tmp_path, hsms, most):
+    home = twin(tmp_path, "--hsms", "1", hsms=hsms)
+    run(home, {}, "report", "--clear")
+    generate_and_sign(home)
+    assert report(home, "--rate", str(most))["verdict"] == "passes"
+
+    above = report(home, "--rate", str(most + 1))
+    assert above["verdict"] == "may-fail"
+    assert [each["row"] for each in above["limits"]] == ["too-few-hsms"]
+    assert above["production-hsms"] == hsms
+
+
+def test_without_a_twin_a_rate_passes_up_to_the_largest_cluster():
+    assert report_of({RSA: 1}, 19_000)["verdict"] == "passes"
+    assert report_of({RSA: 1}, 20_000)["verdict"] == "may-fail"
+
+
+@pytest.mark.parametrize(("mode", "verdict"), [("FIPS", "fails"), ("NON_FIPS", "passes")])
+def test_an_option_does_not_change_the_mode_of_production(tmp_path, mode, verdict):
+    home = twin(tmp_path, "--mode", "non-fips", mode=mode)
+    generate_and_sign(home, "ed25519", ("ed25519",))
+    found = report(home)
+    assert found["verdict"] == verdict
+    assert [each["details"] for each in found["refused"]] == [["fips-ed25519"]] * (mode == "FIPS")
+
+
+def test_a_damaged_note_of_the_twin_is_ignored(tmp_path):
+    home = twin(tmp_path)
+    generate_and_sign(home)
+    (home / "twin").write_bytes(b"\xff two")
+    assert report(home)["production-hsms"] is None
+
+
+def test_searches_count_only_if_they_are_a_habit():
+    assert report_of({RSA: 300, Use("find"): 300}, 1000)["hsms"] == 2
+    assert report_of({RSA: 300, **SEARCHES}, 1000)["hsms"] == 3
+    assert report_of({RSA: 150, **SEARCHES}, 1000)["searches-per-request"] == 2
+
+
+def test_no_cluster_is_enough_for_too_many_searches():
+    found = report_of({Use("encrypt", "AES"): 300, **SEARCHES}, 1500)
+    assert [each["row"] for each in found["limits"]] == ["too-few-hsms"]
+    assert "take more than 28 HSMs" in " ".join(lines(found))
+
+
+def test_ml_dsa_has_awss_figures():
+    sizes = [report_of({Use("sign", "ML-DSA"): 1}, rate)["hsms"] for rate in (80, 81, 140, 141, 190, 191)]
+    assert sizes == [2, 3, 3, 4, 6, 7]
+
+
+@pytest.mark.parametrize(
+    ("uses", "rate", "advised"),
+    [
+        ({RSA: 1}, None, None),
+        ({RSA: 1}, 1000, 2),
+        ({RSA: 1}, 1001, 3),
+        ({RSA: 1, Use(AVAILABILITY_CHECK): 1}, None, 3),
+        ({RSA: 1, Use(AVAILABILITY_CHECK): 1}, 3000, 4),
+    ],
+)
+def test_one_more_hsm_is_advised_than_the_program_needs(uses, rate, advised):
+    assert report_of(uses, rate)["advised-hsms"] == advised
+
+
+def test_token_keys_bring_the_advice_of_three_hsms(home):
+    generate_and_sign(home)
+    assert "3 HSMs to go on while AWS replaces one" in run(home, {}, "report").stdout
+
+
+@pytest.mark.parametrize(
+    "use", [Use("login"), Use("random"), Use("find"), Use("other-system"), Use("KMS", "ListKeys")], ids=str
+)
+def test_a_run_that_used_no_key_is_empty(use):
+    assert report_of({use: 1})["verdict"] == "empty"
+    assert report_of({use: 1, Use("KMS", "Encrypt"): 1})["verdict"] == "passes"
+
+
+def test_a_refusal_counts_without_a_key():
+    assert report_of({Use("ecdsa-p1363"): 1})["verdict"] == "fails"
+
+
+def test_a_clean_run_prints_five_lines_that_say_nothing_of_the_machine():
+    text = list(lines(report_of(USUAL, 2000)))
+    assert len(text) == 5
+    assert text[0].startswith("hsmbridge: ")
+    assert not [name for name in ABOUT_THE_MACHINE if name in "\n".join(text)]
+
+
+def test_the_verbose_report_has_every_finding():
+    text = "\n".join(lines(report_of(USUAL), verbose=True))
+    assert all(f"\n  {use.name} (" in text for use in USUAL if use != RSA)
+    assert "RSA 2048" in text
+
+
+def test_what_the_program_needs_is_shown_and_the_machine_is_not():
+    text = "\n".join(lines(report_of({**USUAL, Use("clear-keys"): 1})))
+    assert "\n  clear-keys (" in text
+    assert "other-system" not in text
+
+
+def test_verbose_is_an_option_and_a_variable(home):
+    generate_and_sign(home)
+    assert "key-on-one-hsm" not in run(home, {}, "report").stdout
+    assert "key-on-one-hsm" in run(home, {}, "report", "--verbose").stdout
+    assert "key-on-one-hsm" in run(home, {"HSMBRIDGE_REPORT_VERBOSE": "true"}, "report").stdout
+
+
+@pytest.mark.parametrize("row", ADDITIONS.values(), ids=ADDITIONS)
+def test_what_is_known_has_an_address_and_no_finding_names_our_files(row):
+    if row.evidence in (Evidence.SEEN, Evidence.DOCUMENTED):
+        assert re.fullmatch(r"https://\S+", row.source)
+    assert not re.search(r"(?<![\w/.])(docs|tests)/", json.dumps(report_of({Use(row.name): 1})))
