@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import TypeVar
 
+from bridge.engine.attributes import Value
 from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.change_recorder import ChangeRecorder
 from bridge.engine.cluster_membership import Membership
@@ -286,6 +287,11 @@ class State(Locking):
         """Return the token keys of a label as of the last refresh; raises as :meth:`all`."""
         with self.lock:
             return self._keys.keys_with_label(label)
+
+    def handles_with_id(self, identifier: Value) -> set[int]:
+        """Return the private and secret token keys of an ID as of the last refresh, without damaged ones."""
+        with self.lock:
+            return self._keys.handles_with_id(identifier)
 
     def _apply(self, changes: Changes) -> None:
         with self.lock:

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from contextlib import suppress
+from collections.abc import Sequence
 
-from bridge.engine.attributes import Attribute, ObjectClass, Value
-from bridge.engine.errors import HsmError
+from bridge.engine.attributes import Attribute, ObjectClass
 from bridge.engine.objects import HsmObject
 from bridge.engine.session_context import Context
 
@@ -14,23 +12,16 @@ from bridge.engine.session_context import Context
 def record_reused_ids(context: Context, new: Sequence[HsmObject]) -> None:
     """Record it if a new token key has the ID of another; call it in the transaction that adds the keys.
 
-    Public keys do not count, because they have the ID of their private key. Only a key with an ID costs a search.
+    Public keys do not count, because they have the ID of their private key.
     """
-    ids = _ids_of(new)
-    if not ids or context.rules.internal:
+    if context.rules.internal:
         return
 
-    handles = {obj.handle for obj in new}
-    stored: list[Value] = []
-    with suppress(HsmError):  # a damaged record must not keep a new key out
-        stored = _ids_of(obj for obj in context.hsm.all() if obj.handle not in handles)
-    if len(set(ids)) < len(ids) or not set(ids).isdisjoint(stored):
-        context.use_addition("id-in-use")
-
-
-def _ids_of(objects: Iterable[HsmObject]) -> list[Value]:
-    return [
-        identifier
-        for obj in objects
-        if (identifier := obj.attributes.get(Attribute.ID)) and obj.object_class is not ObjectClass.PUBLIC_KEY
-    ]
+    taken = set()
+    for obj in new:
+        identifier = obj.attributes.get(Attribute.ID)
+        if not identifier or obj.object_class is ObjectClass.PUBLIC_KEY:
+            continue
+        if identifier in taken or context.hsm.handles_with_id(identifier) - {obj.handle}:
+            context.use_addition("id-in-use")
+        taken.add(identifier)

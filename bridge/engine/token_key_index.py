@@ -1,11 +1,11 @@
-"""The token keys of an HSM, found by handle and by label."""
+"""The token keys of an HSM, found by handle, by label and by ID."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
 
-from bridge.engine.attributes import ObjectClass
+from bridge.engine.attributes import Attribute, ObjectClass, Value
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.objects import HsmObject, describe
 from bridge.engine.storage_interface import Changes, StoredKey
@@ -24,6 +24,9 @@ class TokenKeys:
         # Most programs need neither the index nor the check of all keys.
         self._unindexed: set[int] = set()
         self._unchecked: set[int] = set()
+        self._ids: dict[Value, set[int]] = defaultdict(set)
+        self._id_of: dict[int, Value] = {}
+        self._id_unknown: set[int] = set()
 
     def count(self, asymmetric: bool) -> int:
         """Return the number of keys, or of asymmetric ones, including damaged ones."""
@@ -60,6 +63,16 @@ class TokenKeys:
             self._require_intact()
         return [key for key in found if key is not None]
 
+    def handles_with_id(self, identifier: Value) -> set[int]:
+        """Return the intact private and secret keys of an ID; the first call reads all keys."""
+        for handle in self._id_unknown:
+            stored = self._stored[handle]
+            if stored.is_intact and stored.key.object_class is not ObjectClass.PUBLIC_KEY:
+                self._id_of[handle] = stored.key.attributes.get(Attribute.ID, b"")
+                self._ids[self._id_of[handle]].add(handle)
+        self._id_unknown.clear()
+        return set(self._ids.get(identifier, ()))
+
     def intact_keys(self) -> dict[int, StoredKey]:
         """Return the intact keys by handle."""
         self._check()
@@ -89,6 +102,7 @@ class TokenKeys:
         present = {handle for handle, stored in keys.items() if stored is not None}
         self._unindexed |= present
         self._unchecked |= present
+        self._id_unknown |= present
 
     def _forget(self, handle: int) -> None:
         if handle not in self._unchecked:
@@ -99,7 +113,12 @@ class TokenKeys:
             handles.discard(handle)
             if not handles:
                 del self._labels[label]
-        for known in (self._asymmetric, self._damaged, self._unindexed, self._unchecked):
+        if handle in self._id_of:
+            identifier = self._id_of.pop(handle)
+            self._ids[identifier].discard(handle)
+            if not self._ids[identifier]:
+                del self._ids[identifier]
+        for known in (self._asymmetric, self._damaged, self._unindexed, self._unchecked, self._id_unknown):
             known.discard(handle)
 
     def _index(self) -> None:

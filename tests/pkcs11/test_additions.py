@@ -224,6 +224,8 @@ def test_two_pairs_with_one_id_are_named(module, start):
         return program.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {**both, Attribute.EC_PARAMS: P256}, both)
 
     keys = [key for identifier in (b"", b"", b"one", b"other") for key in generate(identifier)]
+    program.destroy(generate(b"again")[1])
+    keys += generate(b"again")
     assert recorded(module, {"id-in-use"}) == set()
 
     keys += generate(b"one")
