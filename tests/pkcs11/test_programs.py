@@ -14,6 +14,7 @@ from server.daemon import admin_session, changed_settings, sockets
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import open_home
+from bridge.store.use_counts import read_uses
 from pkcs11.cryptoki import Program
 
 TOPICS = (
@@ -64,6 +65,8 @@ def test_a_session_outlives_the_daemon(module, compiled):
     assert program.returncode == 0
     assert good > 0
     assert bad > 0
+    # The new daemon did not give out the handle, and the program is not to blame for that.
+    assert "foreign-handle" not in {use.name for use in read_uses(module.daemon.home)}
 
 
 def test_closing_does_not_start_a_daemon(module, start, tmp_path):
