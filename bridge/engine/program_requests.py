@@ -17,7 +17,7 @@ _HABITS: Mapping[Request, str] = {
     Request.ATTRIBUTES: "attributes-for-each-operation",
 }
 
-_WITHDRAWABLE = frozenset({"gcm-iv-not-read"})
+_WITHDRAWABLE = frozenset({"gcm-iv-not-read", "ecdsa-p1363", "names-by-oid", "ecdh-plain-key"})
 """Rows that a client records when it cannot know yet, because a program may end at any time."""
 
 

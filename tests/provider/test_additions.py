@@ -347,6 +347,18 @@ def test_documented_names_and_uses_are_no_additions(jvm, providers):
     assert uses == []
 
 
+def test_refused_ecdh_is_withdrawn_when_the_program_takes_a_kdf(jvm, providers):
+    provider = providers("true")
+    pair = new_ec_pair(provider, DERIVE=True)
+    with recording(jvm.home) as uses:
+        with refused(INVALID_KEY):
+            plain_ecdh(provider)
+        one = agreement("ECDHwithX963SHA256KDF", pair.getPrivate(), attributes(SIZE=128), provider=provider)
+        one.doPhase(pair.getPublic(), True)
+        one.generateSecret("AES")
+    assert uses == []
+
+
 def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], quorum_key: QuorumKey) -> None:  # noqa: F811
     def sign_with(as_aws: str) -> bytes:
         account = Account(quorum_key.account.name, providers(as_aws), quorum_key.account.session)

@@ -230,7 +230,6 @@ def test_java_uses_the_names_of_the_table_of_additions():
     by_the_engine = {
         "cbc-unwrap-zero-iv",
         "clear-keys",
-        "ecdh-plain-key",
         "ml-dsa-import",
         "ml-dsa-in-clear",
         "software-key-in-init",

@@ -13,7 +13,7 @@ ROWS = (
     Addition(
         name="ecdsa-p1363",
         effect=Effect.REFUSE,
-        evidence=Evidence.SEEN,
+        evidence=Evidence.DOCUMENTED,
         use="signs or verifies with `…withECDSAinP1363Format`",
         at_aws=_NO_ALGORITHM,
         remedy="Use `…withECDSA`, and convert its DER. If your program falls back to that, test it in the strict mode",

@@ -27,6 +27,15 @@ final class CallSite {
   private static final List<String> TEST_RUNNERS =
       List.of("org.junit.", "junit.framework.", "org.testng.", "org.spockframework.", "io.kotest.", "io.cucumber.");
 
+  /** A part of the program: the top-level class that calls the provider, and the outermost method on the way there. */
+  record Origin(String topClass, String entry, boolean isTest) {
+
+    /** Returns whether this call carries on what an earlier one began. One test never carries on for another. */
+    boolean continues(Origin earlier) {
+      return entry.equals(earlier.entry) || !earlier.isTest && topClass.equals(earlier.topClass);
+    }
+  }
+
   private final List<StackFrame> frames;
 
   private CallSite(List<StackFrame> frames) {
@@ -38,22 +47,50 @@ final class CallSite {
     return new CallSite(WALKER.walk(Stream::toList));
   }
 
-  /** Returns the program's nearest frame, and the test that called it from another file (frameworks use reflection). */
-  String place() {
-    StackFrame nearest = null;
-    StackFrame last = null;
-    for (StackFrame frame : frames) {
-      if (isOfProgram(frame)) {
-        nearest = nearest == null ? frame : nearest;
-        last = frame;
-      } else if (last != null && frame.getDeclaringClass() == Method.class) {
-        break;
-      }
+  /** Returns the program's frames from the nearest one up to a framework, which calls it by reflection. */
+  private List<StackFrame> programFrames() {
+    return frames.stream()
+        .dropWhile(frame -> !isOfProgram(frame))
+        .takeWhile(frame -> frame.getDeclaringClass() != Method.class)
+        .filter(CallSite::isOfProgram)
+        .toList();
+  }
+
+  /** Returns the part of the program that is calling. */
+  Origin origin() {
+    List<StackFrame> program = programFrames();
+    if (program.isEmpty()) {
+      return new Origin("", "", false);
     }
-    if (nearest == null) {
+    StackFrame entry = program.get(program.size() - 1);
+    String topClass = program.get(0).getClassName().split("\\$")[0];
+    return new Origin(topClass, entry.getClassName() + "." + entry.getMethodName(), isTest(entry));
+  }
+
+  /** Returns whether a method has an annotation such as {@code Test} or {@code ParameterizedTest}. */
+  private static boolean isTest(StackFrame frame) {
+    try {
+      return annotationsOf(frame).anyMatch(annotation -> annotation.annotationType().getName().endsWith("Test"));
+    } catch (LinkageError e) {
+      return false; // one of its class's methods names a class that is missing
+    }
+  }
+
+  private static Stream<Annotation> annotationsOf(StackFrame frame) {
+    return Arrays.stream(frame.getDeclaringClass().getDeclaredMethods())
+        .filter(method -> method.getName().equals(frame.getMethodName()))
+        .flatMap(method -> Arrays.stream(method.getAnnotations()));
+  }
+
+  /** Returns the program's nearest frame, and the test that called it from another file. */
+  String place() {
+    List<StackFrame> program = programFrames();
+    if (program.isEmpty()) {
       return "";
     }
 
+    StackFrame nearest = program.get(0);
+    StackFrame last = program.get(program.size() - 1);
     String place = nearest.toStackTraceElement().toString();
     place = place.substring(place.lastIndexOf('/') + 1);
     if (Objects.equals(last.getFileName(), nearest.getFileName())) {
@@ -103,11 +140,7 @@ final class CallSite {
   private static boolean isSingleTest(StackFrame frame) {
     Class<?> type = frame.getDeclaringClass();
     try {
-      boolean isTest =
-          Arrays.stream(type.getDeclaredMethods())
-              .filter(method -> method.getName().equals(frame.getMethodName()))
-              .flatMap(method -> Arrays.stream(method.getAnnotations()))
-              .anyMatch(CallSite::marksSingleTest);
+      boolean isTest = annotationsOf(frame).anyMatch(CallSite::marksSingleTest);
       return isTest && !Arrays.toString(type.getAnnotations()).contains("Parameterized");
     } catch (LinkageError e) {
       return false; // one of its methods names a class that is missing

@@ -41,6 +41,7 @@ public final class Connection {
   private static final AtomicReference<RefusedLogin> LAST_REFUSED = new AtomicReference<>();
 
   private final Approvals approvals = new Approvals(this);
+  private final Probes probes = new Probes(this);
   private final Habits habits = new Habits(this);
   private final Set<List<String>> reportedAdditions = ConcurrentHashMap.newKeySet();
   private final JvmEnvironment environment;
@@ -152,6 +153,10 @@ public final class Connection {
     return approvals;
   }
 
+  public Probes probes() {
+    return probes;
+  }
+
   public Habits habits() {
     return habits;
   }
@@ -195,7 +200,7 @@ public final class Connection {
     useAddition(name, detail, () -> CallSite.current().place(), exception);
   }
 
-  private <E extends Exception> void useAddition(
+  <E extends Exception> void useAddition(
       String name, String detail, Supplier<String> place, Function<HsmException, E> exception) throws E {
     if (!isNewAddition(name, detail)) {
       return;
@@ -216,6 +221,11 @@ public final class Connection {
       reportedAdditions.clear();
     }
     reportedAdditions.add(List.of(name, detail));
+  }
+
+  /** Makes sure that the next use of an addition is sent again. */
+  void forgetAddition(String name, String detail) {
+    reportedAdditions.remove(List.of(name, detail));
   }
 
   /** Signs as {@link Engine#sign} does, with approvals if the HSM requires them. */

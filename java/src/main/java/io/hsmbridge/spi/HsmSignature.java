@@ -24,6 +24,10 @@ import java.util.Map;
 class HsmSignature extends SignatureSpi {
 
   final Connection connection;
+
+  /** Runs after each initialisation. */
+  Runnable onInit;
+
   private final long mechanism;
   private final List<String> keyAlgorithms;
   private final OwnThread ownThread;
@@ -37,6 +41,7 @@ class HsmSignature extends SignatureSpi {
     this.mechanism = mechanism;
     this.input = input;
     this.keyAlgorithms = List.of(keyAlgorithms);
+    this.onInit = () -> connection.probes().usedAnother("Signature");
     this.ownThread = new OwnThread(connection, "Signature");
   }
 
@@ -96,6 +101,7 @@ class HsmSignature extends SignatureSpi {
         KeyInUse.release(next);
       }
     }
+    onInit.run();
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.JdkProviderLoader;
+import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.quorum.ApprovalHandler;
 import io.hsmbridge.quorum.AsksForApprovals;
@@ -79,15 +80,31 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     }
     connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
-    if (addition != null && connection.isNewAddition(addition, requested) && isNeeded()) {
-      if (spi instanceof HsmCipher cipher) {
-        // JCA also tries the cipher AES for every AES/…, which this one then refuses.
-        cipher.onInit = () -> connection.useAddition(addition, requested);
-      } else {
-        connection.useAddition(addition, requested, e -> new NoSuchAlgorithmException(e.getMessage(), e));
-      }
+    if (addition != null && isUndecided() && isNeeded()) {
+      reportAddition(spi);
     }
     return spi;
+  }
+
+  /** Returns whether the report lacks this name, or has it only as a request that may be withdrawn. */
+  private boolean isUndecided() {
+    return connection.isNewAddition(addition, requested) || connection.probes().isOpen(addition, requested);
+  }
+
+  private void reportAddition(Object spi) throws NoSuchAlgorithmException {
+    if (spi instanceof HsmCipher cipher) {
+      // JCA also tries the cipher AES for every AES/…, which this one then refuses.
+      cipher.onInit = () -> connection.useAddition(addition, requested);
+    } else if (spi instanceof HsmSignature signature) {
+      connection.probes().asked(row.type(), addition, requested, ProviderService::noSuchAlgorithm);
+      signature.onInit = () -> connection.probes().used(addition, requested);
+    } else {
+      connection.useAddition(addition, requested, ProviderService::noSuchAlgorithm);
+    }
+  }
+
+  private static NoSuchAlgorithmException noSuchAlgorithm(HsmException refusal) {
+    return new NoSuchAlgorithmException(refusal.getMessage(), refusal);
   }
 
   /** Returns whether the caller would fail without this service: JCA would not just go on to another provider. */
