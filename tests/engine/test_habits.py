@@ -154,4 +154,4 @@ def test_a_use_that_was_cleared_is_not_withdrawn_again(cluster):
 
 def test_a_client_cannot_withdraw_a_refusal(cluster):
     with refused(ReturnCode.ARGUMENTS_BAD, "cannot be withdrawn"):
-        client(cluster).withdraw_addition("ecdsa-p1363", "", "")
+        client(cluster).withdraw_addition("ml-dsa-import", "", "")

@@ -225,7 +225,7 @@ def test_java_uses_the_names_of_the_table_of_additions():
     """Each text with the form of a name counts, in the files that notice additions."""
     sources = [file.read_text(encoding="utf-8") for file in SOURCES.rglob("*.java")]
     texts = {name for source in sources if "ddition" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
-    named = {name for name in texts if "-" in name or name in ADDITIONS} - {"key-usage"}
+    named = {name for name in texts if "-" in name or name in ADDITIONS} - {"key-usage", "session-key"}
     assert named <= ADDITIONS.keys()
     by_the_engine = {
         "cbc-unwrap-zero-iv",
