@@ -43,7 +43,9 @@ _SPEEDS: Mapping[HsmType, Mapping[str, Speeds]] = {
     HsmType.HSM2M_MEDIUM: {
         "RSA": _speeds(HsmType.HSM2M_MEDIUM, KeyType.RSA, 5000),
         "EC": _speeds(HsmType.HSM2M_MEDIUM, KeyType.EC, 7000),
-        "ML-DSA": Speeds(80, 140, 190),  # ML-DSA-44; the larger sets are slower
+        "ML-DSA": Speeds(
+            2 * RATES[HsmType.HSM2M_MEDIUM][KeyType.ML_DSA], 140, 190
+        ),  # ML-DSA-44; the larger sets are slower
     },
 }
 

@@ -31,7 +31,7 @@ DEPRECATED: Mapping[str, str] = {
 }
 """The rows for features that AWS has deprecated (user guide, "compliance-dep-notif")."""
 
-ABOUT_THE_MACHINE = frozenset({"other-system", "other-jdk", "no-configuration", "key-on-one-hsm"})
+ABOUT_THE_MACHINE = frozenset({"other-system", "other-jdk", "no-configuration", "wrong-address", "key-on-one-hsm"})
 """The rows that describe where a test runs. The report's text has them only on request."""
 
 ABOUT_THE_SET_UP = frozenset({"own-commands", "own-options", "import-private-keys", "test-login", "clock"})
