@@ -24,6 +24,7 @@ _FLAGS = {
     **{"encrypt": 0x100, "decrypt": 0x200, "digest": 0x400, "sign": 0x800, "verify": 0x2000, "generate": 0x8000},
     **{"generate pair": 0x1_0000, "wrap": 0x2_0000, "unwrap": 0x4_0000, "derive": 0x8_0000},
 }
+_POINTS_TO_NOTHING = 0x8000_0000  # the module sends it as OAEP's source, for an empty label that is not NULL
 _Parser = Callable[[Any, Attributes], Parameter | None]
 
 
@@ -127,6 +128,12 @@ def _oaep(sent: Any, _key: Attributes) -> Parameter:
     digest, mgf, _source, label = _fields(sent, 4)
     hash_of(digest)
     return Oaep(digest, _mgf(mgf), label)
+
+
+def points_to_empty_label(sent: Any) -> bool:
+    """Return whether a valid parameter of OAEP, alone or within RSA-AES, has an empty label that is not NULL."""
+    oaep = sent if len(sent) == 4 else sent[1]
+    return bool(oaep[2] == _POINTS_TO_NOTHING)
 
 
 def _rsa_aes(sent: Any, _key: Attributes) -> Parameter:

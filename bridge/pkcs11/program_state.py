@@ -212,6 +212,8 @@ class Calls:
                 self._ask_for("pkcs11-oaep-two-hashes", "", ReturnCode.MECHANISM_PARAM_INVALID)
             if parameter.label:
                 self._ask_for("pkcs11-oaep-label", "", ReturnCode.MECHANISM_PARAM_INVALID)
+            elif mechanisms.points_to_empty_label(encoded):
+                self._ask_for("oaep-label-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
         elif row.engine is MechanismType.CLOUDHSM_AES_GCM and isinstance(parameter, Gcm) and parameter.iv:
             self._ask_for("gcm-iv-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
         return parameter

@@ -118,7 +118,7 @@ class Program:
             case Gcm(iv, aad, tag_bits):
                 return self._structure(iv, 8 * len(iv), aad, tag_bits)
             case Oaep(digest, mgf, label):
-                return self._structure(digest, _MGF[MechanismType(mgf)], 1, label)
+                return self._structure(digest, _MGF[MechanismType(mgf)], 1, *([label] if label else [0, 0]))
             case Pss(digest, mgf, salt):
                 return self._structure(digest, _MGF[MechanismType(mgf)], salt)
             case Ecdh(kdf, shared, point):  # C programs give the point alone

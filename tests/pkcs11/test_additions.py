@@ -39,6 +39,7 @@ ALWAYS = {
 # Those that pass in every mode, because AWS's answer is only inferred.
 INFERRED = {
     "label": ("pkcs11-oaep-label", ""),
+    "label-pointer": ("oaep-label-pointer", ""),
     "value": ("secret-value", ""),
     "unlisted-size": ("unlisted-size", "AES_ECB"),
 }

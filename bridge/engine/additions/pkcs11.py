@@ -31,6 +31,16 @@ ROWS = (
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
     Addition(
+        name="oaep-label-pointer",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="passes OAEP an empty label whose pointer is not NULL",
+        at_aws="one project reports a refusal when it unwraps, without the return code",
+        remedy="Set `pSourceData` to NULL",
+        source="https://github.com/Cosmian/kms/blob/03668a30c95c84b0da428aed6d04c0d9396cf8fa/crate/hsm/base_hsm/src/hsm_capabilities.rs",
+        code=ReturnCode.MECHANISM_PARAM_INVALID,
+    ),
+    Addition(
         name="secret-value",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,

@@ -62,10 +62,14 @@ enum {
     IS_DATA_OR_NULL = 'i', /* the same, but NULL has length 0 */
     IS_DATA_BEHIND = 'D',  /* a length, and a pointer behind it */
     IS_ELEMENTS = 'E',     /* a count, and a pointer behind it to structures of a number and data */
+    IS_SOURCE = 's',       /* the number before OAEP's label */
     IS_OAEP = 'o',         /* a pointer to the parameter of OAEP */
 };
 
-static const char OAEP[] = "nnnd";
+static const char OAEP[] = "nnsd";
+
+/* Sent as OAEP's source, which older daemons ignore, if the label is empty and its pointer is not NULL. */
+static const CK_ULONG POINTS_TO_NOTHING = 0x80000000;
 
 static const struct {
     CK_MECHANISM_TYPE type;
@@ -126,6 +130,11 @@ static void write_structure(Call *call, const void *structure, const char *field
             case IS_FLAG:
                 write_number(&call->request, *((const uint8_t *)structure + (place - 1) * sizeof field));
                 break;
+            case IS_SOURCE: {
+                bool is_dangling = field_at(structure, place).pointer && !field_at(structure, place + 1).number;
+                write_number(&call->request, is_dangling ? POINTS_TO_NOTHING : field.number);
+                break;
+            }
             case IS_OAEP:
                 if (!field.pointer) refuse(call, CKR_MECHANISM_PARAM_INVALID);
                 if (call->rv == CKR_OK) write_structure(call, field.pointer, OAEP);

@@ -22,6 +22,8 @@ static void with_oaep(void) {
     CK_RSA_AES_KEY_WRAP_PARAMS outer = {256, &mixed};
     TRY("two-hashes", f->C_EncryptInit(session(), &(CK_MECHANISM){CKM_RSA_PKCS_OAEP, &mixed, sizeof mixed}, public));
     TRY("two-hashes-within", wrap(CKM_RSA_AES_KEY_WRAP, &outer, sizeof outer, public));
+    CK_RSA_PKCS_OAEP_PARAMS empty = {CKM_SHA256, CKG_MGF1_SHA256, CKZ_DATA_SPECIFIED, "", 0};
+    TRY("label-pointer", wrap(CKM_RSA_PKCS_OAEP, &empty, sizeof empty, public));
     TRY("label", wrap(CKM_RSA_PKCS_OAEP, &labelled, sizeof labelled, public));
 }
 
