@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any, TypeVar
 
-from bridge.engine.additions.table import FORBIDDEN
 from bridge.engine.attribute_templates import class_name
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass
 from bridge.engine.errors import HsmError, ReturnCode
@@ -75,12 +74,13 @@ def check_mechanism(
         if is_fips and key_type is KeyType.EC and context.settings.weak_hash:
             context.use_addition("ecdsa-weak-hash")
             return function
-        context.use_addition(_NOT_IN_FIPS[key_type], FORBIDDEN if is_fips else "")
         if is_fips:
+            context.record_forbidden(_NOT_IN_FIPS[key_type], operation.removesuffix("_pair"))
             raise HsmError(
                 ReturnCode.MECHANISM_INVALID,
                 f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
             )
+        context.use_addition(_NOT_IN_FIPS[key_type])
     return function
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 
-from bridge.engine.additions.table import FORBIDDEN
 from bridge.engine.attribute_templates import Provenance, complete
 from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.audit_records import Entry
@@ -14,7 +13,7 @@ from bridge.engine.key_ids import record_reused_ids
 from bridge.engine.key_material import Key, describe, encode
 from bridge.engine.limits import MAX_KEYS_HSM1, MIN_RSA_BITS
 from bridge.engine.objects import HsmObject
-from bridge.engine.session_context import Context
+from bridge.engine.session_context import Context, addition_of_kind
 from bridge.engine.session_state import not_logged_in
 from bridge.engine.storage_interface import Transaction
 from bridge.engine.users import Role
@@ -37,7 +36,8 @@ def new_key(
     try:
         require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
     except HsmError:
-        context.record_key_kind(facts, FORBIDDEN)
+        if name := addition_of_kind(facts):
+            context.record_forbidden(name, "generate", "import", "unwrap")
         raise
     if facts[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS:
         template = _ed25519_template(template, facts, provenance)

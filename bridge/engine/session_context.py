@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
+from bridge.engine.additions.table import FORBIDDEN
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.cluster_peers import MembershipChanged
@@ -122,18 +123,26 @@ class Context:
         if obj is None:
             return self.tally.counter(operation)
         self.record_key_kind(obj.attributes)
+        self.session.withdraw_refusal(operation)
         is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
         return self.tally.counter(operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else ""))
 
-    def record_key_kind(self, attributes: Attributes, detail: str = "") -> None:
+    def record_key_kind(self, attributes: Attributes) -> None:
         """Record the addition for a kind of key that some types or modes of HSM lack."""
-        key_type = attributes[Attribute.KEY_TYPE]
-        if key_type == KeyType.EC_EDWARDS:
-            self.use_addition("fips-ed25519", detail)
-        elif key_type == KeyType.ML_DSA:
-            self.use_addition("hsm2m-only", detail or "ML-DSA")
-        elif key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
-            self.use_addition("fips-small-rsa", detail)
+        name = addition_of_kind(attributes)
+        if name is not None:
+            detail = "ML-DSA" if name == "hsm2m-only" else ""
+            self.use_addition(name, detail)
+
+    def record_forbidden(self, name: str, *operations: str) -> None:
+        """Record that the HSM's type or mode refuses an addition.
+
+        The program meets the same refusal in production. If it goes on with one of ``operations``, it has another way,
+        and the record is withdrawn.
+        """
+        counter = self.tally.counter(name, FORBIDDEN)
+        counter[0] += 1
+        self.session.note_refusal(operations, counter)
 
     def transaction(self, entry: Entry | None) -> AbstractContextManager[Transaction]:
         """Begin a transaction of this session; see :meth:`State.transaction`."""
@@ -289,6 +298,18 @@ class Context:
         if error.code not in _DATA_ERRORS or self.hsm.audits_crypto:
             entry = Entry(opcode, self.session.number, self.session.user, key=key)
             self.hsm.record_refusal(entry, error.code)
+
+
+def addition_of_kind(attributes: Attributes) -> str | None:
+    """Return the addition for a kind of key that some types or modes of HSM lack; None if all have it."""
+    key_type = attributes[Attribute.KEY_TYPE]
+    if key_type == KeyType.EC_EDWARDS:
+        return "fips-ed25519"
+    if key_type == KeyType.ML_DSA:
+        return "hsm2m-only"
+    if key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
+        return "fips-small-rsa"
+    return None
 
 
 class Part:

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import secrets
 import threading
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import AbstractContextManager
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.habits import Pile, Piles, Program
 from bridge.engine.objects import HsmObject
 from bridge.engine.session_key_count import SessionKeyCount
-from bridge.engine.strict_mode import PendingUses
+from bridge.engine.strict_mode import PendingUses, withdraw
 from bridge.engine.users import Actor
 from bridge.typing_override import override
 
@@ -34,6 +34,13 @@ class Presence(Protocol):
         """End all logins of this process. In a fork of it, the logins stay with the parent."""
 
 
+class _Refusal(NamedTuple):
+    """A refusal's counter in the report, and the operations by which a program shows that it has another way."""
+
+    operations: Collection[str]
+    counter: memoryview
+
+
 class SessionState(Locking):
     """The login and the session keys of one session; thread-safe.
 
@@ -51,6 +58,7 @@ class SessionState(Locking):
         self.program = Program()
         self._presence = presence
         self._piles = Piles()
+        self._refusal: _Refusal | None = None
         self._keys: dict[int, HsmObject] = {}
         self._counted_in: dict[int, SessionKeyCount] = {}
         self._challenge: bytes | None = None
@@ -149,6 +157,19 @@ class SessionState(Locking):
         """Note that the program will not destroy a session key itself."""
         with self._lock:
             self._piles.remove(handle, by_program=False)
+
+    def note_refusal(self, operations: Collection[str], counter: memoryview) -> None:
+        """Keep the latest refusal by the HSM's type or mode, for :meth:`withdraw_refusal`."""
+        with self._lock:
+            self._refusal = _Refusal(operations, counter)
+            self._bump_version()  # a use that is cached would not ask
+
+    def withdraw_refusal(self, operation: str) -> None:
+        """Take the latest refusal out of the report, if this operation replaces the refused one."""
+        with self._lock:
+            if self._refusal is not None and operation in self._refusal.operations:
+                withdraw(self._refusal.counter)
+                self._refusal = None
 
     def key_lock(self) -> AbstractContextManager[object]:
         """Return the lock for changes of existing session keys."""

@@ -104,6 +104,23 @@ def test_use_that_the_type_or_mode_refuses_gives_may_fail(tmp_path, row):
     assert rows(home) == {row, "hsm1"}
 
 
+def test_a_program_passes_that_takes_another_way_after_a_refusal_of_the_mode(tmp_path):
+    home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
+    with closing(Cluster(home)) as cluster:
+        session = conftest.log_in(cluster, "alice")
+        with pytest.raises(HsmError):
+            NEEDS["fips-ed25519"](session)
+        session.destroy(session.import_key({A.PRIVATE_KEY_INFO: private_info(software_rsa())}))
+        assert "fips-ed25519" in rows(home)
+        _, private = new_pair(session)
+
+        for _ in range(2):
+            with pytest.raises(HsmError):
+                session.sign(private, M.ECDSA, bytes(20))
+            session.sign(private, M.ECDSA, bytes(32))
+    assert report_of(collect(home))["verdict"] == "passes"
+
+
 def test_usual_work_uses_no_addition(home, log_in):
     session = log_in(as_aws=LIMITS)
     public, private = new_pair(session)
