@@ -27,7 +27,7 @@ from bridge.server.metrics import Counters, Tally
 from bridge.server.peer_identity import door_of
 
 OWNER_SESSIONS = 200  # extra ones for the home's owner, so that network clients cannot take them all
-_RECORDING_CLIENTS = ("hsmbridge-jce", "hsmbridge-pkcs11")  # since 0.3.0 they name their program
+_RECORDING_CLIENTS = ("hsmbridge-jce", "hsmbridge-pkcs11")  # since 0.4.0 they name their program
 _CLIENT_NAME = re.compile(r"[ -~]{0,64}")
 
 _log = logging.getLogger(__name__)

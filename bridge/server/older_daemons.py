@@ -1,4 +1,4 @@
-"""Notice that a daemon of a release before 0.3.0 has served a folder: it does not record all that programs use.
+"""Notice that a daemon of a release before 0.4.0 has served a folder: it does not record all that programs use.
 
 Every daemon writes its process id into the lock file, where it stays. Newer ones first write it into a second file.
 """

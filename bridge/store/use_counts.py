@@ -28,7 +28,7 @@ FOLDER = "uses"
 
 _SLOT = 256
 _COUNT = 8
-_SIZE = 256 * 1024  # files of version 0.2.0 have half of it, and grow when they are used
+_SIZE = 256 * 1024  # files from before version 0.4.0 have half of it, and grow when they are used
 
 _FREE_FOR_PLACES = 512
 _FREE_FOR_DETAILS = 256
