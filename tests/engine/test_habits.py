@@ -155,3 +155,29 @@ def test_a_use_that_was_cleared_is_not_withdrawn_again(cluster):
 def test_a_client_cannot_withdraw_a_refusal(cluster):
     with refused(ReturnCode.ARGUMENTS_BAD, "cannot be withdrawn"):
         client(cluster).withdraw_addition("ml-dsa-import", "", "")
+
+
+@pytest.mark.soak
+def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
+    session = client(cluster)
+    key = new_aes(session)
+
+    def work(numbers):
+        """Ask from a new place each time, and from one that repeats; return the bytes in memory and in files."""
+        for number in numbers:
+            session.note_request(Request.ATTRIBUTES, number + 1, number + 1, f"line {number}")
+            session.use_addition("hkdf", str(number), f"line {number}")
+            search_and_use(session, key)
+        files = sum(file.stat().st_size for file in (cluster.home / "uses").iterdir())
+        return tracemalloc.get_traced_memory()[0], files
+
+    tracemalloc.start()
+    try:
+        memory, files = work(range(100_000))
+        later_memory, later_files = work(range(100_000, 1_000_000))
+    finally:
+        tracemalloc.stop()
+    print(f"after 100,000 and 1,000,000: {memory:,} and {later_memory:,} bytes, in files {files:,} and {later_files:,}")
+    assert later_memory < 1.2 * memory
+    assert later_files == files
+    assert read_uses(cluster.home)[Use("encrypt", "AES")] == 1_000_000

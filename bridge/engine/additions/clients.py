@@ -37,7 +37,7 @@ ROWS = (
         evidence=Evidence.DOCUMENTED,
         use="creates, finds or uses persistent keys on one HSM",
         at_aws="the key does not meet the availability requirements",
-        remedy="Run two HSMs, or pass `--disable-key-availability-check` to `configure-…`",
+        remedy="Run three HSMs, so that one may fail, or pass `--disable-key-availability-check` to `configure-…`",
         source=guide("working-client-sync"),
     ),
     Addition(
