@@ -69,9 +69,10 @@ hsmbridge jarsigner -sigalg {{algorithm}} -signedjar {{key}}.jar \
 jarsigner -verify -strict -keystore ca-trust.p12 -storepass:env CA_PASSWORD {{key}}.jar
 """
 
+# AWS does not support EC keys in keytool and jarsigner.
 _KEYS = (
     ("rsa-signer", "-keyalg RSA -keysize 2048", "SHA256withRSA"),
-    ("ec-signer", "-keyalg EC -groupname secp256r1", "SHA256withECDSA"),
+    ("rsa-3072-signer", "-keyalg RSA -keysize 3072", "SHA384withRSA"),
 )
 
 
@@ -80,9 +81,9 @@ _KEYS = (
 def demo(keep: Path | None) -> None:
     """Make an HSM, sign jars with its keys, and verify them with the plain JDK.
 
-    You see every command as you would type it. keytool generates an RSA and an EC key pair inside the HSM, a small CA
-    issues their certificates, and jarsigner signs a jar with each. The demo works in a temporary folder with its own
-    HSM and passwords.
+    You see every command as you would type it. keytool generates two RSA key pairs inside the HSM, a small CA issues
+    their certificates, and jarsigner signs a jar with each. The demo works in a temporary folder with its own HSM and
+    passwords.
 
     Example:
       hsmbridge demo
