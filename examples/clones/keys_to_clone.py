@@ -14,9 +14,9 @@ import sys
 
 CLI = os.environ.get("CLOUDHSM_CLI", "hsmbridge")
 
-# The other attributes follow from the key itself.
+# The other attributes follow from the key itself. A new key is persistent, and cloudhsm-cli refuses `token`.
 OF_PRIVATE_KEYS = (
-    *("id", "token", "private", "extractable", "decrypt", "sign", "unwrap", "derive"),
+    *("id", "private", "extractable", "decrypt", "sign", "unwrap", "derive"),
     *("destroyable", "modifiable", "sensitive", "wrap-with-trusted"),
 )
 SET_BY_USERS = {"private-key": OF_PRIVATE_KEYS, "secret-key": (*OF_PRIVATE_KEYS, "encrypt", "verify", "wrap")}

@@ -4,9 +4,22 @@ import re
 from collections.abc import Iterator
 
 import pytest
+from examples.findings import objections
 from needs import needs
 
-from docs.reader import CANNOT_RUN, FIRST_STEPS, GO_ON, JOURNEY, README, ROOT, Reader, blocks, programs_in, reader
+from docs.reader import (
+    CANNOT_RUN,
+    FIRST_STEPS,
+    GETTING_STARTED,
+    GO_ON,
+    JOURNEY,
+    README,
+    ROOT,
+    Reader,
+    blocks,
+    programs_in,
+    reader,
+)
 
 ELSEWHERE = {
     "examples/gradle/README.md": "tests/examples/test_projects.py builds it",
@@ -19,6 +32,9 @@ ELSEWHERE = {
     "examples/tomcat/README.md": "tests/examples/test_servers.py runs it",
 }
 """Pages of examples whose commands do not run here, and why."""
+
+ADDITIONS_SHOWN = {GETTING_STARTED: set(), "examples/README.md": {"approvals-in-java"}}
+"""Pages whose commands would pass in production, except for the additions that the page names."""
 
 IN_THE_JOURNEY = [page for page in JOURNEY if not programs_in(*blocks(page))]
 """Pages that test_journey.py runs whole."""
@@ -45,6 +61,9 @@ def newcomer() -> Iterator[Reader]:
 def test_the_commands_of_a_page_work_in_their_order(newcomer, page):
     with reader(newcomer) as follower:
         follower.types(GO_ON, *(block for block in blocks(page) if block not in FIRST_STEPS))
+        if page in ADDITIONS_SHOWN:
+            homes = [database.parent for database in follower.folder.glob("**/hsm.db")]
+            assert {row for home in homes for row in objections(home)} == ADDITIONS_SHOWN[page]
 
 
 def test_what_cannot_run_is_there():

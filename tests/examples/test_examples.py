@@ -11,6 +11,7 @@ from short_lived import QUICK_START
 
 from bridge.engine import Attribute, Hsm, MechanismType
 from bridge.jvm import find_jdk
+from examples.findings import objections
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 PROGRAMS = EXAMPLES / "jce"
@@ -116,6 +117,11 @@ def run_in_one_jvm(runner: Runner, classes: Path, *programs: str) -> dict[str, s
     return outputs
 
 
+def objections_in_one_jvm(home: Path) -> dict[str, list[str]]:
+    """Each program creates its provider, so programs that share a JVM create a second one."""
+    return objections(home, of_the_test="second-provider")
+
+
 def unexpected_outputs(runner: Runner, classes: Path, programs: Iterable[str]) -> dict[str, str]:
     outputs = run_in_one_jvm(runner, classes, *programs)
     return {program: text for program, text in outputs.items() if not matches(text, OUTPUTS[program])}
@@ -123,12 +129,14 @@ def unexpected_outputs(runner: Runner, classes: Path, programs: Iterable[str]) -
 
 def test_the_programs_print_the_expected_output_and_clean_up(home, hsm, classes):
     assert unexpected_outputs(runner_for(home), classes, OUTPUTS) == {}
+    assert objections_in_one_jvm(home) == {}
     assert keys_of(hsm, "alice") == []
 
 
 def test_some_programs_also_run_on_the_newest_jdk(home, classes):
     newest = jdks()[-1]
     assert unexpected_outputs(Runner(newest, environment_of(home, newest)), classes, ON_THE_NEWEST_JDK) == {}
+    assert objections_in_one_jvm(home) == {}
 
 
 def test_every_program_is_run_and_listed():
@@ -155,6 +163,7 @@ def test_the_login_examples_show_each_outcome(home, classes):
         "logged in with a strategy and made a key of type AES",
         "logged out",
     ]
+    assert objections_in_one_jvm(home) == {}
 
 
 def test_examples_with_explicit_login_refuse_login_variables(home, classes):
@@ -174,6 +183,7 @@ def test_the_keystore_example_creates_finds_and_deletes_its_key(home, classes, t
     }
     assert keys_of(hsm, "alice") == []
     assert not file.exists()
+    assert objections_in_one_jvm(home) == {}
 
 
 def test_two_providers_use_separate_clusters(home, clone_home, classes):
@@ -196,6 +206,8 @@ def test_two_providers_use_separate_clusters(home, clone_home, classes):
             *(line.format(cluster) for line in lines for cluster in ("blue", "green")),
         ]
     )
+    assert objections(home) == {}
+    assert objections(clone_home) == {}
 
 
 def test_a_key_is_found_by_its_reference(home, classes, open_hsm):
@@ -205,3 +217,4 @@ def test_a_key_is_found_by_its_reference(home, classes, open_hsm):
     outputs = run_in_one_jvm(runner_for(home), classes, *(f"KeyReferences {reference}" for reference in answers))
     for text, (reference, answer) in zip(outputs.values(), answers.items(), strict=True):
         assert matches(text, rf"{reference}: {answer}\n{OUTPUTS['KeyReferences'].lstrip()}")
+    assert objections_in_one_jvm(home) == {}

@@ -19,6 +19,7 @@ from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk
 from examples.conftest import Served, ServerKey
+from examples.findings import objections
 from examples.projects import build, copy_of
 
 pytestmark = [needs("mvn"), pytest.mark.soak]  # it downloads for half a minute
@@ -76,7 +77,7 @@ def test_a_wrong_secret_is_refused_and_not_printed(run):
     assert "not-the-password" not in ran.stdout + ran.stderr
 
 
-def test_it_measures_cold_starts(run):
+def test_it_measures_cold_starts(run, served):
     ran = run("com.example.lambda.ColdStart", "1")
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     line = (
@@ -84,3 +85,4 @@ def test_it_measures_cold_starts(run):
         r" \(1 containers, 1000 calls each\)\n"
     )
     assert re.fullmatch(line.format("") + line.format(" with a class archive"), ran.stdout), ran.stdout
+    assert objections(served.home) == {}

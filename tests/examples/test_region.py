@@ -16,12 +16,13 @@ from server.daemon import Daemon, short_home
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk, jar_path
+from examples.findings import objections
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "clones" / "keys_to_clone.py"
 SEALED = {"HSMBRIDGE_BACKUP_PASSPHRASE": "correct horse"}
 AES = ["key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"]
 USES = ["--attributes", "encrypt=true", "decrypt=false"]
-MORE = ["id=0x0102", "--share-crypto-users", "bob"]
+SHARED = ["--share-crypto-users", "bob"]
 
 
 class Region:
@@ -48,7 +49,7 @@ def lost(pristine_home: Path) -> Iterator[Region]:
         region.run_command("cluster", "add-hsm")
         region.run_command("certs", "create")
         region.run_command(*AES, "wrapper", "--attributes", "wrap=true", "unwrap=true")
-        region.run_command(*AES, "old", *USES, *MORE)
+        region.run_command(*AES, "old", *USES, "id=0x0102", *SHARED)
         region.daemon.start()
         yield region
 
@@ -75,7 +76,7 @@ def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, 
 
     # Copy the keys that were created after the backup.
     lost.run_command(*AES, "by-java", *USES)
-    lost.run_command(*AES, "by-python", *USES, *MORE)
+    lost.run_command(*AES, "by-python", *USES, "id=0x0304", *SHARED)
     clusters = {"HSMBRIDGE_CLUSTERS": f"one={lost.home}{os.pathsep}two={other.home}"}
     sides = {"SOURCE_CLUSTER": "one", "SOURCE_ADDRESS": "10.0.0.1"}
     sides |= {"DESTINATION_CLUSTER": "two", "DESTINATION_ADDRESS": "10.1.0.1"}
@@ -91,6 +92,8 @@ def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, 
     runpy.run_path(str(EXAMPLE), run_name="__main__")
     monkeypatch.undo()
     assert capsys.readouterr().out.startswith("by-python: 0x")
+    assert objections(lost.home, of_the_test="backup-by-order") == {}
+    assert objections(other.home) == {}
 
     assert describe_keys(other) == describe_keys(lost)
     before, address = use_keys("old", "by-java", "by-python"), lost.address

@@ -17,6 +17,7 @@ from short_lived import QUICK_START
 from bridge.jvm import find_jdk, jar_path
 from bridge.jvm.jdk import release
 from examples.conftest import KEYSTORE_PASSWORD, Served, ServerKey
+from examples.findings import objections
 from examples.projects import build, copy_of, running, tomcat
 
 pytestmark = needs("mvn")
@@ -59,6 +60,7 @@ def test_spring_boot_serves_tls_12_and_13(jdk, spring_jar, served, server_key, t
     with spring(jdk, spring_jar, served, server_key, tmp_path) as port:
         for version, name in (TLS12, "TLSv1.2"), (TLS13, "TLSv1.3"):
             assert get(port, server_key.certificate, version) == (200, f"hello, nobody known, over {name}\n")
+    assert objections(served.home) == {}
 
 
 @pytest.mark.soak
@@ -118,3 +120,4 @@ def test_tomcat_serves_tls(version, settings, served, server_key, tmp_path):
             status, page = get(int(ready[1]), server_key.certificate, tls)
             assert (status, page.splitlines()[-1]) == (200, "<p>served with a key in the HSM")
     assert KEYSTORE_PASSWORD not in (tmp_path / "server.log").read_text()
+    assert objections(served.home) == {}
