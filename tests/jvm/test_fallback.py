@@ -23,3 +23,16 @@ def test_request_is_withdrawn_only_after_a_fallback(runner, home, classes, as_aw
     ran = runner.with_variables(HSMBRIDGE_AS_AWS=as_aws).bridge(*program)
     assert ran.returncode == 0, ran.stderr
     assert ("ecdsa-p1363" in {use.name for use in read_uses(home)}) is is_named
+
+
+@pytest.mark.parametrize(
+    ("steps", "row"),
+    [
+        ("exists askAndUse askAndUse", "tested-algorithm"),
+        ("askAndUse", "ecdsa-p1363"),
+    ],
+)
+def test_use_after_a_test_for_the_algorithm_is_only_a_doubt(runner, home, classes, steps, row):
+    ran = runner.bridge("java", *QUICK_START, "-cp", str(classes), "Fallback", *steps.split())
+    assert ran.returncode == 0, ran.stderr
+    assert {use.name for use in read_uses(home)} & {"ecdsa-p1363", "tested-algorithm"} == {row}

@@ -22,6 +22,15 @@ ROWS = (
         text="no such algorithm: {} for provider CloudHSM",
     ),
     Addition(
+        name="tested-algorithm",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="tests whether CloudHSM has a signature that AWS lacks, and then uses it",
+        at_aws="the test says no, and the program takes a way that this run has not tried",
+        remedy="Run it in the strict mode",
+        source=_LISTED,
+    ),
+    Addition(
         name="ml-dsa-set-names",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,

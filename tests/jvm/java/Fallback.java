@@ -38,6 +38,21 @@ public class Fallback {
     kept.initSign(key);
   }
 
+  static boolean exists() {
+    try {
+      Signature.getInstance("SHA256withECDSAinP1363Format", provider);
+      return true;
+    } catch (NoSuchAlgorithmException e) {
+      return false;
+    }
+  }
+
+  static boolean askAndUse() throws GeneralSecurityException {
+    kept = Signature.getInstance("SHA256withECDSAinP1363Format", provider);
+    useIt();
+    return true;
+  }
+
   static void useAnother() throws GeneralSecurityException {
     Signature.getInstance("SHA256withECDSA", provider).initSign(key);
   }

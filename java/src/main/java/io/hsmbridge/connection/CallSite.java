@@ -27,8 +27,16 @@ final class CallSite {
   private static final List<String> TEST_RUNNERS =
       List.of("org.junit.", "junit.framework.", "org.testng.", "org.spockframework.", "io.kotest.", "io.cucumber.");
 
-  /** A part of the program: the top-level class that calls the provider, and the outermost method on the way there. */
-  record Origin(String topClass, String entry, boolean isTest) {
+  /**
+   * A part of the program.
+   *
+   * @param topClass the top-level class that calls the provider
+   * @param caller the method that does so
+   * @param returnsBoolean whether that method returns yes or no
+   * @param entry the outermost method on the way there
+   * @param isTest whether that method is a test
+   */
+  record Origin(String topClass, String caller, boolean returnsBoolean, String entry, boolean isTest) {
 
     /** Returns whether this call carries on what an earlier one began. One test never carries on for another. */
     boolean continues(Origin earlier) {
@@ -60,11 +68,22 @@ final class CallSite {
   Origin origin() {
     List<StackFrame> program = programFrames();
     if (program.isEmpty()) {
-      return new Origin("", "", false);
+      return new Origin("", "", false, "", false);
     }
+    StackFrame caller = program.get(0);
     StackFrame entry = program.get(program.size() - 1);
-    String topClass = program.get(0).getClassName().split("\\$")[0];
-    return new Origin(topClass, entry.getClassName() + "." + entry.getMethodName(), isTest(entry));
+    String topClass = caller.getClassName().split("\\$")[0];
+    boolean returnsBoolean = caller.getDescriptor().endsWith(")Z");
+    return new Origin(topClass, methodOf(caller), returnsBoolean, methodOf(entry), isTest(entry));
+  }
+
+  /** Returns whether a method, as an origin names it, is among the calls. */
+  boolean isWithin(String method) {
+    return frames.stream().map(CallSite::methodOf).anyMatch(method::equals);
+  }
+
+  private static String methodOf(StackFrame frame) {
+    return frame.getClassName() + "." + frame.getMethodName();
   }
 
   /** Returns whether a method has an annotation such as {@code Test} or {@code ParameterizedTest}. */

@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -10,6 +11,9 @@ import java.util.function.Function;
  *
  * <p>Such a request is recorded at once, because the program may die of the refusal. It is withdrawn if the program
  * goes on with another algorithm of the same type, such as {@code Signature}: then it works with AWS too.
+ *
+ * <p>A program may also test for the algorithm, in a method that returns only yes or no, and use it afterwards. Nobody
+ * has seen what it does without it, so the record becomes a doubt.
  */
 public final class Probes {
 
@@ -51,9 +55,13 @@ public final class Probes {
     return open.stream().anyMatch(probe -> probe.isFor(name, detail));
   }
 
-  /** Keeps a request in the report, or records it again if it was withdrawn. */
+  /** Keeps a request in the report, or records it again if it was withdrawn. A test for it becomes a doubt. */
   public void used(String name, String detail) {
-    open.removeIf(probe -> probe.isFor(name, detail));
+    for (Probe probe : open) {
+      if (probe.isFor(name, detail) && open.remove(probe) && wasTest(probe) && withdraw(probe)) {
+        connection.useAddition("tested-algorithm", detail, probe::place, ExceptionMapping::unchecked);
+      }
+    }
     connection.useAddition(name, detail);
   }
 
@@ -64,8 +72,9 @@ public final class Probes {
     }
     CallSite.Origin origin = CallSite.current().origin();
     for (Probe probe : open) {
-      if (probe.type().equals(type) && origin.continues(probe.origin()) && open.remove(probe)) {
-        withdraw(probe);
+      boolean isReplaced = probe.type().equals(type) && origin.continues(probe.origin());
+      if (isReplaced && open.remove(probe) && withdraw(probe)) {
+        connection.forgetAddition(probe.name(), probe.detail());
       }
     }
   }
@@ -76,12 +85,18 @@ public final class Probes {
     }
   }
 
-  private void withdraw(Probe probe) {
+  /** Returns whether the method that made a request has ended, and has answered only yes or no. */
+  private static boolean wasTest(Probe probe) {
+    return probe.origin().returnsBoolean() && !CallSite.current().isWithin(probe.origin().caller());
+  }
+
+  /** Takes a request out of the report, and returns whether that has worked. */
+  private boolean withdraw(Probe probe) {
     try {
       connection.engine().withdrawAddition(probe.name(), probe.detail(), probe.place());
+      return true;
     } catch (HsmException e) {
-      return; // an older daemon lacks the method, so the use stays in its report
+      return false; // an older daemon lacks the method, so the use stays in its report
     }
-    connection.forgetAddition(probe.name(), probe.detail());
   }
 }
