@@ -29,7 +29,8 @@ JOURNEY = ("docs/aws.md", "docs/clusters.md", "docs/kms.md", "docs/pkcs11.md")
 """Pages that one reads after the other."""
 
 CANNOT_RUN = {
-    "--jar /opt/cloudhsm": "AWS's jar is needed, and a real cluster",
+    "--cli /opt/cloudhsm": "AWS's client is needed, and a real cluster",
+    ".jar --classes-only": "AWS's jar is needed",
     "xks --listen 0.0.0.0:443": "AWS KMS connects there, at a name in the public DNS",
     "--openssl provider": "only Debian 13 has pkcs11-provider, and tests/pkcs11/test_tools.py gets it from there",
 }
