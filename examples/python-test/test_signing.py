@@ -39,9 +39,9 @@ def test_script_makes_a_key(cloudhsm: TemporaryHsm) -> None:
     assert cloudhsm.session.attributes(key)[Attribute.LABEL] == "kek"  # noqa: S101
 
 
-@pytest.mark.cloudhsm(mode="fips", as_aws=True)
+@pytest.mark.cloudhsm(mode="fips", hsms=3, as_aws=True)
 def test_signing_goes_on_when_an_hsm_is_lost(cloudhsm: TemporaryHsm) -> None:
-    """A strict cluster has two HSMs, and a persistent key is on both."""
+    """A persistent key must stay on two HSMs, so a cluster that may lose one needs three."""
     template = {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True, Attribute.SIGN: True}
     key = cloudhsm.session.generate_key(MechanismType.AES_KEY_GEN, template)
     outcome = cloudhsm.drill("lose-hsm", lambda: cloudhsm.session.sign(key, MechanismType.AES_CMAC, b"the data"))

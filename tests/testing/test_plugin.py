@@ -172,6 +172,10 @@ def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine, tmp_
     (need,) = (each for each in json.loads(report.read_text())["needs"] if each["row"] == "key-on-one-hsm")
     assert {"test_it.py::test_session[0]", "test_it.py::test_session[1]"} <= set(need["places"])
 
+    found = json.loads(report.read_text())
+    objections = [*found["refused"], *found["may-be-refused"], *found["limits"], *found["habits"]]
+    assert [each["row"] for each in objections if EXAMPLE.name in str(each["places"])] == []
+
 
 def test_each_test_has_an_empty_aws(machine, tmp_path):
     output = run(machine, tmp_path, AWS)

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 class SigningServiceTest {
   private static final byte[] DATA = "an order".getBytes(StandardCharsets.UTF_8);
 
-  /** A new cluster for each test: two HSMs in FIPS mode, as strict as AWS. */
-  @AutoClose private final TemporaryHsm hsm = new TemporaryHsm("--mode", "fips", "--as-aws");
+  /** A new cluster for each test: FIPS mode, as strict as AWS, and three HSMs so that a key in use can lose one. */
+  @AutoClose private final TemporaryHsm hsm = new TemporaryHsm("--mode", "fips", "--hsms", "3", "--as-aws");
 
   private SigningService service;
 
