@@ -23,7 +23,7 @@ REPOSITORY = ROOT / "build" / "m2"  # kept between runs; no test writes to the u
 COPY_DEPENDENCIES = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 # What production-image prints, and what the report then shows.
 SIGNED = re.compile(r"Signed order 1: ME[\w+/=]{90,}")
-SIGNATURE_IN_REPORT = re.compile(r"(?m)^ +1 +sign\b.*secp256r1")
+SIGNATURE_IN_REPORT = re.compile(r"\b1 +sign +EC secp256r1")
 _UNREACHABLE = re.compile("Could not transfer|Could not (GET|HEAD)|[Uu]nknown host|Connection (refused|timed out)")
 
 

@@ -18,6 +18,7 @@ from needs import needs
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk
+from examples.findings import objections
 from examples.projects import EXAMPLES, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
 
 EXAMPLE = EXAMPLES / "production-image"
@@ -108,6 +109,7 @@ def test_the_entrypoint_signs_and_the_report_shows_it(application, folder, stric
     assert SIGNED.search(ran.stdout)
     assert report.exit_code == 0, report.output
     assert SIGNATURE_IN_REPORT.search(report.stdout), report.stdout
+    assert objections(deployed.server.home) == {}
 
 
 @needs("mount", "mvn")
