@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.engine.additions.table import ABOUT_THE_MACHINE, ADDITIONS
+from bridge.engine.additions.table import ADDITIONS
 from bridge.production.report import collect, report_of
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.store.private_files import replace_file
@@ -26,7 +26,7 @@ def usage_rows(home: Path) -> Rows:
 
 def with_test_name(test: str, rows: Rows) -> Rows:
     """Set the test as the place of each addition that has no place and does not concern the machine."""
-    named = ADDITIONS.keys() - ABOUT_THE_MACHINE
+    named = ADDITIONS.keys() - {"other-system", "other-jdk"}
     return [(name, detail, place or (test if name in named else ""), times) for name, detail, place, times in rows]
 
 

@@ -46,12 +46,12 @@ def read_lines() -> list[Line]:
 LINES = read_lines()
 
 
-def test_every_page_of_known_issues_has_lines():
+def test_every_page_of_known_issues_has_lines() -> None:
     assert {line.page for line in LINES} >= KNOWN_ISSUES
 
 
 @pytest.mark.parametrize("page", sorted({line.page for line in LINES}))
-def test_each_line_has_an_outcome_with_its_proof(page):
+def test_each_line_has_an_outcome_with_its_proof(page: str) -> None:
     for line in (line for line in LINES if line.page == page):
         outcome = re.fullmatch(r"does not apply|same|(refused|named) `([\w-]+)`", line.outcome)
         assert outcome, line

@@ -133,7 +133,7 @@ def test_password_has_the_same_bytes_in_every_locale(new_probe, short_home):
     with closing(Fake(short_home / "engine.sock", lambda _: b"")) as fake:
         for locale in ("C", "C.UTF-8"):
             new_probe(short_home, HSM_USER="alice\n", HSM_PASSWORD=password, LC_ALL=locale)("hold")
-    assert [request[2:] for request in fake.requests] == [["alice", password.encode()]] * 2
+    assert [request[2:] for request in fake.requests if request[1] == "login"] == [["alice", password.encode()]] * 2
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: jdk.name)

@@ -52,7 +52,7 @@ SITUATIONS: dict[str, list[Callable[[], Any]]] = {
         lambda: wrap(new_secret(), new_secret(WRAP_WITH_TRUSTED=True))
     ],
     "a wrapped key was changed": [lambda: unwrap_zeros(new_secret())],
-    "a key is destroyed by somebody else while an operation uses it": [use_after_destruction],
+    'a cipher or a MAC uses a key that somebody else has destroyed ("Key not found")': [use_after_destruction],
     "data over a MAC's limit, or a longer key than 800 bytes": [
         lambda: mac(new_secret("HmacSHA256"), bytes(16_289)),
         lambda: mac(secret(bytes(801), "HmacSHA256")),

@@ -20,7 +20,7 @@ SIGNATURES = _by_method(
     {
         "": "info logout close revision strictness",
         "integer": "attributes destroy export random",
-        "string": "labels",
+        "string": "labels publicLabels",
         "template": "importKey importForUse find",
         "string bytes": "login",
         "string optional": "generateToken tokenInfo",

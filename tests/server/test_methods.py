@@ -24,7 +24,7 @@ FREE = {"info", "login", "close", "loginAs", "mfaToken"}  # needed to log in
 # AWS's command line has these before login too.
 PUBLIC = {"users", "quorumValues", "timeouts", "hsmInfo", "settings", "trustAnchors", "mtlsEnforcement", "activate"}
 PUBLIC |= {"lineage", "certificates", "hsms", "partialKeys", "partialUsers", "unequalUsers", "strictness"}
-PUBLIC |= {"useAddition", "partialAnchors"}
+PUBLIC |= {"useAddition", "withdrawAddition", "noteRequest", "partialAnchors"}
 BY_ADMIN = {"createUser", "deleteUser", "setQuorumValue", "setTimeouts", "configure", "registerTrustAnchor"}
 BY_ADMIN |= {"deregisterTrustAnchor", "setMtlsEnforcement", "extractMaskedUser", "insertMaskedUser"}
 # These succeed only after other calls.
@@ -65,7 +65,7 @@ def test_only_public_methods_work_without_login(shared, valid):
             with refused(ReturnCode.USER_NOT_LOGGED_IN):
                 peer.call(method, *valid[1][method])
         for method in PUBLIC - {"activate"}:
-            arguments = {"partialKeys": ([1],), "useAddition": ("hkdf", "", "")}.get(method, ())
+            arguments = {**valid[1], "partialKeys": ([1],), "useAddition": ("hkdf", "", "")}[method]
             assert peer.call(method, *arguments) == valid[0].call(method, *arguments)
 
 

@@ -11,6 +11,7 @@ from engine.keys import P256
 
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, Role, Session
 from bridge.engine.attributes import Attributes
+from bridge.engine.habits import Request
 from bridge.engine.objects import Certificate
 from bridge.engine.parameters import Hkdf, Iv
 from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature
@@ -111,6 +112,8 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "sign": lambda s: s.sign(NOBODYS, M.ECDSA, bytes(32), approval=NO_APPROVAL),
     "strictness": lambda s: s.strictness,
     "use_addition": lambda s: s.use_addition("no-such-row"),
+    "withdraw_addition": lambda s: s.withdraw_addition("hkdf", "", ""),
+    "note_request": lambda s: s.note_request(Request.SESSION_KEY, NOBODYS, 1, ""),
     "timeouts": lambda s: s.timeouts(),
     "tokens": lambda s: s.tokens(),
     "trust_anchors": lambda s: s.trust_anchors(),

@@ -178,6 +178,7 @@ def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine, tmp_
 
 
 def test_each_test_has_an_empty_aws(machine, tmp_path):
+    machine.environment["HSMBRIDGE_REPORT_VERBOSE"] = "true"
     output = run(machine, tmp_path, AWS)
     assert " 5 passed in " in output, output
     assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in output

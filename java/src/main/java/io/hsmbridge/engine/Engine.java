@@ -25,6 +25,9 @@ public abstract class Engine {
   /** The maximum size of the data, signature, wrapped key or random bytes of one call, in either direction. */
   public static final int MAX_DATA = 1_044_480;
 
+  /** Names this process for the report. It is not random, because a random source could load this provider. */
+  public static final String PROGRAM = ProcessHandle.current().pid() + "-" + System.nanoTime();
+
   /** Refuses an argument that is longer than {@link #MAX_DATA}. */
   public static void requireLength(int length) {
     if (length > MAX_DATA) {

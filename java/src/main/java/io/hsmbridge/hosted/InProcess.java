@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -80,7 +81,9 @@ public final class InProcess {
 
   /** Opens a new session as {@link Host#open} does. */
   public Engine open(String cluster, Map<String, Object> rules) {
-    return new HostedEngine(host.open(cluster, rules));
+    Map<String, Object> request = new HashMap<>(rules);
+    request.put("program", Engine.PROGRAM);
+    return new HostedEngine(host.open(cluster, request));
   }
 
   private void countCall() {

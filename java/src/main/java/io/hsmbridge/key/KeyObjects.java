@@ -1,11 +1,6 @@
 package io.hsmbridge.key;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
-import com.amazonaws.cloudhsm.jce.provider.CloudHsmEdDSAPrivateKey;
-import com.amazonaws.cloudhsm.jce.provider.CloudHsmEdDSAPublicKey;
-import com.amazonaws.cloudhsm.jce.provider.CloudHsmMldsaPrivateKey;
-import com.amazonaws.cloudhsm.jce.provider.CloudHsmMldsaPublicKey;
-import com.amazonaws.cloudhsm.jce.provider.CloudHsmRsaPrivateCrtKey;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Values;
@@ -18,7 +13,27 @@ public final class KeyObjects {
       Map.of(Attributes.TYPE_AES, "AES", Attributes.TYPE_DES3, "DESede",
           Attributes.TYPE_GENERIC_SECRET, "GenericSecret");
 
+  /** Creates the object for one kind of key. */
+  public interface Constructor {
+    HsmKey create(Connection connection, long handle, Map<String, Object> attributes);
+  }
+
+  /** The key classes that AWS names. They are in the provider's package, which this one must not import. */
+  public record ClassesOfAws(
+      Constructor rsaPrivate,
+      Constructor edwardsPrivate,
+      Constructor edwardsPublic,
+      Constructor mldsaPrivate,
+      Constructor mldsaPublic) {}
+
+  private static volatile ClassesOfAws classesOfAws;
+
   private KeyObjects() {}
+
+  /** Sets the classes; the provider's class does so when it is loaded, before there is any key. */
+  public static void use(ClassesOfAws classes) {
+    classesOfAws = classes;
+  }
 
   /** Creates the object for a new key; asks the engine for the key's attributes. */
   public static HsmKey of(Connection connection, long handle) {
@@ -47,7 +62,7 @@ public final class KeyObjects {
     boolean isPrivate = Values.number(attributes, Attributes.CLASS) == Attributes.CLASS_PRIVATE_KEY;
     if (type == Attributes.TYPE_RSA) {
       return isPrivate
-          ? new CloudHsmRsaPrivateCrtKey(connection, handle, attributes)
+          ? classesOfAws.rsaPrivate().create(connection, handle, attributes)
           : new HsmRsaPublicKey(connection, handle, attributes);
     }
     if (type == Attributes.TYPE_EC) {
@@ -57,13 +72,13 @@ public final class KeyObjects {
     }
     if (type == Attributes.TYPE_EC_EDWARDS) {
       return isPrivate
-          ? new CloudHsmEdDSAPrivateKey(connection, handle, attributes)
-          : new CloudHsmEdDSAPublicKey(connection, handle, attributes);
+          ? classesOfAws.edwardsPrivate().create(connection, handle, attributes)
+          : classesOfAws.edwardsPublic().create(connection, handle, attributes);
     }
     if (type == Attributes.TYPE_ML_DSA) {
       return isPrivate
-          ? new CloudHsmMldsaPrivateKey(connection, handle, attributes)
-          : new CloudHsmMldsaPublicKey(connection, handle, attributes);
+          ? classesOfAws.mldsaPrivate().create(connection, handle, attributes)
+          : classesOfAws.mldsaPublic().create(connection, handle, attributes);
     }
     throw new InternalException(String.format("The provider does not know the key type 0x%x.", type), null);
   }

@@ -17,9 +17,6 @@ import java.util.Map;
 public record ClusterConfig(String identifier, Path hsmCa, Path clientCertificate, Path clientKey, List<Server> servers,
     Boolean availabilityCheck, Boolean clearExtraction, Boolean retry, List<String> switches) {
 
-  /** Names this process for the report. It is not random, because a random source could load this provider. */
-  private static final String PROGRAM = ProcessHandle.current().pid() + "-" + System.nanoTime();
-
   static final ClusterConfig NONE =
       new ClusterConfig(null, null, null, null, List.of(), null, null, null, List.of());
 
@@ -49,7 +46,6 @@ public record ClusterConfig(String identifier, Path hsmCa, Path clientCertificat
   /** Returns the rules of a session in the engine's format. */
   Map<String, Object> rules() {
     Map<String, Object> rules = new HashMap<>();
-    rules.put("program", PROGRAM);
     if (availabilityCheck != null) {
       rules.put("min_hsms", availabilityCheck ? 2L : 1L);
     }

@@ -1,5 +1,6 @@
 package io.hsmbridge.socket;
 
+import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.MessageReader;
 import io.hsmbridge.engine.Method;
@@ -27,6 +28,7 @@ final class Session {
   /** Opens a session with the first request of a link. */
   static void open(Link link, TimeoutsAndOptions options, long deadline) throws IOException {
     Map<String, Object> request = new HashMap<>(options.rules());
+    request.put("program", Engine.PROGRAM);
     if (options.cluster() != null) {
       request.put("cluster", options.cluster());
     }

@@ -9,14 +9,7 @@ public final class CloudHsmEdDSAPrivateKey extends HsmEdwardsPrivateKey {
 
   private static final long serialVersionUID = 1L;
 
-  /**
-   * For the provider only; programs get keys from a generator, a factory or a keystore.
-   *
-   * @param connection the session that has the key
-   * @param handle the key's handle
-   * @param attributes the key's attributes, as the engine returns them
-   */
-  public CloudHsmEdDSAPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
+  CloudHsmEdDSAPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
     super(connection, handle, attributes);
   }
 }

@@ -7,6 +7,7 @@ import io.hsmbridge.connection.DefaultProviders;
 import io.hsmbridge.connection.JdkProviderLoader;
 import io.hsmbridge.connection.LoginCallbacks;
 import io.hsmbridge.connection.ReplaceableProvider;
+import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.software.OwnProvider;
 import io.hsmbridge.spi.Services;
 import java.io.IOException;
@@ -45,6 +46,16 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   private static final long serialVersionUID = 1L;
   private static final String VERSION = "5018000.0";
   private static final String INFO = "hsmbridge: keys in an emulated AWS CloudHSM";
+
+  static {
+    KeyObjects.use(
+        new KeyObjects.ClassesOfAws(
+            CloudHsmRsaPrivateCrtKey::new,
+            CloudHsmEdDSAPrivateKey::new,
+            CloudHsmEdDSAPublicKey::new,
+            CloudHsmMldsaPrivateKey::new,
+            CloudHsmMldsaPublicKey::new));
+  }
 
   private final transient Connection connection;
   private transient volatile CallbackHandler callbackHandler;
