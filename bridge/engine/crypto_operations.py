@@ -168,7 +168,10 @@ class Crypto(Part):
                     "of it, if the mechanism allows.",
                 )
             counter[0] += 1
-            self._context.session.program.operations += 1
+            program = self._context.session.program
+            program.operations += 1
+            if program.watched:
+                program.count_served(handle)
             if signature is not None:
                 try:
                     result = function(obj.key, parameter, data, signature)

@@ -20,7 +20,13 @@ REPEATS = 20
 """A request becomes a habit when one path has repeated it so often."""
 
 OPERATIONS_PER_REQUEST = 10
-"""A program that does more operations between two requests caches their result."""
+"""A program whose requests have each served more operations than this caches their result."""
+
+SERVED = "served-operations"
+"""The name of the counter of the operations that a habit's requests have served. The report compares the two."""
+
+ANY_KEY = 0
+"""Stands for the key of requests that serve all operations, such as a login."""
 
 SESSION_KEYS = 50
 """One path may have fewer session keys than this at once."""
@@ -28,6 +34,7 @@ SESSION_KEYS = 50
 _MAX_PROGRAMS = 1024
 _MAX_PATHS = 4096
 _MAX_SUBJECTS = 16_384
+_MAX_WATCHED_KEYS = 1024
 
 _Key = TypeVar("_Key")
 _Value = TypeVar("_Value")
@@ -45,23 +52,36 @@ class Request(StrEnum):
 
 
 class Program:
-    """One process that uses a cluster, through any number of sessions."""
+    """One process that uses a cluster, through any number of sessions.
 
-    __slots__ = ("operations",)
+    Attributes:
+        operations: the number of its operations with keys.
+        watched: by key, the :data:`SERVED` counters of the habits that it seems to have. Usually there are none.
+    """
+
+    __slots__ = ("operations", "watched")
 
     def __init__(self) -> None:
         self.operations = 0
+        self.watched: dict[int, dict[tuple[str, str], memoryview]] = {}
+
+    def watch(self, key: int, habit: str, place: str, served: memoryview) -> None:
+        """Count the further operations with a key, or with :data:`ANY_KEY`, for a habit at a place."""
+        if key not in self.watched and len(self.watched) >= _MAX_WATCHED_KEYS:
+            return
+        counters = self.watched.get(key, {})
+        if (habit, place) not in counters and len(counters) < _MAX_WATCHED_KEYS:
+            # A new dictionary, because other threads may be reading the old one.
+            self.watched[key] = {**counters, (habit, place): served}
+
+    def count_served(self, key: int) -> None:
+        """Count an operation for the habits that watch its key."""
+        for watched in (key, ANY_KEY):
+            for served in self.watched.get(watched, {}).values():
+                served[0] += 1
 
 
 _Path = tuple[Program, Request, int]
-
-
-@dataclass(slots=True)
-class _Repeats:
-    """The requests of one path; ``latest`` is the program's number of operations at the last one."""
-
-    latest: int
-    count: int = 0
 
 
 class Programs(Locking):
@@ -69,7 +89,7 @@ class Programs(Locking):
 
     def __init__(self) -> None:
         self._programs = OrderedDict[str, Program]()
-        self._paths = OrderedDict[_Path, _Repeats]()
+        self._repeats = OrderedDict[_Path, int]()
         self._subjects = OrderedDict[tuple[_Path, int], int]()
         renew_locks_in_forks(self)
 
@@ -84,24 +104,20 @@ class Programs(Locking):
             _keep(self._programs, name, program, _MAX_PROGRAMS)
         return program
 
-    def is_habit(self, program: Program, request: Request, subject: int, path: int) -> bool:
-        """Note a request about a subject, such as a key, and return whether the path makes it for each operation.
+    def is_repeated(self, program: Program, request: Request, subject: int, path: int) -> bool:
+        """Note a request about a subject, such as a key, and return whether the path keeps repeating such requests.
 
-        It is a repeat if the path had asked about the subject before an earlier operation, and has done only a few
-        operations since its last request. So neither a list of all keys nor a cache that expires is a habit.
+        It is a repeat if the path had asked about the subject before an earlier operation. So it is none to search each
+        key once, or to ask first for the length of an attribute and then for its value.
         """
         now = program.operations
         whole_path = (program, request, path)
         with self._lock:
-            repeats = self._paths.get(whole_path) or _Repeats(now)
-            asked_at = self._subjects.get((whole_path, subject), now)
-            is_repeat = asked_at < now and now - repeats.latest <= OPERATIONS_PER_REQUEST
-
-            repeats.latest = now
-            repeats.count += is_repeat
-            _keep(self._paths, whole_path, repeats, _MAX_PATHS)
+            is_repeat = self._subjects.get((whole_path, subject), now) < now
+            repeats = self._repeats.get(whole_path, 0) + is_repeat
+            _keep(self._repeats, whole_path, repeats, _MAX_PATHS)
             _keep(self._subjects, (whole_path, subject), now, _MAX_SUBJECTS)
-        return is_repeat and repeats.count >= REPEATS
+        return is_repeat and repeats >= REPEATS
 
 
 def _keep(latest: OrderedDict[_Key, _Value], key: _Key, value: _Value, most: int) -> None:

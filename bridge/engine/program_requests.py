@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from bridge.engine.attributes import ObjectClass
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.habits import SESSION_KEYS, Request
+from bridge.engine.habits import ANY_KEY, SERVED, SESSION_KEYS, Request
 from bridge.engine.operation_flags import operation
 from bridge.engine.session_context import Part
 from bridge.engine.strict_mode import withdraw
@@ -28,9 +29,9 @@ class ProgramRequests(Part):
     def note_request(self, request: Request, subject: int, path: int, place: str) -> None:
         """Note a request of the program, also one that its client answered from a cache, and record a habit.
 
-        ``subject`` is the handle of a session key. For other requests it is equal if they are about the same thing,
-        and 0 if a search found nothing. ``path`` is explained in :mod:`bridge.engine.habits`; with 0, the request is
-        only counted. ``place`` is in the user's program.
+        ``subject`` is the handle of a new session key, or of a key that a search has found. Otherwise it is a number
+        that is no handle, and equal for requests about the same thing. ``path`` is explained in
+        :mod:`bridge.engine.habits`; with 0, the request is only counted. ``place`` is in the user's program.
         """
         context = self._context
         session = context.session
@@ -41,15 +42,26 @@ class ProgramRequests(Part):
             session.program = self._hsm.programs.named(context.rules.program)
             if request is Request.SEARCH:
                 context.count("find")
-        if not subject or not path:
+        if not path:
             return
 
         if request is Request.ABANDONED_KEY:
             session.abandon(subject)
         elif request is Request.SESSION_KEY:
             self._note_session_key(subject, path, place)
-        elif self._hsm.programs.is_habit(session.program, request, subject, path):
-            context.use_addition(_HABITS[request], "", place)
+        elif self._hsm.programs.is_repeated(session.program, request, subject, path):
+            self._note_habit(request, subject, place)
+
+    def _note_habit(self, request: Request, subject: int, place: str) -> None:
+        """Record a habit, and begin to count the operations that its requests serve."""
+        context = self._context
+        habit = _HABITS[request]
+        context.use_addition(habit, "", place)
+
+        found = (context.session.get(subject) or self._hsm.get(subject)) if request is Request.SEARCH else None
+        # Programs often use a public key outside the HSM.
+        key = ANY_KEY if found is None or found.object_class is ObjectClass.PUBLIC_KEY else subject
+        context.session.program.watch(key, habit, place, context.tally.counter(SERVED, habit, place))
 
     def _note_session_key(self, handle: int, path: int, place: str) -> None:
         session = self._context.session

@@ -23,7 +23,7 @@ from bridge.engine.passwords import PasswordHasher
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
 from bridge.engine.settings import ClientSwitches, Settings
 from bridge.engine.storage_interface import Transaction
-from bridge.engine.strict_mode import AVAILABILITY_CHECK, NO_TALLY, Strictness, use_addition
+from bridge.engine.strict_mode import AVAILABILITY_CHECK, COMPLETE, NO_TALLY, Strictness, use_addition
 from bridge.engine.users import Actor, Role
 
 _DATA_ERRORS = frozenset(
@@ -106,7 +106,7 @@ class Context:
 
     def count_login(self) -> None:
         """Count a login, and the additions that were used before it."""
-        self.count("login")
+        self.tally.counter("login", "", COMPLETE)[0] += 1
         for use in self.session.before_login.drain():
             self.tally.counter(*use)[0] += 1
         if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
@@ -117,6 +117,7 @@ class Context:
         self.counter(operation, obj)[0] += 1
         if obj is not None:
             self.session.program.operations += 1
+            self.session.program.count_served(obj.handle)
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
         """Return the counter of an operation with this kind of key, and record the additions that the key needs."""

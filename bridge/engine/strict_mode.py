@@ -70,6 +70,9 @@ NO_TALLY = Tally()
 AVAILABILITY_CHECK = "availability-check"
 """The name of the counter of token keys that were created or found while the key availability check was on."""
 
+COMPLETE = "complete"
+"""The place of logins that are counted since version 0.4.0: the engine records all that a program does after them."""
+
 
 def withdraw(counter: memoryview) -> None:
     """Take one use off a counter, unless it has been cleared since."""

@@ -173,7 +173,7 @@ class ObjectCalls(KeyCalls):
             self._use_certificates("read")
         if self._session.logged_in and not certificates.is_certificate(wanted):
             keys = self._find_keys(wanted)
-            self._note(Request.SEARCH, hash(tuple(keys)) if keys else 0, "C_FindObjectsInit")
+            self._note(Request.SEARCH, max(keys, default=-abs(hash(repr(template)))), "C_FindObjectsInit")
             self._keys.handles.update(keys)
             found += keys
         state.found = found

@@ -77,6 +77,7 @@ class Application(ObjectCalls, Operations):
         except UnicodeDecodeError:
             user = ""
         if self._session.logged_in:
+            self._note(Request.LOGIN, hash(user), "C_Login")
             raise HsmError(ReturnCode.USER_ALREADY_LOGGED_IN, "A user is logged in to this slot already.")
         if not colon or not user:
             raise HsmError(ReturnCode.PIN_INCORRECT, "The PIN is user:password, of a crypto user.")

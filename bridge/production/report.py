@@ -12,12 +12,13 @@ from bridge.engine.additions.table import ADDITIONS, DEPRECATED, FORBIDDEN, need
 from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.strict_mode import AVAILABILITY_CHECK
-from bridge.production.sizing import SOURCE, Size, size_for
-from bridge.production.twin_cluster import TWIN, Production, judged_against_twin, production_of
+from bridge.production.settled_uses import settled_uses
+from bridge.production.sizing import SOURCE, Size, is_sized, size_for
+from bridge.production.twin_cluster import TWIN, Production, production_of
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import SERVICE, clusters_in
 from bridge.store.retired_uses import retired_folders
-from bridge.store.use_counts import Use, read_uses
+from bridge.store.use_counts import Use
 
 __all__ = ["Report", "Use", "collect", "folders_of", "report_of"]
 
@@ -61,7 +62,7 @@ def collect(home: Path) -> Counter[Use]:
     uses = Counter[Use]()
     with translate_errors(home):
         for folder in folders_of(home):
-            uses += judged_against_twin(folder, read_uses(folder))
+            uses += settled_uses(folder)
     return uses
 
 
@@ -75,24 +76,24 @@ def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
     hsm_type = twin.hsm_type if twin else tested_type
     searches = _searches_per_request(uses)
     sizes = {use: size for use in uses if rate and (size := size_for(use, hsm_type, rate, searches))}
-    hsms = max((size.hsms for size in sizes.values()), default=None)
+    largest = max(sizes.values(), key=lambda size: size.hsms, default=None)
+    fewest = min(MIN_KEY_COPIES, production_hsms or MIN_KEY_COPIES)
 
-    findings = list(uses)
-    if hsms is not None and hsms > (production_hsms or MAX_HSMS):
-        findings.append(Use("too-few-hsms"))
-    sections = _sections(findings)
+    sections = _sections(list(uses))
+    if largest is not None and largest.hsms > (production_hsms or MAX_HSMS):
+        sections["limits"].append({**_finding("too-few-hsms", []), "evidence": largest.evidence.value})
 
     return {
-        "verdict": _verdict(sections, findings),
+        "verdict": _verdict(sections, list(uses)),
         **sections,
         "hsm-type": HsmType.HSM2M_MEDIUM.value if any(map(needs_hsm2m, used)) else "any",
         "mode": "NON_FIPS" if any(map(needs_non_fips, used)) else "any",
         "deprecated": [{**_finding(name, []), "what": what} for name, what in DEPRECATED.items() if name in used],
-        "operations": _operations(uses, sizes),
+        "operations": _operations(uses, sizes, fewest),
         "rate": rate,
         "searches-per-request": searches,
-        "hsms": hsms and max(hsms, MIN_KEY_COPIES),
-        "advised-hsms": _advised_hsms(hsms, checks_availability=AVAILABILITY_CHECK in used),
+        "hsms": max(largest.hsms, fewest) if largest else None,
+        "advised-hsms": _advised_hsms(largest, checks_availability=AVAILABILITY_CHECK in used),
         "production-hsms": production_hsms,
     }
 
@@ -148,16 +149,17 @@ def _smallest_twin(uses: Mapping[Use, int]) -> Production | None:
     return min(twins, key=lambda twin: twin.hsms or MAX_HSMS, default=None)
 
 
-def _searches_per_request(uses: Mapping[Use, int]) -> int:
+def _searches_per_request(uses: Mapping[Use, int]) -> float:
     """Return the searches that come with each operation; those of a program without the habit are its start-up."""
     if not any(use.name == "search-for-each-operation" for use in uses):
         return 0
     searches = sum(count for use, count in uses.items() if use.name == "find")
-    operations = sum(count for use, count in uses.items() if use.name in _WITH_KEYS)
-    return max(1, round(searches / max(1, operations)))
+    operations = sum(count for use, count in uses.items() if is_sized(use))
+    operations = operations or sum(count for use, count in uses.items() if use.name in _WITH_KEYS)
+    return round(searches / max(1, operations), 1)
 
 
-def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size]) -> list[Report]:
+def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size], fewest: int) -> list[Report]:
     """Return the operations, the most frequent first, with the HSMs that the rate takes if each request does one."""
     operations = []
     for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0])):
@@ -165,12 +167,12 @@ def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size]) -> list[Repo
             continue
         operation: Report = {"operation": use.name, "key": use.detail, "count": count}
         if size := sizes.get(use):
-            operation |= {"hsms": max(size.hsms, MIN_KEY_COPIES), "evidence": size.evidence.value, "source": SOURCE}
+            operation |= {"hsms": max(size.hsms, fewest), "evidence": size.evidence.value, "source": SOURCE}
         operations.append(operation)
     return operations
 
 
-def _advised_hsms(for_rate: int | None, *, checks_availability: bool) -> int | None:
+def _advised_hsms(for_rate: Size | None, *, checks_availability: bool) -> int | None:
     """Return the HSMs with which a program goes on while AWS replaces one; None if nothing depends on their number."""
-    needed = max(for_rate or 0, MIN_KEY_COPIES if checks_availability else 0)
+    needed = max(for_rate.hsms if for_rate else 0, MIN_KEY_COPIES if checks_availability else 0)
     return needed + 1 if needed else None

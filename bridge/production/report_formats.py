@@ -115,7 +115,7 @@ def _size_advice(report: Report) -> str:
     if report["hsms"] is None:
         return _rate_sentence(report)
     searches = report["searches-per-request"]
-    work = f"and searches {searches} time{'s' * (searches > 1)}" if searches else "once"
+    work = f"once, with {searches:g} searches on average" if searches else "once"
     return (
         f"{_rate_sentence(report)} This assumes that each request does the slowest of these {work}. AWS publishes the "
         f"speed of signatures with RSA 2048, secp256r1 and ML-DSA-44 only, and longer keys take more HSMs: {SOURCE}"
@@ -131,7 +131,9 @@ def _rate_sentence(report: Report) -> str:
 
 
 def _number_of_hsms(hsms: int) -> str:
-    return f"more than {MAX_HSMS} HSMs" if hsms > MAX_HSMS else f"{hsms} HSMs"
+    if hsms > MAX_HSMS:
+        return f"more than {MAX_HSMS} HSMs"
+    return "1 HSM" if hsms == 1 else f"{hsms} HSMs"
 
 
 def _first_few(words: Sequence[str], most: int = _MAX_SHOWN) -> str:

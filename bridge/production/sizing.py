@@ -57,7 +57,12 @@ class Size(NamedTuple):
     evidence: Evidence
 
 
-def size_for(use: Use, hsm_type: HsmType, rate: int, searches: int) -> Size | None:
+def is_sized(use: Use) -> bool:
+    """Return whether an operation uses a kind of private key whose speed AWS publishes."""
+    return use.name in _WITH_PRIVATE_KEYS and use.detail.partition(" ")[0] in _SPEEDS[HsmType.HSM2M_MEDIUM]
+
+
+def size_for(use: Use, hsm_type: HsmType, rate: int, searches: float) -> Size | None:
     """Return the size for requests that each do an operation once; None if AWS publishes no speed of its kind.
 
     Each request also makes ``searches`` searches. Every HSM serves each of them, and AWS does not say how quickly.
@@ -68,7 +73,7 @@ def size_for(use: Use, hsm_type: HsmType, rate: int, searches: int) -> Size | No
         return Size(NO_CLUSTER_IS_ENOUGH, Evidence.INFERRED) if use.name == "find" else None
 
     speeds = _SPEEDS[hsm_type].get(use.detail.partition(" ")[0])
-    if speeds is None or use.name not in _WITH_PRIVATE_KEYS:
+    if speeds is None or not is_sized(use):
         return None
 
     hsms = _hsms(speeds, rate / free)

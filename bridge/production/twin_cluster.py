@@ -47,9 +47,12 @@ def write_production(home: Path, production: Production) -> None:
     replace_file(home / TWIN, f"{production}\n".encode())
 
 
-def judged_against_twin(home: Path, uses: Mapping[Use, int]) -> Counter[Use]:
-    """Return a home's uses; for a twin that was used, also its cluster and what that would refuse. Raises OSError."""
-    judged = Counter(uses)
+def judged_by_twin(home: Path, uses: Mapping[Use, int]) -> Counter[Use]:
+    """Return a twin's cluster as a use, and what it would refuse; nothing for another or an unused home.
+
+    Raises OSError.
+    """
+    judged = Counter[Use]()
     file = home / TWIN
     production = production_of(file.read_text("ascii", "replace")) if uses and file.is_file() else None
     if production is None:

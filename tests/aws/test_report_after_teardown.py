@@ -7,7 +7,9 @@ from cli.command import answer, run
 
 from aws.customer import Customer
 from bridge.aws.cloudhsm import Homes
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.production.report import Use, collect
+from bridge.production.twin_cluster import Production, write_production
 from bridge.store.retired_uses import KEPT_APART
 from bridge.store.use_counts import Uses
 
@@ -46,6 +48,15 @@ def test_findings_survive_hsm_and_cluster_until_they_are_cleared(customer):
 
     assert run(customer.folder, {}, "report", "--clear").exit_code == 0
     assert collect(customer.folder) == {}
+
+
+def test_a_deleted_twin_is_still_judged_against_production(customer):
+    cluster = customer.active_cluster()
+    write_production(customer.home(cluster), Production(HsmType.HSM2M_MEDIUM, Mode.FIPS, 2))
+    record(customer.home(cluster), Use("fips-ed25519"))
+
+    delete_last_hsm(customer, cluster)
+    assert refused_rows(customer) == ["unlike-the-twin"]
 
 
 def test_counts_add_up_over_the_restored_hsms_of_a_cluster(customer):

@@ -9,6 +9,7 @@ from conftest import log_in
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
 from bridge.engine.habits import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
+from bridge.production.report import collect
 from bridge.store.use_counts import Use, clear_uses, read_uses
 from engine.keys import new_aes, refused
 
@@ -28,12 +29,12 @@ def client(cluster, program="one"):
 
 
 def is_habit(requests, operations=1):
-    """Return whether pairs of a subject and a path are a habit, if each is followed by some operations."""
+    """Return whether pairs of a subject and a path are repeated, if each is followed by some operations."""
     programs = Programs()
     program = Program()
     found = False
     for subject, path in requests:
-        found |= programs.is_habit(program, Request.SEARCH, subject, path)
+        found |= programs.is_repeated(program, Request.SEARCH, subject, path)
         program.operations += operations
     return found
 
@@ -52,11 +53,8 @@ def test_each_key_and_each_path_may_ask_once():
     assert not is_habit((1, path) for path in range(1000))
 
 
-@pytest.mark.parametrize(
-    ("operations", "expected"), [(0, False), (OPERATIONS_PER_REQUEST, True), (OPERATIONS_PER_REQUEST + 1, False)]
-)
-def test_a_habit_has_a_few_operations_between_its_requests(operations, expected):
-    assert is_habit([(1, PATH)] * 100, operations) is expected
+def test_requests_without_an_operation_between_them_are_no_habit():
+    assert not is_habit([(1, PATH)] * 100, operations=0)
 
 
 def test_memory_stops_growing():
@@ -64,7 +62,7 @@ def test_memory_stops_growing():
 
     def ask(numbers):
         for number in numbers:
-            programs.is_habit(programs.named(str(number // 10)), Request.SEARCH, number, number)
+            programs.is_repeated(programs.named(str(number // 10)), Request.SEARCH, number, number)
         return tracemalloc.get_traced_memory()[0]
 
     tracemalloc.start()
@@ -79,6 +77,32 @@ def test_memory_stops_growing():
 def search_and_use(session, key):
     session.note_request(Request.SEARCH, key, PATH, "here")
     session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+
+
+@pytest.mark.parametrize(
+    ("own", "other", "expected"),
+    [(OPERATIONS_PER_REQUEST, 0, True), (OPERATIONS_PER_REQUEST + 1, 0, False), (1, 30, True), (0, 30, True)],
+)
+def test_a_search_is_a_habit_if_it_serves_few_operations_with_its_key(cluster, own, other, expected):
+    session = client(cluster)
+    keys = [new_aes(session)] * own + [new_aes(session)] * other
+    found = keys[0] if own else new_aes(session)
+    for _ in range(2 * REPEATS):
+        session.note_request(Request.SEARCH, found, PATH, "here")
+        for key in keys:
+            session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+    assert (SEARCHES in collect(cluster.home)) is expected
+
+
+def test_many_threads_that_each_keep_their_key_have_no_habit(cluster):
+    session = client(cluster)
+    key = new_aes(session)
+    for _ in range(32):
+        search_and_use(session, key)
+    assert SEARCHES in collect(cluster.home)
+    for _ in range(32 * OPERATIONS_PER_REQUEST):
+        session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+    assert SEARCHES not in collect(cluster.home)
 
 
 def test_the_sessions_of_one_program_share_its_habits(cluster):

@@ -1,10 +1,12 @@
 """The habits of C programs, and programs that look like them."""
 
 import pytest
+from engine.keys import refused
 
-from bridge.engine import Attribute, MechanismType
+from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.additions.table import DOORS
 from bridge.engine.habits import REPEATS, SESSION_KEYS
+from bridge.production.report import collect
 from bridge.store.use_counts import Use, clear_uses, read_uses
 from pkcs11.conftest import PIN
 
@@ -17,7 +19,7 @@ REQUESTS = range(REPEATS + 1)
 def habits(module):
     """Return the habits that were recorded since the test began, each with the function that it names."""
     clear_uses(module.daemon.home)
-    return lambda: {use.name: use.place.split()[0] for use in read_uses(module.daemon.home) if use.name in HABITS}
+    return lambda: {use.name: use.place.split()[0] for use in collect(module.daemon.home) if use.name in HABITS}
 
 
 def new_key(program, label=b""):
@@ -62,6 +64,15 @@ def test_a_login_for_each_operation(start, habits):
         new_key(program)
         program.logout()
         program.login(PIN)
+    assert habits() == {"login-for-each-operation": "C_Login"}
+
+
+def test_a_login_that_is_repeated_while_the_program_is_logged_in(start, habits):
+    program = start()
+    for _ in REQUESTS:
+        new_key(program)
+        with refused(ReturnCode.USER_ALREADY_LOGGED_IN):
+            program.login(PIN)
     assert habits() == {"login-for-each-operation": "C_Login"}
 
 

@@ -2,6 +2,7 @@
 
 import json
 import re
+from contextlib import closing
 
 import pytest
 from cli.command import ADMIN, ALICE, answer, run
@@ -11,6 +12,8 @@ from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, A
 from bridge.engine.strict_mode import AVAILABILITY_CHECK
 from bridge.production.report import Use, report_of
 from bridge.production.report_formats import lines
+from bridge.production.settled_uses import record_twin
+from bridge.store.use_counts import Uses
 
 RSA = Use("sign", "RSA 2048")
 SEARCHES = {Use("search-for-each-operation"): 1, Use("find"): 300}
@@ -40,7 +43,9 @@ def test_a_rate_passes_only_if_productions_hsms_can_serve_it(tmp_path, hsms, mos
     home = twin(tmp_path, "--hsms", "1", hsms=hsms)
     run(home, {}, "report", "--clear")
     generate_and_sign(home)
-    assert report(home, "--rate", str(most))["verdict"] == "passes"
+    enough = report(home, "--rate", str(most))
+    assert enough["verdict"] == "passes"
+    assert enough["hsms"] == hsms
 
     above = report(home, "--rate", str(most + 1))
     assert above["verdict"] == "may-fail"
@@ -60,6 +65,22 @@ def test_an_option_does_not_change_the_mode_of_production(tmp_path, mode, verdic
     found = report(home)
     assert found["verdict"] == verdict
     assert [each["details"] for each in found["refused"]] == [["fips-ed25519"]] * (mode == "FIPS")
+
+
+def test_the_judgement_of_a_twin_outlasts_its_file(tmp_path):
+    home = twin(tmp_path, "--mode", "non-fips")
+    generate_and_sign(home, "ed25519", ("ed25519",))
+    before = report(home)
+    record_twin(home)
+    (home / "twin").unlink()
+    assert report(home) == before
+
+
+def test_a_run_of_an_older_engine_cannot_be_judged(home):
+    generate_and_sign(home)
+    with closing(Uses(home)) as uses:
+        uses.counter("login")[0] += 1
+    assert [each["row"] for each in report(home)["not-recorded"]] == ["older-daemon"]
 
 
 def test_a_damaged_note_of_the_twin_is_ignored(tmp_path):

@@ -71,8 +71,8 @@ def test_public_key_has_an_alias(account):
     assert abs(store.getCreationDate("a public key").getTime() / 1000 - time.time()) < 60
     for kind in ("PrivateKeyEntry", "SecretKeyEntry", "TrustedCertificateEntry"):
         assert not store.entryInstanceOf("a public key", entry_class(kind))
-    with refused(KEYSTORE_ERROR, "never destroys HSM keys"):
-        store.deleteEntry("a public key")
+    store.deleteEntry("a public key")
+    assert store.containsAlias("a public key")
 
 
 def test_certificate_keeps_an_alias_that_a_public_key_has_too(account, store):

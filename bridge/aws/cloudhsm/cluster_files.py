@@ -17,6 +17,7 @@ from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.cluster_membership import Membership, Power
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.production.settled_uses import record_twin
 from bridge.store import Passphrase, create_unactivated_home, master_key, passphrase_from_environment
 from bridge.store.audit_log_reader import copy_audit
 from bridge.store.backup_file_format import Backup, seal, unseal
@@ -116,6 +117,7 @@ class Homes:
             raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{folder} holds other clusters too: remove it yourself.")
         with translate_errors(folder):
             if folder.exists():
+                record_twin(folder)
                 retire_uses(folder)
                 draft = draft_of(folder)
                 folder.rename(draft)

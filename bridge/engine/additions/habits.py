@@ -5,7 +5,6 @@ from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
 
 _BEST_PRACTICES = guide("bp-application-integration")
-_KNOWN_ISSUES = guide("ki-jce-sdk")
 
 ROWS = (
     Addition(
@@ -48,10 +47,10 @@ ROWS = (
         name="session-keys-never-destroyed",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
-        use="keeps making session keys, and does not destroy them",
+        use="makes many session keys at one place, and does not destroy them",
         at_aws="they fill the HSM, which then refuses all new keys",
         remedy="Call `destroy` or `C_DestroyObject` after the last use, for both halves of a pair",
-        source=_KNOWN_ISSUES,
+        source=guide("bp-hsm-key-management"),
     ),
     Addition(
         name="gcm-iv-not-read",
@@ -76,9 +75,9 @@ ROWS = (
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
         use="loses data, because the JDK's `CipherOutputStream.close` hides that the HSM refused it",
-        at_aws="AES-GCM takes at most 16,000 bytes",
-        remedy="Encrypt pieces with `doFinal`, each with its own IV, or use AES-CBC",
-        source=_KNOWN_ISSUES,
+        at_aws="AES-GCM takes at most 16,000 bytes; RSA, and modes without padding, have the limits of any provider",
+        remedy="Encrypt pieces with `doFinal`, each with its own IV, or use `AES/CBC/PKCS5Padding`",
+        source=guide("ki-jce-sdk"),
         code=ReturnCode.FUNCTION_FAILED,
     ),
 )

@@ -35,8 +35,8 @@ ROWS = (
         name="older-daemon",
         effect=Effect.HIDE,
         evidence=Evidence.UNKNOWN,
-        use="may have used an older daemon of hsmbridge, which does not record all that it does",
+        use="may have used an older daemon or command of hsmbridge, which does not record all that it does",
         at_aws="it may refuse what was not recorded",
-        remedy="Run `hsmbridge serve --stop` or `hsmbridge aws --stop`, then `hsmbridge report --clear`",
+        remedy="Stop it with `hsmbridge serve --stop` or `hsmbridge aws --stop`, and run `hsmbridge report --clear`",
     ),
 )

@@ -73,6 +73,12 @@ public final class Habits {
     }
   }
 
+  void searchesInVainEachTime() throws Exception {
+    for (int request = 0; request < REQUESTS && keys(provider).getKey("next", null) == null; request++) {
+      use(key);
+    }
+  }
+
   void searchesEachKeyOnce() throws Exception {
     for (int number = 0; number < REQUESTS; number++) {
       SecretKey made = newKey("next", false);
@@ -140,6 +146,13 @@ public final class Habits {
     gcm(new GCMParameterSpec(128, new byte[12])).doFinal();
   }
 
+  void keepsItsOwnIvInOnePlace() throws Exception {
+    for (int request = 0; request < 300; request++) {
+      readsTheIvBack();
+    }
+    keepsItsOwnIv();
+  }
+
   void readsTheIvTooEarly() throws Exception {
     Cipher cipher = gcm(null);
     cipher.getIV();
@@ -175,6 +188,14 @@ public final class Habits {
 
   void streamsTooMuch() throws Exception {
     stream(16_001);
+  }
+
+  void streamsHalfABlock() throws Exception {
+    Cipher cipher = Cipher.getInstance("AES/ECB/NoPadding", provider);
+    cipher.init(Cipher.ENCRYPT_MODE, key);
+    try (OutputStream out = new CipherOutputStream(OutputStream.nullOutputStream(), cipher)) {
+      out.write(new byte[40]);
+    }
   }
 
   void streamsWhatFits() throws Exception {

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The place from which the program has called the provider, and the calls that led there. */
@@ -53,6 +54,16 @@ final class CallSite {
   /** Returns the call site of the current thread. */
   static CallSite current() {
     return new CallSite(WALKER.walk(Stream::toList));
+  }
+
+  /** Names the program's two nearest calls, in a fraction of the time that all calls take. */
+  static String nearestCall() {
+    return WALKER.walk(
+        all ->
+            all.filter(CallSite::isOfProgram)
+                .limit(2)
+                .map(frame -> methodOf(frame) + "@" + frame.getByteCodeIndex())
+                .collect(Collectors.joining(" ")));
   }
 
   /** Returns the program's frames from the nearest one up to a framework, which calls it by reflection. */

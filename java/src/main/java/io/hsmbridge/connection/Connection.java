@@ -309,9 +309,11 @@ public final class Connection {
       credentials.passTo(engine()::login);
       explicitLogin = true;
       join(credentials.user());
-      habits.loggedIn(credentials.user());
     } catch (HsmException e) {
       throw ExceptionMapping.login(e);
+    } finally {
+      // Also a login that the program repeats while it is logged in.
+      habits.loggedIn(credentials.user());
     }
   }
 

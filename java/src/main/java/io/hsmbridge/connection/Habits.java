@@ -5,7 +5,8 @@ import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
@@ -14,16 +15,18 @@ import java.util.function.Consumer;
  */
 public final class Habits {
 
-  /** Finding the place takes as long as an encryption. So after this many, only one in this many IVs is watched. */
-  private static final int WATCHED_IVS = 256;
+  private static final int MAX_CAREFUL_CALLERS = 1024;
 
-  /** The subject of requests that are about no particular key or user. */
-  private static final long ALWAYS_THE_SAME = 1;
+  /** Subjects from this one up are no handles. It stands for requests about no particular key or user. */
+  private static final long NO_KEY = 1L << 62;
 
   private static final String IV_NOT_READ = "gcm-iv-not-read";
 
   private final Connection connection;
-  private final AtomicLong ivs = new AtomicLong();
+
+  /** The calls that have read the IV back. They are no longer watched, which would triple their time. */
+  private final Set<String> carefulCallers = ConcurrentHashMap.newKeySet();
+
   private volatile boolean isOlderDaemon;
 
   Habits(Connection connection) {
@@ -32,7 +35,7 @@ public final class Habits {
 
   /** Notes that the program has created a provider. */
   public void connected() {
-    note("connection", ALWAYS_THE_SAME);
+    note("connection", NO_KEY);
   }
 
   void loggedIn(String user) {
@@ -40,13 +43,14 @@ public final class Habits {
   }
 
   /** Notes a search with the handles that it found, whether the HSM or a cache has answered it. */
-  public void searched(long[] found) {
-    note("search", found.length == 0 ? 0 : subject(Arrays.hashCode(found)));
+  public void searched(Object query, long[] found) {
+    // Of a pair, the private key has the higher handle.
+    note("search", Arrays.stream(found).max().orElseGet(() -> subject(String.valueOf(query).hashCode())));
   }
 
   /** Notes a search for all keys. */
   public void listed() {
-    note("search", ALWAYS_THE_SAME);
+    note("search", NO_KEY);
   }
 
   /** Notes a read of a key's secret value, the only attribute that a key object does not hold. */
@@ -64,13 +68,19 @@ public final class Habits {
    * wait. Returns the action that withdraws it, for when the program reads the IV; null if this IV is not watched.
    */
   public Runnable encryptedWithOtherIv() {
-    long number = ivs.getAndIncrement();
-    if (number >= WATCHED_IVS && number % WATCHED_IVS != 0) {
+    String caller = CallSite.nearestCall();
+    if (carefulCallers.contains(caller)) {
       return null;
     }
+
     String place = CallSite.current().place();
     tell(engine -> engine.useAddition(IV_NOT_READ, "", place));
-    return () -> tell(engine -> engine.withdrawAddition(IV_NOT_READ, "", place));
+    return () -> {
+      tell(engine -> engine.withdrawAddition(IV_NOT_READ, "", place));
+      if (carefulCallers.size() < MAX_CAREFUL_CALLERS) {
+        carefulCallers.add(caller);
+      }
+    };
   }
 
   private void note(String request, long subject) {
@@ -93,8 +103,7 @@ public final class Habits {
     }
   }
 
-  /** Returns a subject that is not 0. */
   private static long subject(int hash) {
-    return Integer.toUnsignedLong(hash) + 1;
+    return NO_KEY + Integer.toUnsignedLong(hash);
   }
 }

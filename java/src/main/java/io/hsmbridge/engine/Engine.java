@@ -265,7 +265,7 @@ public abstract class Engine {
    * Notes a request of the program, so that the engine can find its habits.
    *
    * @param request {@code connection}, {@code login}, {@code search}, {@code attributes} or {@code session-key}
-   * @param subject the handle of a session key; else equal for requests about the same thing, and 0 if none was found
+   * @param subject the handle of a new session key or of a key that was found; else equal for equal requests
    * @param path equal for requests to which the same calls have led; with 0, the request is only counted
    */
   public void noteRequest(String request, long subject, long path, String callSite) {

@@ -32,7 +32,7 @@ public final class AttributeSearch {
   public Key getKey(KeySpec spec) throws InvalidKeySpecException, UnrecoverableKeyException {
     if (spec instanceof KeyReferenceSpec reference) {
       try {
-        return keysOf(reference.getKeyReference()).stream().findFirst().orElse(null);
+        return keysOf(reference.getKeyReference(), reference.getKeyReference()).stream().findFirst().orElse(null);
       } catch (HsmException e) {
         throw ExceptionMapping.unchecked(e);
       }
@@ -56,7 +56,7 @@ public final class AttributeSearch {
       connection.useAddition("extra-members", "KeyType.EC_EDWARDS");
     }
     try {
-      return keysOf(find(AttributeTemplates.forSearch(attributes)));
+      return keysOf(attributes, find(AttributeTemplates.forSearch(attributes)));
     } catch (HsmException e) {
       RuntimeException refusal = ExceptionMapping.unchecked(e);
       if (refusal instanceof AttributeException) {
@@ -78,9 +78,9 @@ public final class AttributeSearch {
     return LongStream.concat(LongStream.of(found), LongStream.of(connection.engine().find(edwards))).sorted().toArray();
   }
 
-  private List<Key> keysOf(long... handles) {
+  private List<Key> keysOf(Object query, long... handles) {
     List<KeyStoreEntry> entries = KeyStoreEntry.readExisting(connection.engine(), handles);
-    connection.habits().searched(entries.stream().mapToLong(KeyStoreEntry::handle).toArray());
+    connection.habits().searched(query, entries.stream().mapToLong(KeyStoreEntry::handle).toArray());
     return entries.stream().map(entry -> (Key) entry.key(connection)).toList();
   }
 }

@@ -1,10 +1,13 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.ReturnCodes;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import javax.crypto.BadPaddingException;
+import javax.crypto.CipherOutputStream;
 import javax.crypto.CipherSpi;
 import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.ShortBufferException;
@@ -15,10 +18,12 @@ abstract class DataCipher extends CipherSpi {
   /** Null in the modes that wrap and unwrap keys. */
   CipherInput input;
 
+  final Connection connection;
   final OwnThread ownThread;
 
-  DataCipher(OwnThread ownThread) {
-    this.ownThread = ownThread;
+  DataCipher(Connection connection) {
+    this.connection = connection;
+    this.ownThread = new OwnThread(connection, "Cipher");
   }
 
   /** Drops collected data. */
@@ -118,10 +123,25 @@ abstract class DataCipher extends CipherSpi {
       return input.finish(data, offset, length);
     } catch (HsmException e) {
       restart();
+      if (e.code() == ReturnCodes.DATA_LEN_RANGE) {
+        reportIfSwallowed();
+      }
       throw ExceptionMapping.cipher(e);
-    } catch (IllegalBlockSizeException | IllegalStateException e) {
+    } catch (IllegalBlockSizeException e) {
+      restart();
+      reportIfSwallowed();
+      throw e;
+    } catch (IllegalStateException e) {
       restart();
       throw e;
+    }
+  }
+
+  /** Reports data of a wrong length if the program will not hear of it, because a stream of the JDK is closing. */
+  private void reportIfSwallowed() {
+    String stream = CipherOutputStream.class.getName();
+    if (StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(stream)))) {
+      connection.useAddition("swallowed-refusal", "");
     }
   }
 

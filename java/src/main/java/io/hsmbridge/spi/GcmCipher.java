@@ -3,7 +3,6 @@ package io.hsmbridge.spi;
 import static io.hsmbridge.engine.Mechanisms.AES_GCM;
 import static io.hsmbridge.engine.Mechanisms.CLOUDHSM_AES_GCM;
 import static io.hsmbridge.engine.ReturnCodes.AEAD_DECRYPT_FAILED;
-import static io.hsmbridge.engine.ReturnCodes.DATA_LEN_RANGE;
 import static io.hsmbridge.engine.ReturnCodes.ENCRYPTED_DATA_LEN_RANGE;
 
 import io.hsmbridge.connection.Connection;
@@ -15,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Arrays;
-import javax.crypto.CipherOutputStream;
 import javax.crypto.spec.GCMParameterSpec;
 
 /**
@@ -80,7 +78,7 @@ final class GcmCipher extends HsmCipher {
   CipherInput newInput() {
     data =
         isEncrypting()
-            ? new SinglePartInput(plain -> stripIv(applyOrReport(plain)), size -> size + TAG_SIZE)
+            ? new SinglePartInput(plain -> stripIv(apply(plain)), size -> size + TAG_SIZE)
             : new SinglePartInput(this::decrypt, size -> Math.max(0, size - TAG_SIZE));
     return data;
   }
@@ -88,30 +86,13 @@ final class GcmCipher extends HsmCipher {
   /** Reports data that is too short for a tag as a wrong tag, as SunJCE does. */
   private byte[] decrypt(byte[] sealed) {
     try {
-      return applyOrReport(sealed);
+      return apply(sealed);
     } catch (HsmException e) {
       if (e.code() == ENCRYPTED_DATA_LEN_RANGE) {
         throw new HsmException(AEAD_DECRYPT_FAILED, e.getMessage());
       }
       throw e;
     }
-  }
-
-  /** Reports data that is too long if the program will not hear of it. SunJCE has no such limit. */
-  private byte[] applyOrReport(byte[] input) {
-    try {
-      return apply(input);
-    } catch (HsmException e) {
-      if (e.code() == DATA_LEN_RANGE && isClosingStream()) {
-        connection.useAddition("swallowed-refusal", "");
-      }
-      throw e;
-    }
-  }
-
-  private static boolean isClosingStream() {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(CipherOutputStream.class.getName())));
   }
 
   @Override

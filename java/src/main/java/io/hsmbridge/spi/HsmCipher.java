@@ -42,7 +42,6 @@ import javax.crypto.spec.IvParameterSpec;
 /** The common part of all ciphers: modes, parameters and keys, wrapping and unwrapping. */
 abstract class HsmCipher extends DataCipher {
 
-  final Connection connection;
   final Transformation transformation;
 
   /** Null if the cipher has none, or the HSM has not generated it yet. */
@@ -60,8 +59,7 @@ abstract class HsmCipher extends DataCipher {
   private Map<String, Object> unwrapTemplate;
 
   HsmCipher(Connection connection, Transformation transformation) {
-    super(new OwnThread(connection, "Cipher"));
-    this.connection = connection;
+    super(connection);
     this.transformation = transformation;
   }
 

@@ -44,10 +44,12 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
   private final Connection connection;
   private final KeyEncoder encoder;
+  private final OwnThread ownThread;
 
   HsmKeyFactory(Connection connection, KeyEncoder encoder) {
     this.connection = connection;
     this.encoder = encoder;
+    this.ownThread = new OwnThread(connection, "KeyFactory");
   }
 
   @Override
@@ -149,6 +151,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
   private HsmKey importKey(KeySpec spec, long keyClass, long keyType, String name, byte[] encoded)
       throws InvalidKeySpecException {
+    ownThread.finishes();
     try {
       KeyAttributesMap attributes = spec instanceof KeyAttributesMap map ? map : null;
       Map<String, Object> template = AttributeTemplates.forImport(attributes, keyClass, keyType);

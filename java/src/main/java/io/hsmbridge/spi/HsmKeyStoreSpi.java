@@ -265,7 +265,8 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public void engineDeleteEntry(String alias) throws KeyStoreException {
-    List<KeyStoreEntry> found = keysOfEntry(alias);
+    // A public key stays without a refusal: nobody has seen AWS refuse that.
+    List<KeyStoreEntry> found = find(alias);
     List<Certificate> inFile = certificates.chain(alias);
     boolean certificateOfNoKey = !inFile.isEmpty() && found.stream().noneMatch(key -> key.isCertifiedBy(inFile));
     if (!found.isEmpty() && !certificateOfNoKey) {
@@ -289,7 +290,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     List<KeyStoreEntry> found = withLabel(alias);
     // KeyStoreWithAttributes asks for the empty alias, to learn whether the keystore is loaded.
     if (!alias.isEmpty()) {
-      connection.habits().searched(found.stream().mapToLong(KeyStoreEntry::handle).toArray());
+      connection.habits().searched(alias, found.stream().mapToLong(KeyStoreEntry::handle).toArray());
     }
     return found;
   }

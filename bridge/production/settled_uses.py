@@ -1,0 +1,44 @@
+"""Settle what a folder's counts mean, where that shows only when a run is over."""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import closing
+from pathlib import Path
+
+from bridge.engine.habits import OPERATIONS_PER_REQUEST, SERVED
+from bridge.engine.strict_mode import COMPLETE
+from bridge.production.twin_cluster import judged_by_twin
+from bridge.store.use_counts import Use, Uses, read_uses
+
+
+def settled_uses(folder: Path) -> Counter[Use]:
+    """Return a folder's uses as the report takes them; raises OSError."""
+    uses = read_uses(folder)
+    _drop_cached_requests(uses)
+    _notice_older_writers(uses)
+    return uses + judged_by_twin(folder, uses)
+
+
+def record_twin(folder: Path) -> None:
+    """Add what a twin's cluster decides to its counts, which outlast the folder; raises OSError."""
+    judged = judged_by_twin(folder, read_uses(folder))
+    with closing(Uses(folder)) as uses:
+        for use, count in judged.items():
+            uses.counter(*use)[0] += count
+
+
+def _drop_cached_requests(uses: Counter[Use]) -> None:
+    """Drop the habits whose requests have each served many operations, as when each of many threads caches a key."""
+    for served in [use for use in uses if use.name == SERVED]:
+        habit = Use(served.detail, "", served.place)
+        if uses.pop(served) > OPERATIONS_PER_REQUEST * uses[habit]:
+            uses.pop(habit, None)
+
+
+def _notice_older_writers(uses: Counter[Use]) -> None:
+    """Find the logins that an older engine has counted, which did not record all that followed."""
+    if Use("login") in uses:
+        uses[Use("older-daemon")] += 1
+    if logins := uses.pop(Use("login", "", COMPLETE), 0):
+        uses[Use("login")] += logins
