@@ -96,6 +96,22 @@ public final class Habits {
     }
   }
 
+  void readsThePublicKeyEachTime() throws Exception {
+    KeyPair pair = KeyPairGenerator.getInstance("EC", provider).generateKeyPair();
+    for (int request = 0; request < REQUESTS; request++) {
+      pair.getPublic().getEncoded();
+      use(key);
+    }
+  }
+
+  void letsTheJdkReadThePublicKey() throws Exception {
+    KeyPair pair = KeyPairGenerator.getInstance("EC", provider).generateKeyPair();
+    for (int request = 0; request < REQUESTS; request++) {
+      Signature.getInstance("SHA256withECDSA", "SunEC").initVerify(pair.getPublic());
+      use(key);
+    }
+  }
+
   void connectsEachTime() throws Exception {
     for (int request = 0; request < REQUESTS; request++) {
       KeyGenerator.getInstance("AES", new CloudHsmProvider()).generateKey().destroy();

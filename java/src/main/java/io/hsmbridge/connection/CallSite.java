@@ -56,6 +56,15 @@ final class CallSite {
     return new CallSite(WALKER.walk(Stream::toList));
   }
 
+  /** Returns whether the program has called the provider itself, and not through the JDK. */
+  static boolean isCalledByProgram() {
+    return WALKER.walk(
+        all ->
+            all.dropWhile(frame -> startsWithAny(frame.getClassName(), LIBRARIES))
+                .limit(1)
+                .anyMatch(CallSite::isOfProgram));
+  }
+
   /** Names the program's two nearest calls, in a fraction of the time that all calls take. */
   static String nearestCall() {
     return WALKER.walk(

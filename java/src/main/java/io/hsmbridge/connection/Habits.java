@@ -53,9 +53,11 @@ public final class Habits {
     note("search", NO_KEY);
   }
 
-  /** Notes a read of a key's secret value, the only attribute that a key object does not hold. */
-  public void readValue(long handle) {
-    note("attributes", handle);
+  /** Notes a read of a key's numbers or encoding, unless the JDK makes it, which the program cannot change. */
+  public void readAttribute(long handle) {
+    if (CallSite.isCalledByProgram()) {
+      note("attributes", handle);
+    }
   }
 
   /** Notes that the program has a new session key. */

@@ -100,9 +100,8 @@ public abstract class HsmKey implements Key, Destroyable {
       return null;
     }
     try {
-      byte[] encoded = connection.engine().export(handle);
-      connection.habits().readValue(handle);
-      return encoded;
+      noteRead();
+      return connection.engine().export(handle);
     } catch (HsmException e) {
       if (e.isMissingKey() || NOT_EXPORTABLE.contains(e.code())) {
         return null;
@@ -112,6 +111,11 @@ public abstract class HsmKey implements Key, Destroyable {
       // The session ends with the last reference to it, and this may be the last use of this object.
       Reference.reachabilityFence(this);
     }
+  }
+
+  /** Notes that somebody reads an attribute: AWS's provider asks the cluster for each. */
+  final void noteRead() {
+    connection.habits().readAttribute(handle);
   }
 
   /** Reads a secret part of a private key through the interface of software keys; null if the key stays inside. */

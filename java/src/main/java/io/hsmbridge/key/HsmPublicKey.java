@@ -37,6 +37,7 @@ public abstract class HsmPublicKey extends HsmKey implements PublicKey {
 
   @Override
   public final byte[] getEncoded() {
+    noteRead();
     return encoded.clone();
   }
 

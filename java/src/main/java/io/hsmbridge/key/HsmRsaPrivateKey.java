@@ -26,11 +26,13 @@ public abstract class HsmRsaPrivateKey extends HsmKey implements RSAPrivateCrtKe
   @Override
   public BigInteger getModulus() {
     ProviderSelectionGuard.check(this);
+    noteRead();
     return modulus;
   }
 
   @Override
   public BigInteger getPublicExponent() {
+    noteRead();
     return publicExponent;
   }
 

@@ -23,11 +23,13 @@ public final class HsmRsaPublicKey extends HsmPublicKey implements RSAPublicKey 
 
   @Override
   public BigInteger getModulus() {
+    noteRead();
     return modulus;
   }
 
   @Override
   public BigInteger getPublicExponent() {
+    noteRead();
     return publicExponent;
   }
 }
