@@ -75,7 +75,8 @@ def check_mechanism(
             context.use_addition("ecdsa-weak-hash")
             return function
         if is_fips:
-            context.record_forbidden(_NOT_IN_FIPS[key_type], operation.removesuffix("_pair"))
+            is_secret = key_type in (KeyType.DES3, KeyType.GENERIC_SECRET)
+            context.record_forbidden(_NOT_IN_FIPS[key_type], operation.removesuffix("_pair"), is_secret=is_secret)
             raise HsmError(
                 ReturnCode.MECHANISM_INVALID,
                 f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",

@@ -18,6 +18,9 @@ from bridge.engine.session_state import not_logged_in
 from bridge.engine.storage_interface import Transaction
 from bridge.engine.users import Role
 
+_NEW_KEY = "new key"
+"""Stands for generating, importing and unwrapping: each replaces a kind of key that the HSM has refused."""
+
 
 def new_key(
     context: Context,
@@ -33,11 +36,12 @@ def new_key(
     Pass a handle inside a transaction, where none can be allocated.
     """
     facts = describe(key, secret_type)
+    is_secret = facts[Attribute.CLASS] == ObjectClass.SECRET_KEY
     try:
         require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
     except HsmError:
         if name := addition_of_kind(facts):
-            context.record_forbidden(name, "generate", "import", "unwrap")
+            context.record_forbidden(name, _NEW_KEY, is_secret=is_secret)
         raise
     if facts[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS:
         template = _ed25519_template(template, facts, provenance)
@@ -48,6 +52,7 @@ def new_key(
         provenance=provenance,
         now_ms=context.hsm.now_ms(),
     )
+    context.session.withdraw_refusal(_NEW_KEY, is_secret=is_secret)
     return HsmObject(handle or context.hsm.next_handle(), user, attributes, encode(key))
 
 

@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
 from bridge.engine.additions.table import FORBIDDEN
-from bridge.engine.attributes import Attribute, Attributes, KeyType, number
+from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.cluster_peers import MembershipChanged
 from bridge.engine.connection_permissions import Door
@@ -124,7 +124,7 @@ class Context:
         if obj is None:
             return self.tally.counter(operation)
         self.record_key_kind(obj.attributes)
-        self.session.withdraw_refusal(operation)
+        self.session.withdraw_refusal(operation, is_secret=obj.object_class == ObjectClass.SECRET_KEY)
         is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
         return self.tally.counter(operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else ""))
 
@@ -135,15 +135,15 @@ class Context:
             detail = "ML-DSA" if name == "hsm2m-only" else ""
             self.use_addition(name, detail)
 
-    def record_forbidden(self, name: str, *operations: str) -> None:
+    def record_forbidden(self, name: str, operation: str, *, is_secret: bool) -> None:
         """Record that the HSM's type or mode refuses an addition.
 
-        The program meets the same refusal in production. If it goes on with one of ``operations``, it has another way,
-        and the record is withdrawn.
+        The program meets the same refusal in production. If it goes on with ``operation``, and with a key that is
+        secret or asymmetric as the refused one was, it has another way, and the record is withdrawn.
         """
         counter = self.tally.counter(name, FORBIDDEN)
         counter[0] += 1
-        self.session.note_refusal(operations, counter)
+        self.session.note_refusal(operation, counter, is_secret=is_secret)
 
     def transaction(self, entry: Entry | None) -> AbstractContextManager[Transaction]:
         """Begin a transaction of this session; see :meth:`State.transaction`."""

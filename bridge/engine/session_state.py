@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 import threading
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from contextlib import AbstractContextManager
 from typing import NamedTuple, Protocol
 
@@ -35,9 +35,13 @@ class Presence(Protocol):
 
 
 class _Refusal(NamedTuple):
-    """A refusal's counter in the report, and the operations by which a program shows that it has another way."""
+    """A refusal's counter in the report, and the operation by which a program shows that it has another way.
 
-    operations: Collection[str]
+    ``is_secret`` tells a secret key from an asymmetric one: neither replaces the other.
+    """
+
+    operation: str
+    is_secret: bool
     counter: memoryview
 
 
@@ -158,17 +162,18 @@ class SessionState(Locking):
         with self._lock:
             self._piles.remove(handle, by_program=False)
 
-    def note_refusal(self, operations: Collection[str], counter: memoryview) -> None:
+    def note_refusal(self, operation: str, counter: memoryview, *, is_secret: bool) -> None:
         """Keep the latest refusal by the HSM's type or mode, for :meth:`withdraw_refusal`."""
         with self._lock:
-            self._refusal = _Refusal(operations, counter)
+            self._refusal = _Refusal(operation, is_secret, counter)
             self._bump_version()  # a use that is cached would not ask
 
-    def withdraw_refusal(self, operation: str) -> None:
+    def withdraw_refusal(self, operation: str, *, is_secret: bool) -> None:
         """Take the latest refusal out of the report, if this operation replaces the refused one."""
         with self._lock:
-            if self._refusal is not None and operation in self._refusal.operations:
-                withdraw(self._refusal.counter)
+            refusal = self._refusal
+            if refusal is not None and refusal.operation == operation and refusal.is_secret == is_secret:
+                withdraw(refusal.counter)
                 self._refusal = None
 
     def key_lock(self) -> AbstractContextManager[object]:

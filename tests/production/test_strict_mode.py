@@ -121,6 +121,27 @@ def test_a_program_passes_that_takes_another_way_after_a_refusal_of_the_mode(tmp
     assert report_of(collect(home))["verdict"] == "passes"
 
 
+@pytest.mark.parametrize(
+    ("row", "go_on", "stays"),
+    [
+        ("fips-ed25519", new_aes, True),
+        ("fips-ed25519", new_pair, False),
+        ("fips-small-rsa", new_aes, True),
+        ("fips-small-rsa", new_pair, False),
+        ("fips-triple-des", new_pair, True),
+        ("fips-triple-des", new_aes, False),
+    ],
+)
+def test_secret_and_asymmetric_keys_do_not_replace_each_other(tmp_path, row, go_on, stays):
+    home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
+    with closing(Cluster(home)) as cluster:
+        session = conftest.log_in(cluster, "alice")
+        with pytest.raises(HsmError):
+            NEEDS[row](session)
+        go_on(session)
+    assert (row in rows(home)) is stays
+
+
 def test_usual_work_uses_no_addition(home, log_in):
     session = log_in(as_aws=LIMITS)
     public, private = new_pair(session)
