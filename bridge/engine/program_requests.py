@@ -18,7 +18,26 @@ _HABITS: Mapping[Request, str] = {
     Request.ATTRIBUTES: "attributes-for-each-operation",
 }
 
-_WITHDRAWABLE = frozenset({"gcm-iv-not-read", "ecdsa-p1363", "names-by-oid", "ecdh-plain-key"})
+_WITHDRAWABLE = frozenset(
+    {
+        "ecdh-plain-key",
+        "ecdsa-p1363",
+        "eddsa-in-parts",
+        "engine-rsa-size",
+        "gcm-in-parts",
+        "gcm-iv-not-read",
+        "gcm-iv-pointer",
+        "missing-attribute",
+        "names-by-oid",
+        "pkcs11-oaep-two-hashes",
+        "standard-exponent",
+        "standard-kdf",
+        "standard-key-wrap",
+        "standard-numbers",
+        "standard-usage",
+        "unsupported-attribute",
+    }
+)
 """Rows that a client records when it cannot know yet, because a program may end at any time."""
 
 

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
+from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.operation_flags import operation
 from bridge.pkcs11.ciphers import Ciphering, with_gcm_iv
 from bridge.pkcs11.program_state import (
@@ -70,6 +71,8 @@ class Operations(Calls):
                 encrypts, refuse = name == "encrypt", self._refuse_as_aws
                 operations[name] = Ciphering(self._session, key, row, parameter, attributes, encrypts, refuse)
         state.last = None if iv else ((name, mechanism, key), operations[name])
+        if self._refused.open:
+            self._refused.settle(self._session)
         return iv
 
     @contextmanager
@@ -94,7 +97,7 @@ class Operations(Calls):
             return
 
         try:
-            self._session.use_addition(running.parts_addition)
+            self._ask_for(running.parts_addition, "", ADDITIONS[running.parts_addition].code)
         except HsmError:
             state.last = None
             del state.operations[name]
@@ -146,7 +149,7 @@ class Operations(Calls):
     ) -> int | bytes:
         """Run :meth:`begin` and :meth:`process_whole`, reusing the last operation if it is the same."""
         state = self._states.get(session)
-        if state and state.last and not state.operations and init == name:
+        if state and state.last and not state.operations and init == name and not self._refused.open:
             begun, running = state.last
             size = running.max_size(len(data)) if isinstance(running, Ciphering) and running.exact else running.size
             if begun == (name, mechanism, key) and data and room and room >= size:

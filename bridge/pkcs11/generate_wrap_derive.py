@@ -111,6 +111,7 @@ class KeyCalls(Calls):
         """Note a new key as the program's, with the uses that AWS's library would deny it; return its handle."""
         attributes = self._session.attributes(key)
         self._keys.handles.add(key)
+        self._refused.settle(self._session)
         if not attributes[Attribute.TOKEN]:
             self._state(session).keys.add(key)
             self._note(Request.SESSION_KEY, key, _FUNCTIONS[call])
@@ -200,6 +201,7 @@ class KeyCalls(Calls):
         with map_codes({**_WRAP_CODES, **mismatch}):
             self._key_attributes(key)
             wrapped = self._session.wrap(wrapping, row.key_mechanism, key, parameter)
+        self._refused.settle(self._session)
         iv = None
         if row.engine is MechanismType.AES_GCM:
             iv, wrapped = wrapped[:IV_BYTES], wrapped[IV_BYTES:]

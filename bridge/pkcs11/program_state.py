@@ -15,12 +15,13 @@ from bridge.engine.habits import Request
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
 from bridge.engine.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
 from bridge.engine.settings import ClientSwitches
-from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
+from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import mechanisms
 from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template
 from bridge.pkcs11.ciphers import Ciphering
 from bridge.pkcs11.mechanisms import Row
 from bridge.pkcs11.program_keys import keys_of
+from bridge.pkcs11.refused_requests import refusals_of
 from bridge.pkcs11.signatures import Digest, Signing
 from bridge.pkcs11.vendor_numbers import numbers_in
 
@@ -90,6 +91,7 @@ class Calls:
         self._retries = "no-retry" not in configuration
         self._is_openssl_engine = "component=dyn" in configuration
         self._keys = keys_of(self._session)
+        self._refused = refusals_of(self._session)
         self._program_name = str(options.get("program", "")).partition(" ")[2]
         self._is_initializing = "session" not in options
         if self._is_openssl_engine:
@@ -110,17 +112,14 @@ class Calls:
     def _ask_for(self, name: str, detail: str, code: ReturnCode) -> None:
         """Record the use of a mechanism, parameter or attribute that AWS lacks, or refuse it with this code.
 
-        Programs ask for such things to learn whether the library has them. So a refusal, which the program meets as it
-        would at AWS, is only a note in the report.
+        Programs ask for such things to learn whether the library has them. So a refusal becomes a mere note in the
+        report once the program goes on, see :class:`RefusedRequests`.
         """
-        strictness = self._session.strictness
-        if not strictness.refuses(name):
-            self._session.use_addition(name, detail)
-            return
-
-        self._session.use_addition("refused-request", f"{name}: {detail}" if detail else name)
-        with map_codes({ADDITIONS[name].code: code}):
-            use_addition(NO_TALLY, strictness, name, detail)
+        try:
+            self._use_addition(name, detail, code)
+        except HsmError:
+            self._refused.add(name, detail)
+            raise
 
     def _require_standard(self, code: ReturnCode, message: str) -> None:
         """Refuse what PKCS#11 allows and AWS does not, unless the program runs with ``standard``."""

@@ -58,6 +58,7 @@ WITH_STANDARD = {
 ALL = ALWAYS | WITH_STANDARD
 # Those with which a program may only ask what the library has.
 REQUESTS = {*ALWAYS, "not-private", "exponent", "key-wrap", "numbers"}
+LAST_REQUEST = "kdf"  # the program ends with this refusal
 UNCHECKED = {"options": {"disable_key_availability_check": True}}
 CERTIFICATE = {Attribute.CLASS: 1, 0x80: 0, 0x101: b"subject", Attribute.VALUE: b"certificate"}
 OF_THE_DOOR = {row.name for row in DOORS["PKCS#11"]}
@@ -100,7 +101,7 @@ def test_additions_pass_or_have_awss_codes(module, run_c, variables, expected, n
     assert refusals(run_c, *variables) == {name: row[2] for name, row in expected.items()}
     uses = set(INFERRED.values())
     for attempt, (name, detail, _) in noted.items():
-        is_note = STRICT in variables and attempt in REQUESTS
+        is_note = STRICT in variables and attempt in REQUESTS - {LAST_REQUEST}
         uses.add(("refused-request", f"{name}: {detail}" if detail else name) if is_note else (name, detail))
     assert recorded(module) == uses
     assert not recorded(module, {"clear-keys"})
@@ -120,6 +121,34 @@ def test_a_program_that_is_refused_and_takes_another_way_passes(module, start, b
         program.wrap(wrapping, 0x2109, key)
     assert program.wrap(wrapping, 0x8000_2109, key)
 
+    assert report_of(read_uses(module.daemon.home))["verdict"] == "passes"
+
+
+def test_a_refusal_stays_until_the_program_goes_on(module, start):
+    program = start(HSMBRIDGE_AS_AWS="true")
+    key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, Attribute.ENCRYPT: True})
+    for _ in range(3):  # the module sends a repeated operation in one call
+        program.sign(key, MechanismType.AES_CMAC, b"data")
+    for _ in range(300):
+        with refused(R.MECHANISM_PARAM_INVALID):
+            program.begin("C_Encrypt", key, 0x8000_1087, Gcm(bytes(12), b"", 128))
+    assert recorded(module) == {("gcm-iv-pointer", "")}
+    assert report_of(read_uses(module.daemon.home))["verdict"] == "fails"
+
+    program.sign(key, MechanismType.AES_CMAC, b"data")
+    assert recorded(module) == {("refused-request", "gcm-iv-pointer")}
+
+
+def test_a_program_passes_that_encrypts_at_once_after_parts_are_refused(module, start):
+    program = start(HSMBRIDGE_AS_AWS="true")
+    key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, Attribute.ENCRYPT: True})
+    program.begin("C_Encrypt", key, MechanismType.AES_GCM, Gcm(bytes(12), b"", 128))
+    with refused(R.MECHANISM_INVALID):
+        program.update("C_Encrypt", b"data")
+    assert recorded(module) == {("gcm-in-parts", "")}
+
+    program.encrypt(key, MechanismType.AES_GCM, b"data", Gcm(bytes(12), b"", 128))
+    assert recorded(module) == {("refused-request", "gcm-in-parts")}
     assert report_of(read_uses(module.daemon.home))["verdict"] == "passes"
 
 
@@ -378,7 +407,9 @@ def test_the_facts_hold_in_strict_mode(pristine_home, tmp_path):
         module.run("env", STRICT, *map("=".join, command.ALICE.items()), *facts)
         # AWS accepts the other programs, so any further refused addition would be a wrong row in the table.
         used = {name for name, _ in recorded(module, set(filter(Strictness.ON.refuses, ADDITIONS)))}
-        assert used == {"eddsa-in-parts", "gcm-in-parts", "secret-usage"}
+        assert used == {"secret-usage"}
+        # The programs that send parts go on after the refusal.
+        assert {detail for _, detail in recorded(module, {"refused-request"})} >= {"eddsa-in-parts", "gcm-in-parts"}
 
 
 @pytest.mark.parametrize("mode", ["standard", "off"])

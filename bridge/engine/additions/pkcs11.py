@@ -189,9 +189,9 @@ ROWS = (
         name="refused-request",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
-        use="asked the strict mode for a mechanism or attribute, and was refused",
+        use="asked the strict mode for a mechanism or attribute, was refused, and went on",
         at_aws="the same refusal",
-        remedy="Make sure that the program then takes another way",
+        remedy="Make sure that what the program did next replaces the refused request",
         source=guide("pkcs11-mechanisms"),
     ),
     Addition(
