@@ -76,7 +76,10 @@ COMPLETE = "complete"
 
 def withdraw(counter: memoryview) -> None:
     """Take one use off a counter, unless it has been cleared since."""
-    counter[0] = max(0, counter[0] - 1)
+    # No call between reading and writing: at a call, Python may switch to a thread that changes the counter too.
+    uses = counter[0]
+    if uses:
+        counter[0] = uses - 1
 
 
 class PendingUses(Tally):

@@ -7,22 +7,33 @@ from bridge.store.use_counts import read_uses
 
 
 @pytest.mark.parametrize(
-    ("as_aws", "steps", "is_named"),
+    ("as_aws", "steps", "rows"),
     [
-        ("true", "ask ask useAnother", False),
-        ("true", "useAnother ask", True),
-        ("true", "testThatFallsBack", False),
-        ("true", "testThatAsks testThatFallsBack", True),
-        ("false", "ask useAnother", False),
-        ("false", "ask ask useIt useAnother", True),
-        ("false", "ask useAnother useIt", True),
+        ("true", "ask ask useAnother", ""),
+        ("true", "useAnother ask", "ecdsa-p1363"),
+        ("true", "ask useRsa", "ecdsa-p1363"),
+        ("true", "ask useAnotherByOid", "names-by-oid"),
+        ("true", "askOften useAnother", ""),
+        ("true", "fallBackInThreads", ""),
+        ("true", "testThatFallsBack", ""),
+        ("true", "testThatAsks testThatFallsBack", "ecdsa-p1363"),
+        ("true", "testThatStartsUp testThatFallsBack", ""),
+        ("true", "testThatStartsUp useAnotherInThreads", ""),
+        ("true", "testThatAsks useAnotherInThreads", ""),
+        ("true", "findNoService", "ecdsa-p1363"),
+        ("true", "findNoService useAnother findServiceByOid", ""),
+        ("false", "findService", ""),
+        ("false", "ask useAnother", "tested-algorithm"),
+        ("false", "ask ask useIt useAnother", "ecdsa-p1363"),
+        ("false", "ask useAnother useIt", "ecdsa-p1363 tested-algorithm"),
     ],
 )
-def test_request_is_withdrawn_only_after_a_fallback(runner, home, classes, as_aws, steps, is_named):
+def test_request_is_withdrawn_only_after_a_refusal_and_a_fallback(runner, home, classes, as_aws, steps, rows):
     program = ("java", *QUICK_START, "-cp", str(classes), "Fallback", *steps.split())
     ran = runner.with_variables(HSMBRIDGE_AS_AWS=as_aws).bridge(*program)
     assert ran.returncode == 0, ran.stderr
-    assert ("ecdsa-p1363" in {use.name for use in read_uses(home)}) is is_named
+    named = {use.name for use in read_uses(home)}
+    assert named & {"ecdsa-p1363", "tested-algorithm", "names-by-oid"} == set(rows.split())
 
 
 @pytest.mark.parametrize(

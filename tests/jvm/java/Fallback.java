@@ -7,12 +7,23 @@ import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.Signature;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
 /** Calls the methods that its arguments name, by reflection as a framework does. */
 public class Fallback {
 
   @Retention(RetentionPolicy.RUNTIME)
   @interface Test {}
+
+  /** Asks once, when the class is initialised. */
+  static class StartUp {
+    static final boolean EXISTS = exists();
+  }
 
   private static Provider provider;
   private static PrivateKey key;
@@ -55,6 +66,67 @@ public class Fallback {
 
   static void useAnother() throws GeneralSecurityException {
     Signature.getInstance("SHA256withECDSA", provider).initSign(key);
+  }
+
+  static void useAnotherByOid() throws GeneralSecurityException {
+    Signature.getInstance("1.2.840.10045.4.3.2", provider).initSign(key);
+  }
+
+  static void useRsa() throws GeneralSecurityException {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", provider);
+    generator.initialize(2048);
+    Signature.getInstance("SHA256withRSA", provider).initSign(generator.generateKeyPair().getPrivate());
+  }
+
+  static void askOften() {
+    for (int i = 0; i < 300; i++) {
+      ask();
+    }
+  }
+
+  static void findService() {
+    Objects.requireNonNull(provider.getService("Signature", "SHA256withECDSAinP1363Format"));
+  }
+
+  static void findServiceByOid() {
+    Objects.requireNonNull(provider.getService("Signature", "1.2.840.10045.4.3.2"));
+  }
+
+  static void findNoService() {
+    if (provider.getService("Signature", "SHA256withECDSAinP1363Format") != null) {
+      throw new AssertionError("The provider has the service.");
+    }
+  }
+
+  static void fallBackInThreads() throws Exception {
+    inThreads(() -> {
+      ask();
+      useAnother();
+      return null;
+    });
+  }
+
+  static void useAnotherInThreads() throws Exception {
+    inThreads(() -> {
+      useAnother();
+      return null;
+    });
+  }
+
+  private static void inThreads(Callable<Void> task) throws Exception {
+    ExecutorService pool = Executors.newFixedThreadPool(8);
+    try {
+      for (Future<Void> result : pool.invokeAll(Collections.nCopies(400, task))) {
+        result.get();
+      }
+    } finally {
+      pool.shutdown();
+    }
+  }
+
+  @Test
+  static boolean testThatStartsUp() {
+    return StartUp.EXISTS;
   }
 
   @Test

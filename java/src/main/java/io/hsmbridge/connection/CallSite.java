@@ -31,17 +31,17 @@ final class CallSite {
   /**
    * A part of the program.
    *
-   * @param topClass the top-level class that calls the provider
-   * @param caller the method that does so
+   * @param caller the method that calls the provider
    * @param returnsBoolean whether that method returns yes or no
-   * @param entry the outermost method on the way there
-   * @param isTest whether that method is a test
+   * @param test the test on whose behalf it does so; empty if there is none
+   * @param isUnderRunner whether a test runner is among the calls, as in a set-up method
    */
-  record Origin(String topClass, String caller, boolean returnsBoolean, String entry, boolean isTest) {
+  record Origin(String caller, boolean returnsBoolean, String test, boolean isUnderRunner) {
 
     /** Returns whether this call carries on what an earlier one began. One test never carries on for another. */
     boolean continues(Origin earlier) {
-      return entry.equals(earlier.entry) || !earlier.isTest && topClass.equals(earlier.topClass);
+      boolean isOutsideTests = test.isEmpty() && !isUnderRunner;
+      return earlier.test.isEmpty() || isOutsideTests || test.equals(earlier.test);
     }
   }
 
@@ -88,13 +88,16 @@ final class CallSite {
   Origin origin() {
     List<StackFrame> program = programFrames();
     if (program.isEmpty()) {
-      return new Origin("", "", false, "", false);
+      return new Origin("", false, "", false);
     }
     StackFrame caller = program.get(0);
     StackFrame entry = program.get(program.size() - 1);
-    String topClass = caller.getClassName().split("\\$")[0];
     boolean returnsBoolean = caller.getDescriptor().endsWith(")Z");
-    return new Origin(topClass, methodOf(caller), returnsBoolean, methodOf(entry), isTest(entry));
+
+    // A class is initialised once for all tests, by whichever comes first.
+    boolean isStartUp = program.stream().anyMatch(frame -> frame.getMethodName().equals("<clinit>"));
+    String test = !isStartUp && isTest(entry) ? methodOf(entry) : "";
+    return new Origin(methodOf(caller), returnsBoolean, test, !isOutsideTests());
   }
 
   /** Returns whether a method, as an origin names it, is among the calls. */

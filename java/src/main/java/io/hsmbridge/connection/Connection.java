@@ -200,10 +200,11 @@ public final class Connection {
     useAddition(name, detail, () -> CallSite.current().place(), exception);
   }
 
-  <E extends Exception> void useAddition(
+  /** Returns whether this call has reported the use. */
+  <E extends Exception> boolean useAddition(
       String name, String detail, Supplier<String> place, Function<HsmException, E> exception) throws E {
     if (!isNewAddition(name, detail)) {
-      return;
+      return false;
     }
     try {
       engine().useAddition(name, detail, place.get());
@@ -213,7 +214,7 @@ public final class Connection {
       }
       // An older daemon lacks the method or the row. Other failures are left to the operation that needs the HSM.
       if (e.code() != ReturnCodes.ARGUMENTS_BAD) {
-        return;
+        return false;
       }
     }
     // A detail may be a label, and those have no end.
@@ -221,6 +222,7 @@ public final class Connection {
       reportedAdditions.clear();
     }
     reportedAdditions.add(List.of(name, detail));
+    return true;
   }
 
   /** Makes sure that the next use of an addition is sent again. */

@@ -41,8 +41,13 @@ class HsmSignature extends SignatureSpi {
     this.mechanism = mechanism;
     this.input = input;
     this.keyAlgorithms = List.of(keyAlgorithms);
-    this.onInit = () -> connection.probes().usedAnother("Signature");
+    this.onInit = () -> connection.probes().usedAnother(keyAlgorithms[0]);
     this.ownThread = new OwnThread(connection, "Signature");
+  }
+
+  /** Returns the algorithm of its keys, which a signature that replaces it has too. */
+  final String family() {
+    return keyAlgorithms.get(0);
   }
 
   void requireKey(Key candidate) throws InvalidKeyException {

@@ -31,6 +31,8 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
               + "|(org\\.jcp|(com\\.sun\\.)?org\\.apache(\\.jcp)?)\\.xml\\..*KeyValue.*"
               + "|org\\.opensaml\\..*\\.KeyInfoSupport");
 
+  private static final Pattern OWN = Pattern.compile("(io\\.hsmbridge|com\\.amazonaws\\.cloudhsm\\.jce)\\..*");
+
   /** The descriptor of a {@code getInstance} that takes a provider or its name. */
   private static final Pattern WITH_PROVIDER = Pattern.compile("\\(Ljava/lang/String;L[^;]*/(String|Provider);\\).*");
 
@@ -82,8 +84,35 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     Object spi = row.factory().create(connection);
     if (addition != null && isUndecided() && isNeeded()) {
       reportAddition(spi);
+    } else if (addition != null && spi instanceof HsmSignature signature) {
+      signature.onInit = () -> connection.probes().usedAnotherAddition(signature.family());
     }
     return spi;
+  }
+
+  /**
+   * Returns whether the program itself looks this service up, and the strict mode refuses its name. JCA gets the
+   * service, so that {@link #newInstance} can give the reason. The only names that are refused are those of signatures.
+   */
+  boolean isHiddenFromCaller() {
+    boolean mayBeRefused =
+        addition != null && row.type().equals("Signature") && connection.isNewAddition(addition, requested);
+    if (!mayBeRefused || !isLookUpOfProgram()) {
+      return false;
+    }
+    try {
+      return row.factory().create(connection) instanceof HsmSignature signature
+          && connection.probes().refusesLookUp(signature.family(), addition, requested);
+    } catch (NoSuchAlgorithmException e) {
+      return false; // newInstance says so
+    }
+  }
+
+  private static boolean isLookUpOfProgram() {
+    return WALKER
+        .walk(frames -> frames.map(StackFrame::getClassName).dropWhile(OWN.asMatchPredicate()).findFirst())
+        .filter(caller -> isJca(caller) || caller.startsWith("java.security."))
+        .isEmpty();
   }
 
   /** Returns whether the report lacks this name, or has it only as a request that may be withdrawn. */
@@ -96,8 +125,11 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       // JCA also tries the cipher AES for every AES/…, which this one then refuses.
       cipher.onInit = () -> connection.useAddition(addition, requested);
     } else if (spi instanceof HsmSignature signature) {
-      connection.probes().asked(row.type(), addition, requested, ProviderService::noSuchAlgorithm);
-      signature.onInit = () -> connection.probes().used(addition, requested);
+      connection.probes().asked(signature.family(), addition, requested, ProviderService::noSuchAlgorithm);
+      signature.onInit = () -> {
+        connection.probes().used(addition, requested);
+        connection.probes().usedAnotherAddition(signature.family());
+      };
     } else {
       connection.useAddition(addition, requested, ProviderService::noSuchAlgorithm);
     }

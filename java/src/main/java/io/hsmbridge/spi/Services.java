@@ -26,11 +26,18 @@ public final class Services {
     return TABLE.stream().map(row -> new ProviderService(provider, connection, row, row.algorithm()));
   }
 
-  /** Returns a service under the requested name or alias; for a missing service, see {@link FallbackService}. */
+  /**
+   * Returns a service under the requested name or alias, or null if the strict mode hides it from the caller. For a
+   * missing service, see {@link FallbackService}.
+   */
   public static Provider.Service withName(Provider.Service service, String type, String name) {
     if (service == null) {
       return FallbackService.of(type, name);
     }
-    return service instanceof ProviderService own ? own.withName(name) : service;
+    if (service instanceof ProviderService own) {
+      ProviderService named = own.withName(name);
+      return named.isHiddenFromCaller() ? null : named;
+    }
+    return service;
   }
 }
