@@ -75,7 +75,7 @@ def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
     tested_type = HsmType.HSM1_MEDIUM if "hsm1" in used else HsmType.HSM2M_MEDIUM
     hsm_type = twin.hsm_type if twin else tested_type
     searches = _searches_per_request(uses)
-    sizes = {use: size for use in uses if rate and (size := size_for(use, hsm_type, rate, searches))}
+    sizes = _sizes(uses, hsm_type, rate, searches) if rate else {}
     largest = max(sizes.values(), key=lambda size: size.hsms, default=None)
     fewest = min(MIN_KEY_COPIES, production_hsms or MIN_KEY_COPIES)
 
@@ -157,6 +157,12 @@ def _searches_per_request(uses: Mapping[Use, int]) -> float:
     operations = sum(count for use, count in uses.items() if is_sized(use))
     operations = operations or sum(count for use, count in uses.items() if use.name in _WITH_KEYS)
     return round(searches / max(1, operations), 1)
+
+
+def _sizes(uses: Mapping[Use, int], hsm_type: HsmType, rate: int, searches: float) -> dict[Use, Size]:
+    """Return the HSMs that the rate takes, for each operation whose speed is known."""
+    sizes = {use: size_for(use, hsm_type, rate, searches) for use in uses}
+    return {use: size for use, size in sizes.items() if size is not None}
 
 
 def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size], fewest: int) -> list[Report]:
