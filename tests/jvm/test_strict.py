@@ -32,11 +32,11 @@ def test_option_makes_a_hosted_program_strict(runner, home, classes):
     assert additions(home) == {USE, Use("wrong-address")}
 
 
-@pytest.mark.parametrize(("ending", "is_named"), [("none", True), ("reset", False)])
-def test_open_operations_are_named_without_the_limits(runner, home, classes, ending, is_named):
-    ran = runner.bridge("java", *QUICK_START, "-cp", str(classes), "OpenOperations", ending)
-    assert ran.stdout == "1100\n", ran.stderr
-    assert ("open-operations" in {use.name for use in read_uses(home)}) is is_named
+@pytest.mark.parametrize(("ending", "is_refused"), [("none", True), ("reset", False)])
+def test_reset_ends_an_open_operation(runner, home, classes, ending, is_refused):
+    ran = runner.bridge("java", "--aws-limits", *QUICK_START, "-cp", str(classes), "OpenOperations", ending)
+    assert ran.stdout == ("" if is_refused else "1100\n"), ran.stderr
+    assert ("open-operations" in {use.name for use in read_uses(home)}) is is_refused
 
 
 def test_program_without_the_provider_uses_no_addition(home):

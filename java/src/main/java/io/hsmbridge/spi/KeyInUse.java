@@ -17,7 +17,6 @@ import java.security.PublicKey;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 
 /** The key that a JCA object works with; a software key is imported into the HSM while it is in use. */
@@ -32,12 +31,7 @@ final class KeyInUse {
 
   private static final Set<Reference<KeyInUse>> OPEN = ConcurrentHashMap.newKeySet();
 
-  /** Without AWS's limits, counting ends after this many collections of garbage, because each stops the program. */
-  private static final int MAX_COLLECTIONS = 3;
-
-  private static final AtomicInteger COLLECTIONS = new AtomicInteger();
-
-  /** Null if the operation is not counted. */
+  /** Null unless AWS's limits apply: counting slows every operation down and triggers garbage collections. */
   private final Reference<KeyInUse> openReference;
 
   private final Connection connection;
@@ -53,8 +47,7 @@ final class KeyInUse {
   /** Starts to use a key; call {@link #release} afterwards. A software key is imported with the attributes. */
   KeyInUse(Connection connection, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     this.connection = connection;
-    boolean isCounted = connection.hasLimits() || COLLECTIONS.get() < MAX_COLLECTIONS;
-    openReference = isCounted ? countAsOpen() : null;
+    openReference = connection.hasLimits() ? countAsOpen() : null;
     if (key instanceof HsmKey hsmKey && (hsmKey.belongsTo(connection) || !(key instanceof PublicKey))) {
       if (!hsmKey.belongsTo(connection)) {
         throw new InvalidKeyException("The " + hsmKey + " was made through another provider instance; use that one.");
@@ -81,9 +74,6 @@ final class KeyInUse {
   private Reference<KeyInUse> countAsOpen() {
     if (OPEN.size() >= POOL) {
       // AWS's client takes back the sessions of operations that the program has dropped.
-      if (!connection.hasLimits()) {
-        COLLECTIONS.incrementAndGet();
-      }
       if (collectGarbage()) {
         OPEN.removeIf(each -> each.refersTo(null));
       } else {
