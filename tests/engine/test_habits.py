@@ -1,5 +1,6 @@
 """The rules that tell a habit from a program's start-up, and the size of their state."""
 
+import sys
 import tracemalloc
 from contextlib import closing
 
@@ -182,26 +183,23 @@ def test_a_client_cannot_withdraw_a_refusal(cluster):
 
 
 @pytest.mark.soak
+@pytest.mark.timeout(900)
 def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     session = client(cluster)
     key = new_aes(session)
 
     def work(numbers):
-        """Ask from a new place each time, and from one that repeats; return the bytes in memory and in files."""
+        """Ask from a new place each time, and from one that repeats; return the objects in memory and the files' bytes."""
         for number in numbers:
             session.note_request(Request.ATTRIBUTES, number + 1, number + 1, f"line {number}")
             session.use_addition("hkdf", str(number), f"line {number}")
             search_and_use(session, key)
         files = sum(file.stat().st_size for file in (cluster.home / "uses").iterdir())
-        return tracemalloc.get_traced_memory()[0], files
+        return sys.getallocatedblocks(), files
 
-    tracemalloc.start()
-    try:
-        memory, files = work(range(100_000))
-        later_memory, later_files = work(range(100_000, 1_000_000))
-    finally:
-        tracemalloc.stop()
-    print(f"after 100,000 and 1,000,000: {memory:,} and {later_memory:,} bytes, in files {files:,} and {later_files:,}")
-    assert later_memory < 1.2 * memory
+    memory, files = work(range(100_000))
+    later_memory, later_files = work(range(100_000, 1_000_000))
+    print(f"after 100,000 and 1,000,000: {memory:,} and {later_memory:,} blocks, {files:,} and {later_files:,} bytes")
+    assert later_memory < memory + 1000
     assert later_files == files
     assert read_uses(cluster.home)[Use("encrypt", "AES")] == 1_000_000

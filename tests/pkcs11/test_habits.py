@@ -2,17 +2,26 @@
 
 import pytest
 from engine.keys import refused
+from server.daemon import running
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.additions.table import DOORS
 from bridge.engine.habits import REPEATS, SESSION_KEYS
+from bridge.pkcs11 import build
 from bridge.production.report import collect
 from bridge.store.use_counts import Use, clear_uses, read_uses
-from pkcs11.conftest import PIN
+from pkcs11.conftest import PIN, Module
 
 HABITS = {row.name for row in DOORS["habits"]}
 AES = {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True}
 REQUESTS = range(REPEATS + 1)
+
+
+@pytest.fixture(scope="module")
+def module(pristine_home):
+    """A daemon for these tests alone: the other tests use up the room that theirs has for places."""
+    with running(pristine_home) as daemon:
+        yield Module(build.build(), daemon)
 
 
 @pytest.fixture
