@@ -189,7 +189,7 @@ def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     key = new_aes(session)
 
     def work(numbers):
-        """Ask from a new place each time, and from one that repeats; return the objects in memory and the files' bytes."""
+        """Ask from new places, and from one that repeats; return the blocks in memory and the bytes in files."""
         for number in numbers:
             session.note_request(Request.ATTRIBUTES, number + 1, number + 1, f"line {number}")
             session.use_addition("hkdf", str(number), f"line {number}")
