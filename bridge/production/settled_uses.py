@@ -11,10 +11,14 @@ from bridge.engine.strict_mode import COMPLETE
 from bridge.production.twin_cluster import judged_by_twin
 from bridge.store.use_counts import Use, Uses, read_uses
 
+_FORMER_ROWS = {"fips-weak-hash": "ecdsa-weak-hash", "large-cipher": None}
+"""The rows that a folder may have from before version 0.4.0, with the row that replaces each, if any."""
+
 
 def settled_uses(folder: Path) -> Counter[Use]:
     """Return a folder's uses as the report takes them; raises OSError."""
     uses = read_uses(folder)
+    _replace_former_rows(uses)
     _drop_cached_requests(uses)
     _notice_older_writers(uses)
     return uses + judged_by_twin(folder, uses)
@@ -26,6 +30,14 @@ def record_twin(folder: Path) -> None:
     with closing(Uses(folder)) as uses:
         for use, count in judged.items():
             uses.counter(*use)[0] += count
+
+
+def _replace_former_rows(uses: Counter[Use]) -> None:
+    for former in [use for use in uses if use.name in _FORMER_ROWS]:
+        count = uses.pop(former)
+        successor = _FORMER_ROWS[former.name]
+        if successor is not None:
+            uses[former._replace(name=successor)] += count
 
 
 def _drop_cached_requests(uses: Counter[Use]) -> None:

@@ -83,6 +83,16 @@ def test_a_run_of_an_older_engine_cannot_be_judged(home):
     assert [each["row"] for each in report(home)["not-recorded"]] == ["older-daemon"]
 
 
+def test_rows_of_an_older_release_are_no_operations_and_demand_no_mode(home):
+    with closing(Uses(home)) as uses:
+        uses.counter("fips-weak-hash")[0] += 1
+        uses.counter("large-cipher", "AES/CBC/NoPadding")[0] += 1
+    found = report(home)
+    assert found["operations"] == []
+    assert found["mode"] == "any"
+    assert [each["row"] for each in found["needs"]] == ["ecdsa-weak-hash"]
+
+
 def test_a_damaged_note_of_the_twin_is_ignored(tmp_path):
     home = twin(tmp_path)
     generate_and_sign(home)
