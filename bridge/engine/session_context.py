@@ -170,8 +170,12 @@ class Context:
 
     def check_copies(self, key: HsmObject) -> None:
         """Apply the key availability check to the use of a token key, which may have been found long ago."""
-        if self.rules.internal or (minimum := self._min_copies()) <= 1:
+        if self.rules.internal:
             return
+        minimum = self._min_copies()
+        if minimum <= 1:
+            return
+
         peers = self.hsm.peers
         if not self.hsm.membership.clustered or peers is None:
             # The key never had a copy, so AWS's client has never accepted it.

@@ -148,7 +148,8 @@ class SessionState(Locking):
         with self._lock:
             self._keys.pop(handle, None)
             self._piles.remove(handle, by_program=True)
-            if (count := self._counted_in.pop(handle, None)) is not None:
+            count = self._counted_in.pop(handle, None)
+            if count is not None:
                 count.discard(handle)
             self._bump_version()
 

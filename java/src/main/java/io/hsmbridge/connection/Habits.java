@@ -17,14 +17,14 @@ public final class Habits {
 
   private static final int MAX_CAREFUL_CALLERS = 1024;
 
-  /** Subjects from this one up are no handles. It stands for requests about no particular key or user. */
+  /** The subject of a request about no particular key or user. No handle is this large, so hashes start here. */
   private static final long NO_KEY = 1L << 62;
 
   private static final String IV_NOT_READ = "gcm-iv-not-read";
 
   private final Connection connection;
 
-  /** The calls that have read the IV back. They are no longer watched, which would triple their time. */
+  /** The calls that have read the IV back. Watching them further would cost two requests each time. */
   private final Set<String> carefulCallers = ConcurrentHashMap.newKeySet();
 
   private volatile boolean isOlderDaemon;
