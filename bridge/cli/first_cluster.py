@@ -25,11 +25,11 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.passwords import require_password
 from bridge.engine.users import FIRST_ADMIN, require_name
-from bridge.production.twin import Plan, plan_of
 from bridge.quoting import printable
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import LOGIN
 from bridge.text import absolute_path, strip_bom_and_newline
+from bridge.twin.plan import Plan, plan_of
 
 _DEFAULT_SHAPE = {"hsm_type": "hsm2m.medium", "mode": "non-fips", "hsms": 1}  # if the record has no shape
 

@@ -23,12 +23,12 @@ from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.strict_mode import NO_TALLY, Strictness, strictness_from_env, use_addition
 from bridge.engine.users import FIRST_ADMIN, require_name
-from bridge.production import twin
 from bridge.store import create_unactivated_home, require_no_home
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import LOGIN, set_strictness
 from bridge.store.use_counts import Uses
 from bridge.text import setting
+from bridge.twin import plan as twin
 
 _PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
 _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - likewise

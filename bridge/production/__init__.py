@@ -1,1 +1,1 @@
-"""Compare with production: the report of differences, and the twin of a real cluster."""
+"""The report: what a run has used that production lacks, and the verdict."""

@@ -16,13 +16,13 @@ from bridge.engine.cluster_membership import Membership
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.passwords import hash_password
 from bridge.engine.strict_mode import Strictness, strictness_from_env, strictness_of
-from bridge.production.twin import Plan, create, plan_of
-from bridge.production.twin_files import files_in
 from bridge.store.home_image import HomeImage
 from bridge.store.home_layout import set_strictness
 from bridge.testing.checkpoints import Checkpoints, first_checkpoint
 from bridge.testing.fixture_options import HELP, Shape
 from bridge.text import MAX_FILE_BYTES, file_bytes
+from bridge.twin.files import files_in
+from bridge.twin.plan import Plan, create, plan_of
 
 _MAX_TEMPLATES = 16
 _MAX_BYTES = 128 * 1024 * 1024

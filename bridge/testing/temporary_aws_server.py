@@ -26,7 +26,6 @@ from bridge.aws.service_names import endpoint_variables
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.strict_mode import Strictness
 from bridge.process_privacy import forget_secrets
-from bridge.production.twin import Plan
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
 from bridge.store.home_layout import set_strictness
@@ -35,6 +34,7 @@ from bridge.testing.folder_cleanup import lock_folder, new_folder
 from bridge.testing.run_report import RunReport, usage_rows
 from bridge.testing.templates import parse_shape
 from bridge.text import words
+from bridge.twin.plan import Plan
 
 _LOGIN = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
 _REGION = {"AWS_REGION": FIRST_REGION, "AWS_DEFAULT_REGION": FIRST_REGION}

@@ -20,7 +20,7 @@ from bridge.aws.service_interface import Call, Caller
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import Role, SessionRules
 from bridge.engine.users import FIRST_ADMIN
-from bridge.production.twin import Plan, fill, plan_of
+from bridge.twin.plan import Plan, fill, plan_of
 
 _DEFAULT_PLAN = plan_of()
 

@@ -14,7 +14,7 @@ from cli.command import answer, process, run
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, Role
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
-from bridge.production.twin import create, fill, plan_of
+from bridge.twin.plan import create, fill, plan_of
 
 PASSWORD = "a-password"
 ENVIRONMENT = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_PASSWORD": PASSWORD}

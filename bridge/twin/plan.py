@@ -20,12 +20,12 @@ from bridge.engine.new_keys import require_free_label, require_room
 from bridge.engine.passwords import PasswordHasher
 from bridge.engine.users import Actor, new_user, require_name
 from bridge.production.twin_cluster import Production, write_production
-from bridge.production.twin_files import Node, read_outputs
-from bridge.production.twin_keys import Note, PlannedKey, generate_keys, planned_keys, users_of
 from bridge.quoting import message_line
 from bridge.store.backup_file_format import Progress
 from bridge.store.errors import translate_errors
 from bridge.store.home_creation import create_home, staged_home
+from bridge.twin.files import Node, read_outputs
+from bridge.twin.keys import Note, PlannedKey, generate_keys, planned_keys, users_of
 
 _log = logging.getLogger(__name__)
 

@@ -24,7 +24,7 @@ from bridge.engine.objects import HsmObject
 from bridge.engine.quorum import KeyQuorum, require_key_quorum
 from bridge.engine.secret_keys import requested_length
 from bridge.engine.thread_limits import processor_count
-from bridge.production.twin_files import Node
+from bridge.twin.files import Node
 
 Note = Callable[[str, str], None]
 """Receives an unavoidable difference, and the name of the user or the key."""
