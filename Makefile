@@ -76,6 +76,7 @@ bench: .venv/.tools ready
 	@$(BIN)/python tests/server/beside.py
 	@$(BIN)/python tests/growth.py
 	@$(BIN)/python tests/testing/speed.py
+	@$(BIN)/python tests/twin/speed.py
 	@cd tests && ../$(BIN)/python -m runtime.speed
 
 # A Maven repository in dist/maven, with the runtime of this machine alone.

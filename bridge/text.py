@@ -142,22 +142,49 @@ def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = 
     text = decode_text(data)
     if not text.strip():
         raise ValueError("it is empty")
-    depth = 0
-    for token in _BRACKETS.finditer(text):
-        depth += _STEPS.get(token[0], 0)
-        if depth > _MAX_JSON_DEPTH:
-            raise ValueError(f"its lists and objects are nested more than {_MAX_JSON_DEPTH} deep")
+
+    for _ in json_brackets(text):
+        pass
     try:
-        return json.loads(
-            text,
-            strict=False,
-            object_pairs_hook=of_object,
-            parse_int=lambda digits: int(_number(digits)),
-            parse_float=lambda digits: float(_number(digits)),
-            parse_constant=_number,
-        )
+        return json_decoder(of_object).decode(text)
     except json.JSONDecodeError as error:
-        raise ValueError(f"it is not JSON (line {error.lineno}: {error.msg})") from None
+        raise ValueError(f"it is not JSON (line {error.lineno}: {json_mistake(error)})") from None
+
+
+def json_brackets(text: str, start: int = 0) -> Iterator[tuple[int, int]]:
+    """Yield the position of each bracket outside strings, and the number of brackets that are open after it.
+
+    Raises ValueError if they are nested too deep. Call it before a decoder, whose recursion has no such limit.
+    """
+    depth = 0
+    for token in _BRACKETS.finditer(text, start):
+        if token[0] in _STEPS:
+            depth += _STEPS[token[0]]
+            if depth > _MAX_JSON_DEPTH:
+                raise ValueError(f"its lists and objects are nested more than {_MAX_JSON_DEPTH} deep")
+            yield token.start(), depth
+
+
+def json_decoder(of_object: Callable[[list[tuple[str, Any]]], Any]) -> json.JSONDecoder:
+    """Return the decoder of :func:`json_value`. For a number that is too long, it raises a plain ValueError."""
+    return json.JSONDecoder(
+        strict=False,
+        object_pairs_hook=of_object,
+        parse_int=lambda digits: int(_number(digits)),
+        parse_float=lambda digits: float(_number(digits)),
+        parse_constant=_number,
+    )
+
+
+def json_mistake(error: json.JSONDecodeError) -> str:
+    """Describe where a text stops being JSON, as a clause. It quotes at most one character, never a secret."""
+    character = error.doc[error.pos : error.pos + 1]
+    if not character:
+        return "it ends too early"
+    # The position is that of the text's beginning, or of its backslash.
+    if error.msg.startswith("Unterminated string"):
+        return "a quotation mark is missing"
+    return f"{character!r} cannot stand here"
 
 
 def _number(text: str) -> str:

@@ -29,6 +29,7 @@ from bridge.quoting import printable
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import LOGIN
 from bridge.text import absolute_path, strip_bom_and_newline
+from bridge.twin.creation import require_room_for_users
 from bridge.twin.plan import Plan, plan_of
 
 _DEFAULT_SHAPE = {"hsm_type": "hsm2m.medium", "mode": "non-fips", "hsms": 1}  # if the record has no shape
@@ -45,6 +46,9 @@ def make_ready(
     plan = plan_of([absolute_path(strip_bom_and_newline(file)) for file in twin], **options)
     # Twin files also determine type and mode, even by leaving them out.
     specified = {**options, **(dict.fromkeys(("twin", "hsm_type", "mode"), True) if twin else {}), "hsms": plan.hsms}
+    if plan.is_mode_assumed:
+        # Version 0.4.0 assumed the other mode, and its volumes must still start.
+        specified["mode"] = False
     plan = replace(plan, hsms=plan.hsms or (MIN_KEY_COPIES if strict else 1))
     shape = {"twin": _digest(plan), "hsm_type": plan.hsm_type, "mode": plan.mode, "hsms": plan.hsms}
     database, homes = aws_folder(home) / DATABASE, Homes(home)
@@ -96,5 +100,6 @@ def _first_users(plan: Plan) -> tuple[Users, Mapping[str, str]]:
     users = Users(encode_password(login[ADMIN_PASSWORD]), login[USER], encode_password(login[PASSWORD]))
     require_password(FIRST_ADMIN, users.admin_password)
     require_password(require_name(users.name), users.password)
+    require_room_for_users(plan, users.name)
     # Always save the name, so that the password is never tried for another user.
     return users, {name: login[name] for name in random if name == USER or name not in supplied}

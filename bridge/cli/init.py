@@ -11,12 +11,13 @@ import click
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import ENDPOINT, HOME, has_home_option, home_option, strict_options
 from bridge.cli.jdk_tools import FIRST_KEY
-from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
+from bridge.cli.new_home import NEW_HOME, NewHome, make_home, new_home_options
 from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
 from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.quoting import for_shell, printable
 from bridge.store import default_home
+from bridge.twin.summary import summary
 
 _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - the name of a variable
 _PASSWORD_OPTIONS = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env {_KEYSTORE_PASSWORD}"
@@ -54,14 +55,12 @@ def init(**options: Any) -> None:
     headline = f"Created {hsms}{' in FIPS mode' if created.plan.mode is Mode.FIPS else ''} in {printable(home)}"
     if created.user is None:
         click.echo(f"{headline}, which nobody has activated.")
+        _show_twin(created)
         activate = ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
         _show_next(sealed, *export_home, *activate)
         return
     click.echo(f"{headline}, with the admin 'admin' and the crypto user {created.user.lower()!r}.")
-    if created.plan.users or created.plan.keys:
-        click.echo(
-            f"It is a twin with {len(created.plan.keys):,} new keys. All users of a role have the same password."
-        )
+    _show_twin(created)
     first_key = FIRST_KEY + (_PASSWORD_OPTIONS if os.environ.get(_KEYSTORE_PASSWORD) else "")
     if created.login is None:
         click.echo("Keep the passwords: without them its keys are lost.")
@@ -69,6 +68,21 @@ def init(**options: Any) -> None:
         return
     click.echo(f"The login is in {printable(created.login)}, which only you can read; use it in any new terminal.")
     _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", first_key)
+
+
+def _show_twin(created: NewHome) -> None:
+    plan = created.plan
+    if not plan.is_twin:
+        return
+
+    if plan.users or plan.keys:
+        click.echo(f"It is a twin with {len(plan.keys):,} new keys. All users of a role have the same password.")
+    else:
+        click.echo("It is a twin, whose files have no users and keys.")
+    for line in summary(plan, created.user):
+        click.echo(f"  {line}")
+    for note in plan.notes:
+        click.echo(note, err=True)
 
 
 def _show_next(sealed: bool, *commands: str) -> None:

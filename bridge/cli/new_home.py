@@ -28,7 +28,8 @@ from bridge.store.errors import translate_errors
 from bridge.store.home_layout import LOGIN, set_strictness
 from bridge.store.use_counts import Uses
 from bridge.text import setting
-from bridge.twin import plan as twin
+from bridge.twin.creation import create, grow
+from bridge.twin.plan import Plan, plan_of
 
 _PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
 _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - likewise
@@ -39,7 +40,7 @@ class NewHome:
     """A new home. ``user`` is None if it is not activated; ``login`` is the file with the saved passwords, if any."""
 
     home: Path
-    plan: twin.Plan
+    plan: Plan
     user: str | None
     passphrase: str | None = field(repr=False)
     login: Path | None = None
@@ -92,11 +93,11 @@ def make_home(
 ) -> NewHome:
     """Create a home from the values of :data:`new_home_options`."""
     require_no_home(home)
-    plan = twin.plan_of(**options)
+    plan = plan_of(**options)
     strictness = strictness_from_env()
     plan = replace(plan, hsms=plan.hsms or (default_hsms if strictness is Strictness.OFF else MIN_KEY_COPIES))
     # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
-    new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not options["files"]
+    new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin
     if new_hsm1:
         use_addition(NO_TALLY, strictness, "hsm1-new")
     if unactivated:
@@ -107,7 +108,7 @@ def make_home(
         passphrase = new_passphrase(sealed)
         create_unactivated_home(home, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
         with closing(Cluster(home, lambda: passphrase)) as cluster:
-            twin.grow(cluster, plan)
+            grow(cluster, plan)
         _finish(home, strictness, new_hsm1)
         return NewHome(home, plan, None, passphrase)
     admin_password = ask_secret(
@@ -120,7 +121,8 @@ def make_home(
     variables = _login_to_save(home, login, passphrase, keep_login)
     passwords = {"admin_password": encode_password(admin_password), "password": encode_password(password)}
     with exit_on_signals(), progress_line() as progress:
-        twin.create(home, plan, progress=progress, user=user, passphrase=passphrase, **passwords)
+        shown = progress if sys.stderr.isatty() else None
+        create(home, plan, progress=shown, user=user, passphrase=passphrase, **passwords)
     _finish(home, strictness, new_hsm1)
     if not variables:
         return NewHome(home, plan, user, passphrase)

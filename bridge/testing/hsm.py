@@ -27,7 +27,8 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     """A new HSM in the temporary folder ``home``; it is removed at the end of the ``with`` block.
 
     ``user`` and ``password`` are those of a crypto user, and ``admin_password`` is that of the user ``admin``.
-    ``checkpoints`` go back to other states than the first.
+    ``checkpoints`` go back to other states than the first. ``twin_summary`` has the lines that say what was understood
+    of a twin's files.
     """
 
     def __init__(self, folder: Path | None = None, **shape: Unpack[Shape]) -> None:
@@ -41,7 +42,10 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         try:
             self._lock = lock_folder(self.home)
             mark_as_throwaway(self.home)
-            self.user, self.checkpoints = fill_home(self.home, shape, self.admin_password, self.password)
+            filled = fill_home(self.home, shape, self.admin_password, self.password)
+            self.user = filled.user
+            self.twin_summary = filled.twin_summary
+            self.checkpoints = filled.checkpoints
             self._open.append(self.checkpoints)
         except BaseException:
             self.close()

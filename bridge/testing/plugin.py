@@ -40,6 +40,7 @@ _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of 
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
 _USES = pytest.StashKey[list[Any]]()  # set once a test has used a fixture
 _CRASHED = pytest.StashKey[str]()
+_TWINS = pytest.StashKey[list[str]]()  # what was understood of each twin's files
 _SHARED_FILE = pytest.StashKey[str]()  # the report of a named run, to which other programs add too
 _PART: pytest.StashKey[RunReport] = pytest.StashKey()  # this process's part of that file
 
@@ -235,11 +236,20 @@ def _record_uses(request: pytest.FixtureRequest, uses: list[Any]) -> None:
     getattr(request.config, "workeroutput", {})["cloudhsm"] = recorded
 
 
+def _record_twin(config: pytest.Config, summary: str) -> None:
+    """Keep a twin's summary for the end of the run, because pytest shows logs only for tests that fail."""
+    recorded = config.stash.setdefault(_TWINS, [])
+    if summary not in recorded:
+        recorded.append(summary)
+    getattr(config, "workeroutput", {})["cloudhsm_twins"] = recorded
+
+
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any, error: object) -> None:
     """Collect the uses from a pytest-xdist worker."""
     if error:
         node.config.stash[_CRASHED] = "This report is incomplete: a worker crashed, and its data is lost.\n"
+    node.config.stash.setdefault(_TWINS, []).extend(getattr(node, "workeroutput", {}).pop("cloudhsm_twins", []))
     if "cloudhsm" in getattr(node, "workeroutput", {}):
         node.config.stash.setdefault(_USES, []).extend(node.workeroutput.pop("cloudhsm"))
 
@@ -264,6 +274,7 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     else:
         text = publish(config.stash[_USES], _setting(config, "report"), _rate(config), is_finished=is_finished)
 
+    text = "".join(dict.fromkeys(config.stash.get(_TWINS, []))) + text
     terminal = config.pluginmanager.get_plugin("terminalreporter")
     if text and terminal:
         terminal.write("\n")
@@ -283,6 +294,7 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
 
     hsm = JudgedHsm(**_shape(request))
     with hsm, pytest.MonkeyPatch.context() as environment:
+        _record_twin(request.config, hsm.twin_summary)
         for name in _UNSET:
             environment.delenv(name, raising=False)
         environment.setenv("HSMBRIDGE_HOME", str(hsm.home))

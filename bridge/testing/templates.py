@@ -21,8 +21,10 @@ from bridge.store.home_layout import set_strictness
 from bridge.testing.checkpoints import Checkpoints, first_checkpoint
 from bridge.testing.fixture_options import HELP, Shape
 from bridge.text import MAX_FILE_BYTES, file_bytes
+from bridge.twin.creation import create
 from bridge.twin.files import files_in
-from bridge.twin.plan import Plan, create, plan_of
+from bridge.twin.plan import Plan, plan_of
+from bridge.twin.summary import log_summary
 
 _MAX_TEMPLATES = 16
 _MAX_BYTES = 128 * 1024 * 1024
@@ -32,6 +34,15 @@ _MAX_BYTES = 128 * 1024 * 1024
 class _Template(NamedTuple):
     image: HomeImage
     user: str
+    twin_summary: str
+
+
+class FilledHome(NamedTuple):
+    """A test's cluster. ``user`` is its default crypto user; ``twin_summary`` is empty unless it is a twin."""
+
+    user: str
+    twin_summary: str
+    checkpoints: Checkpoints
 
 
 # The one that was used last comes last. Threads may make a template twice, which does no harm.
@@ -52,8 +63,8 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
     return plan if plan.hsms or strictness is Strictness.OFF else replace(plan, hsms=MIN_KEY_COPIES), strictness
 
 
-def fill_home(home: Path, shape: Shape, admin_password: str, password: str) -> tuple[str, Checkpoints]:
-    """Write a cluster of a shape into a folder, and return its default crypto user and its checkpoints.
+def fill_home(home: Path, shape: Shape, admin_password: str, password: str) -> FilledHome:
+    """Write a cluster of a shape into a folder.
 
     The passwords must be random, because they get a fast hash. Raises as :func:`parse_shape` and
     :meth:`HomeImage.write`.
@@ -64,7 +75,7 @@ def fill_home(home: Path, shape: Shape, admin_password: str, password: str) -> t
         Role.CRYPTO_USER: hash_password(password.encode(), random=True),
     }
     hsms = template.image.write(home, passwords, _with_new_identifier)
-    return template.user, Checkpoints(home, first=first_checkpoint(home, hsms))
+    return FilledHome(template.user, template.twin_summary, Checkpoints(home, first=first_checkpoint(home, hsms)))
 
 
 def _template_of(shape: Shape, scratch: Path) -> _Template:
@@ -94,7 +105,7 @@ def _new_template(shape: Shape, scratch: Path) -> _Template:
 
     image = HomeImage(scratch)
     shutil.rmtree(scratch)
-    return _Template(image, user)
+    return _Template(image, user, log_summary(plan, user))
 
 
 def key_of(shape: Shape) -> Hashable:

@@ -34,6 +34,7 @@ from bridge.testing.folder_cleanup import lock_folder, new_folder
 from bridge.testing.run_report import RunReport, usage_rows
 from bridge.testing.templates import parse_shape
 from bridge.text import words
+from bridge.twin.creation import require_room_for_users
 from bridge.twin.plan import Plan
 
 _LOGIN = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
@@ -121,6 +122,7 @@ class _Server:
         clusters, now = self.current.services["cloudhsmv2"], time.time()
         assert isinstance(clusters, CloudHsm)  # noqa: S101 - for mypy
         users = Users(secrets.token_hex(12).encode(), plan.user or "alice", secrets.token_hex(12).encode())
+        require_room_for_users(plan, users.name)
         identifier = begin_cluster(clusters, now, plan)
         finish_cluster(clusters, now, identifier, users, plan)
         home = clusters.homes.folder(identifier)

@@ -1,176 +1,236 @@
-"""Plan the keys of a twin from the output of ``key list --verbose``, and generate new values for them."""
+"""Plan the keys of a twin from the entries of ``key list --verbose``, and give them their values."""
 
 from __future__ import annotations
 
 import json
-from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
-from typing import Any, NamedTuple
+from dataclasses import dataclass, field, replace
 
-from bridge.engine import Attribute, KeyType
-from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC, RULES, SECRET, Origin
-from bridge.engine.attribute_templates import Provenance, complete
-from bridge.engine.attributes import Attributes, Value, key_type_of
-from bridge.engine.cli_attribute_formats import FIELDS, with_cli_names
-from bridge.engine.curves import ED25519_PARAMS
+from bridge.engine import Attribute, HsmError, KeyType, ObjectClass
+from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC, RULES, SECRET
+from bridge.engine.attributes import Attributes, key_type_of
+from bridge.engine.cli_attribute_formats import with_cli_names
 from bridge.engine.hsm_types_and_modes import Mode, Profile
-from bridge.engine.key_material import describe, encode
-from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
-from bridge.engine.mechanisms import MECHANISMS
+from bridge.engine.key_material import Key, PrivateKey, describe, encode
+from bridge.engine.limits import MAX_QUORUM
 from bridge.engine.new_keys import require_kind
 from bridge.engine.objects import HsmObject
-from bridge.engine.quorum import KeyQuorum, require_key_quorum
-from bridge.engine.secret_keys import requested_length
+from bridge.engine.quorum import NO_QUORUM, KeyQuorum
 from bridge.engine.thread_limits import processor_count
-from bridge.twin.files import Node
+from bridge.twin.attributes import CHOSEN, Uncopyable, complete_attributes, label_of, read_attributes
+from bridge.twin.differences import Differences
+from bridge.twin.nodes import INCONSISTENT, Node
+from bridge.twin.pages import users_of
+from bridge.twin.values import listed_public_key, new_value, require_size
 
-Note = Callable[[str, str], None]
-"""Receives an unavoidable difference, and the name of the user or the key."""
-
-_GENERATORS: dict[KeyType, Any] = {kind: row for row in MECHANISMS.values() if row.check for kind in row.key_types}
 _SIZES = {
     KeyType.RSA: (Attribute.MODULUS_BITS, Attribute.PUBLIC_EXPONENT),
-    **dict.fromkeys((KeyType.EC, KeyType.EC_EDWARDS), (Attribute.EC_PARAMS,)),
+    KeyType.EC: (Attribute.EC_PARAMS,),
+    KeyType.EC_EDWARDS: (Attribute.EC_PARAMS,),
     KeyType.ML_DSA: (Attribute.PARAMETER_SET,),
 }
+"""The attributes that give the size of each type of key pair. The first is required."""
+
+_ONE_SIZE = (KeyType.DES3, KeyType.EC_EDWARDS)
 _PAIR_MARKS = (Attribute.MODULUS, Attribute.EC_POINT, Attribute.CHECK_VALUE)
-_HISTORY = (Attribute.LOCAL, Attribute.ALWAYS_SENSITIVE, Attribute.NEVER_EXTRACTABLE)
 _QUORUM = ("manage-key-quorum-value", "use-key-quorum-value")
+_KEY_FIELDS = ("key-reference", "key-info", "attributes")
+_INFO_FIELDS = ("key-owners", "shared-users", "key-quorum-values", "cluster-coverage")
 
 
-class PlannedKey(NamedTuple):
-    """A key without handle and value; the owner may be empty. Only the halves of a pair have an equal ``pair``."""
+@dataclass(frozen=True)
+class PlannedKey:
+    """A key of a twin.
+
+    Attributes:
+        node: its entry in the files.
+        key: the key without handle and value. Its owner is empty if the entry names none.
+        pair: equal for keys with the same value, which are the halves of a pair.
+        has_defaults: whether the entry leaves out a flag that the key has.
+        value: the secret, private or public key, if the files give it.
+    """
 
     node: Node
     key: HsmObject
     pair: object
+    has_defaults: bool
+    value: Key | None = field(default=None, repr=False)
 
 
-def planned_keys(pages: Sequence[Node], mode: Mode, profile: Profile, note: Note) -> list[PlannedKey]:
-    """Return the token keys of all pages, each once; refuse a missing page, and keys that the HSM cannot have."""
-    entries: dict[object, Node] = {}
-    for node in (node for page in pages for node in page.field("matched_keys", list)):
-        known = entries.setdefault(node.field("key-reference", str) or id(node), node)
-        if known.get("attributes") != node.get("attributes"):
-            raise node.error_at(f"Another key has this reference, at {known.place()}: list one cluster, at one time.")
-    keys = [key for node in entries.values() for key in _keys(node, mode, profile, note)]
-    for total in {page.field("total_key_count", int) for page in pages}:
-        _require_all([page for page in pages if page.field("total_key_count", int) == total], total)
-    halves = [each for each in keys if each.key.object_class is not SECRET]
-    for some, limit, kind in ((keys, profile.keys, "keys"), (halves, profile.asymmetric_keys, "halves of key pairs")):
-        if len(some) > limit:
-            raise some[limit].node.error_at(
-                f"An {profile.hsm_type} holds {limit:,} {kind}; the files have {len(some):,}."
-            )
+def planned_keys(entries: Sequence[Node], differences: Differences) -> list[PlannedKey]:
+    """Return the token keys of a list that hsmbridge can make. Raises ``ARGUMENTS_BAD`` for one without its size."""
+    keys = []
+    for node in entries:
+        try:
+            keys += _keys_of(node, differences)
+        except Uncopyable as reason:
+            differences.add(f"keys are left out because {reason}", label_of(node["attributes"]))
+
+    # Nobody has the private half of a new value, whereas the real one verifies real signatures.
+    with_private_half = {each.pair for each in keys if each.key.object_class is PRIVATE}
+    return [replace(each, value=None) if each.pair in with_private_half else each for each in keys]
+
+
+def is_possible(key: HsmObject, mode: Mode, profile: Profile) -> bool:
+    """Return whether HSMs of a mode and type have such keys."""
+    try:
+        require_kind(key.attributes, mode, profile)
+    except HsmError:
+        return False
+    return True
+
+
+def possible_keys(
+    keys: Sequence[PlannedKey], mode: Mode, profile: Profile, differences: Differences
+) -> list[PlannedKey]:
+    """Return the keys that HSMs of a mode and type have. Raises ``ARGUMENTS_BAD`` if they are too many."""
+    possible = []
+    for each in keys:
+        if is_possible(each.key, mode, profile):
+            possible.append(each)
+        else:
+            kind = f"an {profile.hsm_type} in {mode.name} mode has no such {each.key.key_type.title} keys"
+            differences.add(f"keys are left out because {kind}", each.key.label)
+
+    halves = [each for each in possible if each.key.object_class is not SECRET]
+    _require_room(possible, profile.keys, f"An {profile.hsm_type} holds {profile.keys:,} keys")
+    _require_room(
+        halves, profile.asymmetric_keys, f"An {profile.hsm_type} holds {profile.asymmetric_keys:,} halves of key pairs"
+    )
+    return possible
+
+
+def _require_room(keys: Sequence[PlannedKey], limit: int, rule: str) -> None:
+    if len(keys) > limit:
+        raise keys[limit].node.error_at(f"{rule}; the files have {len(keys):,}.")
+
+
+def _keys_of(node: Node, differences: Differences) -> list[PlannedKey]:
+    """Return the key of an entry: both halves of a pair if it has no class, and nothing for a session key."""
+    differences.add_unknown(node, _KEY_FIELDS)
+    given = read_attributes(node["attributes"], differences)
+    label = label_of(node["attributes"])
+    if not given.setdefault(Attribute.TOKEN, True):
+        differences.add("session keys are left out", label)
+        return []
+
+    classes = _classes(given)
+    facts = _type_and_size(node, given)
+    require_size(facts)
+    owner, shared_with = _users(node, differences)
+    quorum = _quorum(node, differences)
+    pair = _pair(node, given, facts, owner)
+
+    keys = []
+    for object_class in classes:
+        own = dict(given)
+        if object_class is PUBLIC and PRIVATE in classes and label:
+            # AWS's keystore refuses a label that two keys have, so AWS's samples name public keys like this.
+            own[Attribute.LABEL] = f"{label}:Public"
+        try:
+            attributes = complete_attributes(own, {**facts, Attribute.CLASS: object_class})
+        except HsmError as error:
+            raise Uncopyable(f"no HSM takes their attributes ({with_cli_names(error.message)})") from None
+
+        key = HsmObject(0, owner, attributes, b"")
+        if object_class is not PUBLIC or classes == [PUBLIC]:
+            key = replace(key, shared_with=shared_with, quorum=quorum)
+        has_defaults = any(name not in given for name in CHOSEN if name in attributes and RULES[name].kind is bool)
+        value = listed_public_key(given) if classes == [PUBLIC] else None
+        keys.append(PlannedKey(node, key, pair, has_defaults, value))
+
+    if len(keys) == 1:
+        _compare_flags(given, keys[0].key, differences)
     return keys
 
 
-def users_of(key: Node, fields: Sequence[str] = ("key-owners", "shared-users")) -> dict[str, Node]:
-    """Return the owner of a key and the users who share it, by name."""
-    users = (user for name in fields for user in key.field("key-info", dict).field(name, list))
-    return {user.field("username", str).lower(): user for user in users}
+def _classes(given: Attributes) -> list[ObjectClass]:
+    key_type = key_type_of(given)
+    possible = [PUBLIC, PRIVATE] if key_type in _SIZES else [SECRET]
+    classes = [each for each in possible if given.get(Attribute.CLASS, each) == each]
+    if not classes:
+        raise Uncopyable(f"no key of the type {key_type.title} has their class")
+    return classes
 
 
-def _require_all(pages: Sequence[Node], total: int) -> None:
-    """Refuse an incomplete list: some user who sees a page's keys must see ``total`` keys in all pages."""
-    keys, viewers = dict[object, set[str]](), list[list[set[str]]]()
-    for page in pages:
-        viewers.append([])
-        for node in page.field("matched_keys", list):
-            users = set() if node["attributes"].get("class") == "public-key" else set(users_of(node))
-            keys[node.get("key-reference") or id(node)] = users or {""}
-            viewers[-1] += filter(None, [users])
-    seen = Counter(user for users in keys.values() for user in users)
-    public = seen.pop("", 0)
-    for page, each in zip(pages, viewers, strict=True):
-        present = public + max(map(seen.__getitem__, set(seen).intersection(*each) or seen), default=0)
-        if present < total or all(page.get("next_token") for page in pages):
-            raise page.error_at(
-                f"A page of this list is missing; the files have {present} of its keys. List all at once with "
-                "`--max-items 20000`. To do without the others, take 'total_key_count' and 'next_token' out.",
-                "next_token" if "next_token" in page else "total_key_count",
-            )
+def _type_and_size(node: Node, given: Attributes) -> Attributes:
+    key_type = key_type_of(given)
+    names = _SIZES.get(key_type, (Attribute.VALUE_LEN,))
+    if names[0] not in given and key_type not in _ONE_SIZE:
+        raise node.error_at(
+            with_cli_names(f"The key has no {names[0].name}: keep all 'attributes' of `key list --verbose`.")
+        )
+    return {Attribute.KEY_TYPE: key_type, **{name: given[name] for name in names if name in given}}
 
 
-def _attributes(node: Node) -> Iterator[tuple[Attribute, Value]]:
-    for name, value in node.allow_only(*FIELDS).items():
-        field = FIELDS[name]
-        if field.parse is None:
-            yield field.attribute, tuple(sorted(_attributes(node.field(name, dict))))
-        else:
-            text = json.dumps(value).removesuffix(".0") if isinstance(value, int | float) else node.field(name, str)
-            with node.locate_errors(name):
-                yield field.attribute, field.parse(text)
+def _users(node: Node, differences: Differences) -> tuple[str, frozenset[str]]:
+    """Return a key's owner, who may be empty, and the users who share it."""
+    label = label_of(node["attributes"])
+    info = node.child("key-info")
+    differences.add_unknown(info, _INFO_FIELDS)
+
+    owners = users_of(node, "key-owners")
+    if len(owners) > 1:
+        differences.add("keys with several owners belong to the first, and the others share them", label)
+
+    users = owners + users_of(node, "shared-users")
+    coverages = [info.get("cluster-coverage"), *(user.get("key-coverage") for user in users)]
+    if INCONSISTENT in coverages:
+        differences.add("keys that only some HSMs have, or share, are the same on all", label)
+
+    names = [user.text("username").lower() for user in users]
+    owner = names[0] if owners else ""
+    return owner, frozenset(names) - {owner}
 
 
-def _keys(node: Node, mode: Mode, profile: Profile, note: Note) -> Iterator[PlannedKey]:
-    """Return the key of an entry; both halves of a pair if it has no class, and nothing for a session key."""
-    fields = dict(_attributes(node.allow_only("key-reference", "key-info", "attributes").field("attributes", dict)))
-    if Attribute.KEY_TYPE not in fields:
-        raise node.error_at("The key has no 'key-type' in 'attributes': run `key list --verbose` as a crypto user.")
-    if fields[Attribute.KEY_TYPE] == KeyType.EC and fields.get(Attribute.EC_PARAMS) == ED25519_PARAMS:
-        fields[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
-    kind, label = key_type_of(fields), str(fields.get(Attribute.LABEL, ""))
-    classes = [PUBLIC, PRIVATE] if kind in _SIZES else [SECRET]
-    classes = [each for each in classes if fields.get(Attribute.CLASS, each) == each]
-    owner, *others = users_of(node, ["key-owners"]) or [""]
-    if others or not classes:
-        raise node.error_at("A key has one owner." if others else f"No key of the type {kind.title} has this class.")
-    info = node.field("key-info", dict).allow_only(
-        "key-owners", "shared-users", "key-quorum-values", "cluster-coverage"
-    )
-    quorum = KeyQuorum(
-        *(info.field("key-quorum-values", dict).allow_only(*_QUORUM).field(name, int) for name in _QUORUM)
-    )
-    shared = frozenset(users_of(node)) - {owner}
-    sizes = {name: fields[name] for name in _SIZES.get(kind, [Attribute.VALUE_LEN]) if name in fields}
-    mark = next(filter(None, map(fields.get, _PAIR_MARKS)), label and (owner, label))
-    pair = (kind, mark, *sizes.items()) if mark and Attribute.CLASS in fields and SECRET not in classes else id(node)
-    if not fields.setdefault(Attribute.TOKEN, True):
-        note("session keys are left out", label)
-        return
-    for half in classes:
-        # AWS's keystore refuses a label that two keys have, so AWS's samples name public keys like this.
-        own = {Attribute.LABEL: f"{label}:Public"} if half is PUBLIC and PRIVATE in classes and label else {}
-        with node.locate_errors():
-            _GENERATORS[kind].check(sizes)
-            if kind is KeyType.GENERIC_SECRET:
-                requested_length(sizes, MAX_GENERIC_SECRET_BYTES)
-            require_key_quorum(quorum, 1 + len(shared))
-            attributes = _complete_attributes(fields | own, sizes | {Attribute.KEY_TYPE: kind, Attribute.CLASS: half})
-            require_kind(attributes, mode, profile)
-        for name, value in fields.items() if len(classes) == 1 else ():
-            # cloudhsm-cli shows flags that a class does not have as false, but a public key as extractable.
-            if isinstance(value, bool) and attributes.get(name, name is Attribute.EXTRACTABLE) != value:
-                note(with_cli_names(f"{name.name} cannot be {json.dumps(value)}"), label)
-        key = HsmObject(0, owner, attributes, b"")
-        yield PlannedKey(node, key if half is PUBLIC else replace(key, shared_with=shared, quorum=quorum), pair)
+def _quorum(node: Node, differences: Differences) -> KeyQuorum:
+    info = node.child("key-info")
+    values = info.get("key-quorum-values")
+    if values is None:
+        return NO_QUORUM
+
+    if isinstance(values, Node):
+        differences.add_unknown(values, _QUORUM)
+        numbers = [values.get(name) or 0 for name in _QUORUM]
+        if all(type(each) is int and 0 <= each <= MAX_QUORUM for each in numbers):
+            return KeyQuorum(*numbers)
+
+    difference = f"keys need no approvals if their quorum values are inconsistent, or not 0 to {MAX_QUORUM}"
+    differences.add(difference, label_of(node["attributes"]))
+    return NO_QUORUM
 
 
-def _complete_attributes(fields: Attributes, facts: Attributes) -> Attributes:
-    """Return all attributes that do not depend on the value: the applicable ones from the file, and defaults."""
-    half = facts[Attribute.CLASS]
-    fixed = (Attribute.PRIVATE, Attribute.DERIVE) if half is PUBLIC else (Attribute.PRIVATE,)
-    chosen = (name for name, rule in RULES.items() if rule.origin is Origin.CALLER and rule.default is not None)
-    template = {
-        name: fields[name] for name in chosen if name in fields and half in RULES[name].classes and name not in fixed
-    }
-    history = Provenance(*(bool(fields.get(name, fields.get(Attribute.LOCAL, True))) for name in _HISTORY))
-    attributes = complete(template, facts, defaults={}, provenance=history, now_ms=0)
-    return attributes | {Attribute.TRUSTED: fields.get(Attribute.TRUSTED, False)}
+def _pair(node: Node, given: Attributes, facts: Attributes, owner: str) -> object:
+    """Return what the halves of a pair have in common: their public value, or else their owner and label."""
+    if given.get(Attribute.CLASS, SECRET) == SECRET:
+        return id(node)
+
+    marks: list[object] = [given[name] for name in _PAIR_MARKS if given.get(name)]
+    if given.get(Attribute.LABEL):
+        marks.append((owner, given[Attribute.LABEL]))
+    return (marks[0], *facts.items()) if marks else id(node)
 
 
-def generate_keys(keys: Sequence[PlannedKey], now_ms: int) -> Iterator[HsmObject]:
-    """Yield the keys with new values, which are generated on all processors."""
+def _compare_flags(given: Attributes, key: HsmObject, differences: Differences) -> None:
+    for name, value in given.items():
+        # cloudhsm-cli shows flags that a class does not have as false, but a public key as extractable.
+        if isinstance(value, bool) and key.attributes.get(name, name is Attribute.EXTRACTABLE) != value:
+            differences.add(with_cli_names(f"{name.name} cannot be {json.dumps(value)}"), key.label)
+
+
+def keys_with_values(keys: Sequence[PlannedKey], now_ms: int) -> Iterator[HsmObject]:
+    """Yield the keys with their values. Those that the files do not give are generated on all processors."""
     pool = ThreadPoolExecutor(processor_count())
     try:
-        rows = {each.pair: (_GENERATORS[each.key.key_type], each.key.attributes) for each in keys}
-        values = {pair: pool.submit(row.generate or row.generate_pair, size) for pair, (row, size) in rows.items()}
-        for _, key, pair in keys:
-            value = values[pair].result().public_key() if key.object_class is PUBLIC else values[pair].result()
-            facts = describe(value, key.key_type) | {Attribute.CREATED: now_ms}
-            yield replace(key, attributes={**key.attributes, **facts}, material=encode(value))
+        needed = {each.pair: each.key.attributes for each in keys if each.value is None}
+        generated = {pair: pool.submit(new_value, attributes) for pair, attributes in needed.items()}
+        for each in keys:
+            value = generated[each.pair].result() if each.value is None else each.value
+            if each.key.object_class is PUBLIC and isinstance(value, PrivateKey):
+                value = value.public_key()
+
+            facts = describe(value, each.key.key_type) | {Attribute.CREATED: now_ms}
+            yield replace(each.key, attributes={**each.key.attributes, **facts}, material=encode(value))
     finally:
         pool.shutdown(cancel_futures=True)

@@ -163,6 +163,16 @@ def test_restart_with_another_shape_is_refused(tmp_path):
     assert files_of(home) == before
 
 
+def test_volume_whose_twin_has_no_mode_starts_with_the_mode_that_it_has(tmp_path):
+    (file := tmp_path / "cluster.json").write_text('{"Clusters": [{"HsmType": "hsm2m.medium"}]}')
+    make_ready(tmp_path / "home", [str(file)], mode="NON_FIPS")  # as version 0.4.0 assumed
+    before = files_of(tmp_path / "home")
+
+    make_ready(tmp_path / "home", [str(file)])
+
+    assert files_of(tmp_path / "home") == before
+
+
 def test_volume_of_an_older_image_has_the_default_shape(tmp_path):
     make_ready(home := tmp_path / "home")
     with closing(Records(aws_folder(home) / DATABASE)) as records:

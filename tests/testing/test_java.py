@@ -154,6 +154,7 @@ def test_options_and_the_property_shape_the_hsm(machine, classes, tmp_path):
     assert ran.stdout.startswith("app false\n")
     assert "fips-triple-des" in ran.stdout
     assert "    at Shapes\n" in ran.stderr
+    assert "hsmbridge twin: Crypto users: app (" in ran.stderr
     ran = java(machine, path, "-Dhsmbridge.as.aws=true", "Shapes", "--mode", "FIPS")
     assert re.match("alice true\n.*This HSM is in FIPS mode", ran.stdout), ran
     ran = java(machine, path, "Shapes", "--hsms", "many")

@@ -199,6 +199,7 @@ def test_markers_override_options_which_override_the_ini_file(machine, tmp_path)
     output = run(machine, tmp_path, SHAPES, "--strict-markers", "--cloudhsm-hsms", "3", "--tb=short")
     assert " 4 passed, 2 errors in " in output, output
     assert "'fibs': choose" in output
+    assert output.count("hsmbridge twin: Crypto users: app (1 key).") == 1
     assert "The marker cloudhsm takes named arguments" in output
     assert "fips-triple-des (seen" in output
     assert "    at test_it.py::test_of_its_own\n" in output

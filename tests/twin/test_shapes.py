@@ -12,7 +12,8 @@ from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home_layout import home_strictness
 from bridge.store.use_counts import Use, read_uses
-from bridge.twin.plan import create, plan_of
+from bridge.twin.creation import create
+from bridge.twin.plan import plan_of
 
 LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": b"alice-password"}
 

@@ -1,53 +1,36 @@
 """Twins from the output of cloudhsm-cli and the AWS CLI, and from handwritten files."""
 
 import json
+import logging
 import os
 import signal
 from collections import defaultdict
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 import pytest
 from cli.command import answer, process, run
+from cli.terminal import converse
 
 from bridge.cluster import Cluster
-from bridge.engine import Attribute, HsmError, Role
+from bridge.engine import HsmError, Role
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
-from bridge.twin.plan import create, fill, plan_of
-
-PASSWORD = "a-password"
-ENVIRONMENT = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_PASSWORD": PASSWORD}
-QUICK = {"admin_password": b"admin-password", "user": "alice", "password": PASSWORD.encode(), "random_passwords": True}
-AES = {"key-type": "aes", "key-length-bytes": 32}
-EC = {"key-type": "ec", "curve": "secp256r1"}
-
-
-def as_user(home: Path, user: str, command: str) -> Any:
-    return run(home, {**ENVIRONMENT, "HSM_USER": user}, *command.split())
-
-
-def keys_of(home: Path, user: str) -> list[Any]:
-    return list(answer(as_user(home, user, "key list --verbose --max-items 100"))["matched_keys"])
-
-
-def key(label: str, kind: Any = AES, owner: str = "", reference: int = 0, **more: Any) -> dict[str, Any]:
-    entry: dict[str, Any] = {
-        "attributes": {"label": label, **kind, **{n.replace("_", "-"): v for n, v in more.items()}}
-    }
-    entry |= {"key-info": {"key-owners": [{"username": owner}]}} if owner else {}
-    return entry | ({"key-reference": f"0x{reference:016x}"} if reference else {})
-
-
-def page(*keys: Any, **more: Any) -> dict[str, Any]:
-    return {"error_code": 0, "data": {"matched_keys": list(keys), **more}}
-
-
-def save_files(folder: Path, *contents: Any) -> list[Path]:
-    files = [folder / f"{number}.json" for number in range(len(contents))]
-    for file, content in zip(files, contents, strict=True):
-        file.write_text(content if isinstance(content, str) else json.dumps(content, indent=2))
-    return files
+from bridge.twin import creation
+from bridge.twin.creation import create
+from bridge.twin.plan import plan_of
+from twin.outputs import (
+    EC,
+    ENVIRONMENT,
+    FIPS_CLUSTER,
+    PASSWORD,
+    QUICK,
+    as_user,
+    key,
+    keys_of,
+    page,
+    plan_from,
+    save_files,
+)
 
 
 def without_values(keys: list[Any]) -> tuple[list[str], list[list[str]]]:
@@ -152,123 +135,20 @@ def test_file_sets_type_mode_and_size_and_options_override_it(tmp_path):
     assert (made["mode"], len(made["hsms"])) == ("fips", 3)
 
 
-def test_unavoidable_differences_are_reported(tmp_path):
-    signs = [{"strategy": "token-sign", "status": "enabled"}]
-    users = [
-        {"username": "admin", "role": "unactivated-admin", "locked": "false"},
-        {"username": "app_user", "role": "internal(APPLIANCE_USER)"},
-        {"username": "Dan", "role": "crypto-user", "locked": "true", "mfa": signs, "quorum": signs},
-    ]
-    keys = page(key("brief", token=False), key("odd", extractable=True, never_extractable=True))
-    files = save_files(tmp_path, {"users": users}, keys)
-    made = process(tmp_path / "home", ENVIRONMENT, "init", "--twin", files[0], "--twin", files[1])
-    assert made.returncode == 0
-    assert made.stderr.splitlines() == [
-        "In the twin, session keys are left out: 'brief'.",
-        "In the twin, never-extractable cannot be true: 'odd'.",
-        "In the twin, the admin is activated: 'admin'.",
-        "In the twin, users are not locked: 'Dan'.",
-        "In the twin, users log in without MFA: 'Dan'.",
-        "In the twin, users have yet to register their keys for quorum: 'Dan'.",
-    ]
-    assert len(keys_of(tmp_path / "home", "dan")) == 1
-
-
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
-def test_files_may_have_prompts_and_any_common_encoding(tmp_path, encoding):
-    keys = json.dumps(page(key('schlüssel "{', owner="bob")), indent=2, ensure_ascii=False)
-    text = (
-        f'PS C:\\> cloudhsm-cli user list\n{{"users": [{{"username": "bob"}}]}}\n\naws-cloudhsm > key list\n{keys}\n$ '
-    )
-    (tmp_path / "saved.txt").write_text(text, encoding, newline="\r\n")
-    (tmp_path / ".DS_Store").write_bytes(b"\xff\0")
-    plan = plan_of([tmp_path])
-    assert (plan.user, [each.key.label for each in plan.keys]) == ("bob", ['schlüssel "{'])
-
-
 def test_default_user_is_not_kmsuser(tmp_path):
     keys = page(key("", owner="kmsuser"), key("", owner="kmsuser"), key("a", owner="app"))
     assert plan_of(save_files(tmp_path, keys)).user == "app"
 
 
-WHOLE = json.dumps(page(key("a"), key("b")), indent=2)
-BOB = {"users": [{"username": "bob", "role": "crypto-user"}]}
-ALL_OF_BOB = page(key("a", owner="bob", reference=1), key("b", owner="bob", reference=2), total_key_count=2)
-QUORUM = {"key-info": {"key-quorum-values": {"manage-key-quorum-value": 2, "use-key-quorum-value": 2}}}
-
-
-@pytest.mark.parametrize(
-    ("contents", "text_at_place", "message"),
-    [
-        ([WHOLE[: WHOLE.index('"b"') + 2]], '"b', "The file is cut"),
-        ([WHOLE[WHOLE.index('"b"') :]], '"b"', "No JSON output begins here"),
-        ([WHOLE.replace('"b",', '"b"')], '"key-type"', "This is not JSON"),
-        (["CLUSTERS\tDEFAULT\n"], "CLUSTERS", "No JSON output begins here"),
-        ([WHOLE + "\nError: timeout"], "Error", "No JSON output begins here"),
-        ([{"error_code": 0, "data": {"hsms": []}}], "{", "has no 'users', 'matched_keys' or 'Clusters'"),
-        ([{"error_code": 1, "data": "Incorrect credentials"}], '"data"', "failed.*Incorrect credentials"),
-        ([page(key("a", {}, reference=1))], "{", "key list --verbose"),
-        ([page(key("a"), total_key_count=2, next_token="1")], '"next_token"', "A page of this list is missing"),
-        ([page(key("a"), next_token="1")], '"next_token"', "A page of this list is missing"),
-        ([page(key("b"), total_key_count=2)], '"total_key_count"', "the files have 1 of its keys"),
-        ([ALL_OF_BOB, page(key("a", owner="eve"), total_key_count=2, next_token="1")], '"next_token"', "is missing"),
-        ([page(key("a")), page(key("a", EC))], '"label"', "with the label 'a', at .*0.json, line 7, column 11"),
-        ([ALL_OF_BOB, page(key("c", reference=1))], "{", "Another key has this reference, at .*0.json, line 5"),
-        (['{"matched_keys": [{"attributes": {"label": "a", "label": "b"}}]}'], '"label"', "is here twice"),
-        ([BOB, page(key("a", owner="eve"))], "{", "has no crypto user 'eve'"),
-        ([page(key("a", owner="e-ve"))], "{", "A user name has"),
-        ([{"users": [{"username": "bob", "role": "boss"}]}], "{", "no 'boss': choose admin or crypto-user"),
-        ([{"users": [{"username": "bob", "Password": "very-secret"}]}], '"Password"', "Passwords do not belong"),
-        ([{"users": ["bob"]}], '"users"', "takes a list of objects"),
-        ([page(key("a", sing=True))], '"sing"', "There is no 'sing' here"),
-        ([page({"label": "a"})], '"label"', "there are key-reference, key-info, attributes"),
-        ([page(key("a", sign="yes"))], '"sign"', "does not take 'yes': one of true, false"),
-        ([page(key("a", EC, curve="p-7"))], '"curve"', "secp256r1"),
-        ([page(key("a", key_length_bytes=256))], "{", "128, 192 or 256 bits"),
-        ([page(key("a", key_type="generic-secret", key_length_bytes=10**12))], "{", "1 to 800 bytes"),
-        ([page(key("a", {"key-type": "rsa"}))], "{", "needs its size.*modulus-size-bits"),
-        ([page(key("a", AES | {"class": "public-key"}))], "{", "has this class"),
-        ([page(key("a" * 128))], "{", "at most 127 characters"),
-        ([page(key("a") | QUORUM)], "{", "would need 2 approvals"),
-        ([{"Clusters": [{"Mode": "FIPS"}]}, page(key("a", EC, curve="ed25519"))], "{", "FIPS mode.*no Ed25519"),
-        ([{"Clusters": [{"HsmType": "hsm1.medium", "Mode": "NON_FIPS"}]}], "{", "does not exist in the mode"),
-        ([{"Clusters": [{}, {}]}], "{", "2 clusters.*--filters clusterIds="),
-        ([{"Clusters": [{"mode": "FIPS"}]}], '"mode"', "There is no 'mode' here; there are Mode"),
-        ([{"matched_keys": [], "Mode": "FIPS"}], '"Mode"', "There is no 'Mode' here"),
-        ([{"Clusters": []}], "{", "0 clusters"),
-    ],
-)
-def test_a_mistake_is_refused_with_its_place(tmp_path, contents, text_at_place, message):
-    files = save_files(tmp_path, *contents)
-    with pytest.raises(HsmError, match=message) as refused:
-        plan_of(files)
-    file, line, column = refused.value.message.partition(": ")[0].split(", ")
-    assert file == str(files[-1])
-    text = files[-1].read_text().split("\n")[int(line.split()[1]) - 1]
-    assert text[int(column.split()[1]) - 1 :].startswith(text_at_place)
-    assert "very-secret" not in refused.value.message
-
-
-def test_error_names_the_first_key_beyond_the_limit(tmp_path):
-    lines = ",\n".join(json.dumps(key(str(number), EC)) for number in range(1700))
-    with pytest.raises(HsmError, match=r"line 1667, column 1: An hsm2m.medium holds 3,333 halves .* have 3,400"):
-        plan_of(save_files(tmp_path, f'{{"matched_keys": [{lines}]}}'))
-
-
-@pytest.mark.parametrize(
-    ("name", "message"), [("absent", "No such file"), ("folder", "it is empty"), ("0.json", "it is empty")]
-)
-def test_init_refuses_a_file_before_it_asks_for_passwords(tmp_path, name, message):
-    (tmp_path / "folder").mkdir()
-    save_files(tmp_path, "\n")
-    refused = run(tmp_path / "home", {}, "init", "--twin", tmp_path / name)
-    assert refused.exit_code == 1
-    assert f"{tmp_path / name} cannot be read: {message}" in refused.stderr
-    assert not (tmp_path / "home").exists()
-
-
 def test_unactivated_twin_cannot_have_users(tmp_path):
-    refused = run(tmp_path / "home", {}, "init", "--unactivated", "--twin", *save_files(tmp_path, BOB))
+    refused = run(
+        tmp_path / "home",
+        {},
+        "init",
+        "--unactivated",
+        "--twin",
+        *save_files(tmp_path, {"users": [{"username": "bob"}]}),
+    )
     assert (refused.exit_code, "no users and keys" in refused.stderr) == (2, True)
 
 
@@ -281,7 +161,6 @@ def press_ctrl_c(_what: str, done: int, _total: int) -> None:
     ("contents", "progress", "error"),
     [
         (page(key("a"), key("b"), key("c")), press_ctrl_c, KeyboardInterrupt),
-        (page(key("a"), key("a", owner="alice")), None, HsmError),
         ({"users": [{"username": f"user{number}"} for number in range(248)]}, None, HsmError),
     ],
 )
@@ -292,15 +171,62 @@ def test_unfinished_twin_leaves_no_files(tmp_path, contents, progress, error):
     assert os.listdir(tmp_path) == ["0.json"]
 
 
-def test_existing_cluster_is_filled_on_all_its_hsms(tmp_path):
-    create(tmp_path / "home", plan_of(hsms=2), **QUICK)
-    plan = plan_of(save_files(tmp_path, page(key("a", owner="bob"), key("b"))))
-    with closing(Cluster(tmp_path / "home")) as cluster:
-        fill(cluster, plan, b"admin-password", b"another-password")
-        with pytest.raises(HsmError, match="The label 'a' is in use"):
-            fill(cluster, plan, b"admin-password", b"another-password")
-        cluster.open_session().login(Role.CRYPTO_USER, "bob", b"another-password")
-        found = [
-            {(each.attributes[Attribute.LABEL], each.owner) for each in hsm.all()} for hsm in cluster.refreshed_hsms()
-        ]
-        assert found == [{("a", "bob"), ("b", "alice")}] * 2
+def test_init_prints_what_it_has_understood(tmp_path):
+    users = {"users": [{"username": "carol", "role": "admin"}, {"username": "admin", "role": "admin"}]}
+    users["users"] += [{"username": name, "role": "crypto-user"} for name in ("app", "batch")]
+    keys = page(key("a", owner="batch"), key("b", EC, owner="batch"), key("c"))
+    save_files(tmp_path, {"Clusters": [FIPS_CLUSTER]}, users, keys)
+
+    made = run(tmp_path / "home", ENVIRONMENT, "init", "--twin", tmp_path)
+
+    assert made.stdout.splitlines()[1:7] == [
+        "It is a twin with 4 new keys. All users of a role have the same password.",
+        "  Cluster: hsm2m.medium, FIPS, 2 HSMs.",
+        "  Admins: admin, carol.",
+        "  Crypto users: app (0 keys), batch (4 keys).",
+        "  The files name no owner for 1 key, so that is batch.",
+        "  The files leave out attributes of 4 keys, so those have the defaults of AWS's JCE provider.",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("content", "options", "sentence"),
+    [
+        (page(key("a", owner="app")), [], "These are options or defaults, because the files describe no cluster."),
+        (FIPS_CLUSTER, ["--hsms", "1"], "by which the report judges: hsm2m.medium, FIPS, 2 HSMs."),
+        (FIPS_CLUSTER | {"Hsms": []}, [], "The files list no HSMs"),
+    ],
+)
+def test_init_says_what_is_not_from_the_files(tmp_path, content, options, sentence):
+    (file,) = save_files(tmp_path, content)
+
+    made = run(tmp_path / "home", ENVIRONMENT | {"HSM_USER": "app"}, "init", "--twin", file, *options)
+
+    assert sentence in made.stdout
+
+
+@pytest.mark.parametrize("command", ["init --unactivated", "cluster create --unactivated"])
+def test_a_twin_that_is_not_activated_says_what_it_has_assumed(tmp_path, command):
+    (file,) = save_files(tmp_path, {"Clusters": [{"HsmType": "hsm2m.medium"}]})
+
+    made = process(tmp_path / "home", {}, *command.split(), "--twin", file)
+
+    assert "the mode is FIPS, the stricter one" in made.stderr
+
+
+def test_a_terminal_shows_the_progress(tmp_path):
+    (file,) = save_files(tmp_path, page(*(key(str(number), owner="app") for number in range(3))))
+
+    exit_code, shown = converse(tmp_path / "home", ENVIRONMENT, ["init", "--no-keep-login", "--twin", str(file)], [])
+
+    assert exit_code == 0
+    assert "Making keys: 2 of 3" in shown
+
+
+def test_long_work_without_a_terminal_is_logged(tmp_path, monkeypatch, caplog):
+    monkeypatch.setattr(creation, "_PROGRESS_SECONDS", 0)
+
+    with caplog.at_level(logging.WARNING):
+        create(tmp_path / "home", plan_from(tmp_path, page(key("a"), key("b"))), **QUICK)
+
+    assert caplog.messages == ["hsmbridge twin: Making keys: 1 of 2.", "hsmbridge twin: Making keys: 2 of 2."]

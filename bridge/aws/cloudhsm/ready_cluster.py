@@ -20,7 +20,9 @@ from bridge.aws.service_interface import Call, Caller
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import Role, SessionRules
 from bridge.engine.users import FIRST_ADMIN
-from bridge.twin.plan import Plan, fill, plan_of
+from bridge.twin.creation import fill
+from bridge.twin.plan import Plan, plan_of
+from bridge.twin.summary import log_summary
 
 _DEFAULT_PLAN = plan_of()
 
@@ -63,6 +65,7 @@ def finish_cluster(clusters: CloudHsm, now: float, cluster: str, users: Users, p
     clusters.run_due_tasks(now)
     for _ in range(1, plan.hsms or 1):
         call("CreateHsm", AvailabilityZone=next(zones))
+    log_summary(plan, users.name)
 
 
 def abandon_cluster(clusters: CloudHsm, now: float, cluster: str) -> None:

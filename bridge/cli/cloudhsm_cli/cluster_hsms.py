@@ -24,6 +24,7 @@ from bridge.engine.cluster_membership import Membership
 from bridge.store import default_home
 from bridge.store.home_layout import CLUSTERS, SERVICE
 from bridge.store.home_summary import Device, count_contents
+from bridge.twin.summary import log_summary
 
 if TYPE_CHECKING:
     from bridge.aws.cloudhsm.cli_hooks import CliHooks
@@ -67,6 +68,7 @@ def create(**options: Any) -> dict[str, object]:
     """Create a cluster. This is `hsmbridge init`, with two HSMs by default."""
     with warn_if_hsm_changes():
         created = make_home(new_home(), 2, **options)
+    log_summary(created.plan, created.user)
     with closing(Cluster(created.home, lambda: created.passphrase)) as cluster:
         result = {"home": str(created.home), "mode": created.plan.mode.value, **_list_hsms(cluster)}
     return result if created.login is None else {**result, "login-file": str(created.login)}

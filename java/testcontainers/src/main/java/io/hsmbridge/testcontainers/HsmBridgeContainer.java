@@ -3,6 +3,7 @@ package io.hsmbridge.testcontainers;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import io.hsmbridge.fixture.HsmControl;
 import io.hsmbridge.fixture.ProviderJar;
+import io.hsmbridge.fixture.TwinLog;
 import io.hsmbridge.testing.Drill;
 import io.hsmbridge.testing.Outcome;
 import io.hsmbridge.testing.TestHsm;
@@ -224,6 +225,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
     }
     authority = certificate.group();
     user = name.group(1);
+    getLogs().lines().forEach(TwinLog::show);
 
     ContainerControl started = new ContainerControl(getDockerClient(), getContainerId());
     synchronized (this) {

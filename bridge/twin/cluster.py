@@ -1,0 +1,127 @@
+"""Read the type, the mode and the number of HSMs from the output of ``describe-clusters``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from enum import StrEnum
+from typing import NamedTuple, TypeVar
+
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.twin.differences import Differences
+from bridge.twin.nodes import Node
+
+_Member = TypeVar("_Member", bound=StrEnum)
+
+_TYPE = ("HsmType",)
+# The user guide's example has the second name ("hsm1-to-hsm2-migration").
+_MODE = ("Mode", "ClusterMode")
+_HSMS = ("Hsms",)
+
+_OTHER_FIELDS = (
+    "BackupPolicy",
+    "BackupRetentionPolicy",
+    "Certificates",
+    "ClusterId",
+    "CreateTimestamp",
+    "HsmTypeRollbackExpiration",
+    "NetworkType",
+    "PreCoPassword",
+    "SecurityGroup",
+    "SourceBackupId",
+    "State",
+    "StateMessage",
+    "SubnetMapping",
+    "TagList",
+    "VpcId",
+)
+"""The fields that do not matter to a twin (API Reference, "Cluster")."""
+
+
+class Description(NamedTuple):
+    """What the files say about a cluster. A field is None if they leave it out, or if its value is unknown."""
+
+    node: Node
+    hsm_type: HsmType | None
+    mode: Mode | None
+    hsms: int | None
+
+
+def member_of(members: Iterable[_Member], text: str) -> _Member | None:
+    """Return the type, mode or role that a text names in hsmbridge's or AWS's spelling; None if it names none."""
+    return next((member for member in members if _plain(member) == _plain(text)), None)
+
+
+def is_cluster(node: Node) -> bool:
+    """Return whether an object outside a list of clusters is one. Backups and HSMs have a type too."""
+    if "BackupId" in node or "HsmId" in node:
+        return False
+    mode = node.get(_field(node, _MODE))
+    has_mode = isinstance(mode, str) and member_of(Mode, mode) is not None
+    return has_mode or _field(node, _TYPE + _HSMS) != ""
+
+
+def described_cluster(clusters: Sequence[Node], lists: Sequence[Node], differences: Differences) -> Description | None:
+    """Return the one cluster that is not deleted; None if the files have no output of ``describe-clusters``.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if they describe none or several, or one in two ways.
+    """
+    if not clusters and not lists:
+        return None
+
+    distinct: dict[object, Description] = {}
+    for node in clusters:
+        if node.get("State") != "DELETED":
+            description = _description(node, differences)
+            distinct[node.text("ClusterId"), *description[1:]] = description
+    found = list(distinct.values())
+    if len(found) == 1:
+        return found[0]
+
+    last = found[-1].node if found else [*clusters, *lists][-1]
+    identifiers = {each.node.text("ClusterId") for each in found}
+    if len(identifiers) == 1 and identifiers != {""}:
+        raise last.error_at(
+            f"This cluster has another type, mode or number of HSMs at {found[0].node.place()}: keep the newer output."
+        )
+    raise last.error_at(
+        f"The files describe {len(found)} clusters, and a twin is one: save what "
+        "`aws cloudhsmv2 describe-clusters --filters clusterIds=ID` prints in the cluster's region."
+    )
+
+
+def _description(node: Node, differences: Differences) -> Description:
+    type_field = _field(node, _TYPE)
+    mode_field = _field(node, _MODE)
+    hsms_field = _field(node, _HSMS)
+    differences.add_unknown(node, (type_field, mode_field, hsms_field, *_TYPE, *_MODE, *_HSMS, *_OTHER_FIELDS))
+
+    hsm_type = member_of(HsmType, node.text(type_field))
+    if hsm_type is None and node.text(type_field):
+        differences.add("the type of HSM differs, because hsmbridge does not know this one", node[type_field])
+
+    mode = member_of(Mode, node.text(mode_field))
+    if mode is None and node.text(mode_field):
+        differences.add("the mode differs, because hsmbridge does not know this one", node[mode_field])
+
+    return Description(node, hsm_type, mode, _count_hsms(node, hsms_field))
+
+
+def _count_hsms(cluster: Node, name: str) -> int | None:
+    """Count the HSMs that are not being deleted. A query may have left only their number, or their identifiers."""
+    hsms = cluster.get(name)
+    if not isinstance(hsms, list):
+        return cluster.number(name)
+    states = [hsm.get("State") if isinstance(hsm, Node) else hsm for hsm in hsms]
+    return sum(state not in ("DELETE_IN_PROGRESS", "DELETED") for state in states)
+
+
+def _field(node: Node, names: Sequence[str]) -> str:
+    """Return the object's own spelling of the first of these fields that it has; empty if it has none."""
+    spellings = {_plain(name): name for name, value in node.items() if value is not None}
+    return next((spellings[_plain(name)] for name in names if _plain(name) in spellings), "")
+
+
+def _plain(name: str) -> str:
+    return re.sub(r"[\s_-]", "", name).lower()

@@ -1,0 +1,131 @@
+"""Create a cluster from a plan, with the users and keys of a twin."""
+
+from __future__ import annotations
+
+import time
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.audit_records import Event, Opcode
+from bridge.engine.hsm import Hsm
+from bridge.engine.hsm_types_and_modes import PROFILES
+from bridge.engine.new_keys import require_room
+from bridge.engine.objects import HsmObject
+from bridge.engine.passwords import PasswordHasher
+from bridge.engine.users import FIRST_ADMIN, Actor, User, new_user
+from bridge.production.twin_cluster import write_production
+from bridge.store.backup_file_format import Progress
+from bridge.store.errors import translate_errors
+from bridge.store.home_creation import create_home, staged_home
+from bridge.twin.keys import keys_with_values
+from bridge.twin.plan import Plan
+from bridge.twin.summary import log_line
+
+_PROGRESS_SECONDS = 10
+
+
+def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login: Any) -> None:
+    """Create a home from a plan, completely or not at all.
+
+    ``login`` has the user, passwords and passphrase for :func:`create_home`. The user is added if the plan lacks it.
+    """
+    if not plan.is_twin and (plan.hsms or 1) == 1:
+        create_home(home, mode=plan.mode, hsm_type=plan.hsm_type, **login)
+        return
+
+    require_room_for_users(plan, login["user"])
+    with staged_home(home) as new:
+        create_home(new, mode=plan.mode, hsm_type=plan.hsm_type, **login)
+        with closing(Cluster(new, lambda: login.get("passphrase"))) as cluster:
+            fill(cluster, plan, login["admin_password"], login["password"], progress)
+            grow(cluster, plan)
+
+
+def require_room_for_users(plan: Plan, user: str) -> None:
+    """Raise ``DEVICE_MEMORY`` unless an HSM holds a plan's users beside its first ones, of whom ``user`` is one."""
+    appliance_users = 1
+    users = {*plan.users, Actor(Role.ADMIN, FIRST_ADMIN), Actor(Role.CRYPTO_USER, user.lower())}
+    count = len(users) + appliance_users
+    limit = PROFILES[plan.hsm_type].users
+    if count > limit:
+        raise HsmError(
+            ReturnCode.DEVICE_MEMORY,
+            f"An {plan.hsm_type} has at most {limit:,} users. With {FIRST_ADMIN!r}, {user!r} and the service's own "
+            f"user, the twin would have {count:,}: take some out of the files, or choose another type.",
+        )
+
+
+def grow(cluster: Cluster, plan: Plan) -> None:
+    """Add the other HSMs of a plan to a cluster of one."""
+    for _ in range(1, plan.hsms or 1):
+        hsm_lifecycle.add(cluster)
+
+
+def fill(
+    cluster: Cluster, plan: Plan, admin_password: bytes, password: bytes, progress: Progress | None = None
+) -> None:
+    """Add the users and keys of a plan to a new cluster, all or none.
+
+    The cluster has its first admin, and one crypto user, who gets the keys without an owner. Check the plan with
+    :func:`require_room_for_users` first. Without ``progress``, long work is logged.
+    """
+    hsm = cluster.first()
+    existing = {Actor(user.role, user.name): user for user in hsm.users()}
+    (first_user,) = (user.name for user in existing if user.role is Role.CRYPTO_USER)
+    users = _numbered_users(plan, existing, {Role.ADMIN: admin_password, Role.CRYPTO_USER: password})
+    keys = _keys(hsm, plan, first_user, progress or _logged_progress())
+
+    with hsm.transaction() as transaction:
+        require_room(keys, hsm.count, hsm.profile)
+        for user in users:
+            transaction.put(user)
+            actor = Actor(user.role, user.name)
+            if actor not in existing:
+                opcode = Opcode.CREATE_CO if user.role is Role.ADMIN else Opcode.CREATE_USER
+                transaction.audit(Event(opcode, hsm.now_us(), user=actor))
+        for key in keys:
+            transaction.put(key)
+            transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=key.handle))
+
+    if plan.production:
+        with translate_errors(cluster.home):
+            write_production(cluster.home, plan.production)
+
+
+def _numbered_users(plan: Plan, existing: dict[Actor, User], passwords: dict[Role, bytes]) -> list[User]:
+    """Return a plan's users but the first admin, with numbers that make `user list` print them in the plan's order."""
+    planned = [actor for actor in plan.users if actor != Actor(Role.ADMIN, FIRST_ADMIN)]
+    last = max(user.number for actor, user in existing.items() if actor not in planned)
+
+    users = []
+    with closing(PasswordHasher()) as hasher:
+        for number, actor in enumerate(planned, last + 1):
+            user = existing.get(actor) or new_user(actor.role, actor.name, passwords[actor.role], hasher=hasher)
+            users.append(replace(user, number=number))
+    return users
+
+
+def _keys(hsm: Hsm, plan: Plan, first_user: str, progress: Progress) -> list[HsmObject]:
+    keys = []
+    for key in keys_with_values(plan.keys, hsm.now_ms()):
+        owner = key.owner or first_user
+        keys.append(replace(key, handle=hsm.next_handle(), owner=owner, shared_with=key.shared_with - {owner}))
+        progress("Making keys", len(keys), len(plan.keys))
+    return keys
+
+
+def _logged_progress() -> Progress:
+    """Return progress for the logs of containers and builds, which cannot overwrite a line."""
+    due = time.monotonic() + _PROGRESS_SECONDS
+
+    def log(task: str, done: int, total: int) -> None:
+        nonlocal due
+        if time.monotonic() >= due:
+            due = time.monotonic() + _PROGRESS_SECONDS
+            log_line(f"{task}: {done:,} of {total:,}.")
+
+    return log

@@ -1,0 +1,150 @@
+"""Join the pages of ``key list`` of all users into one list of keys, and notice a missing page."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from bridge.twin.differences import Differences
+from bridge.twin.nodes import Node
+
+_ANYBODY = ""
+"""Stands for all crypto users, who see the public keys."""
+
+
+@dataclass(frozen=True)
+class _Page:
+    """One answer of ``key list``.
+
+    Attributes:
+        viewers: the users who see each key, by its reference.
+        returned: the number of keys that the command printed, even if jq has removed some.
+        total: the number of keys that the user sees; None if the page does not say.
+        token: where the next page begins; empty on the last one.
+    """
+
+    node: Node
+    viewers: dict[object, set[str]]
+    returned: int
+    total: int | None
+    token: str
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether the list has no other page."""
+        return not self.token and self.returned >= (self.total or 0)
+
+    @property
+    def listers(self) -> set[str]:
+        """The users who may have made this list; empty if that may be anybody."""
+        named = [users for users in self.viewers.values() if users != {_ANYBODY}]
+        return set.intersection(*named) if named else set()
+
+
+def users_of(key: Node, field: str) -> list[Node]:
+    """Return the entries of a key's ``key-owners`` or ``shared-users``."""
+    return key.child("key-info").children(field)
+
+
+def listed_keys(nodes: Sequence[Node], differences: Differences) -> list[Node]:
+    """Return the keys of all pages, each once, in the order of their references if all have one.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if a page is missing, or a key is only in a list without ``--verbose``.
+    """
+    keys = _distinct_keys([key for node in nodes for key in node.children("matched_keys")], differences)
+
+    pages = [_page(node, differences) for node in nodes if not _is_brief(node)]
+    for total in {page.total for page in pages}:
+        _require_all_pages([page for page in pages if page.total == total])
+
+    if all(key.text("key-reference") for key in keys):
+        # They are hexadecimal, and grow with each new key.
+        keys.sort(key=lambda key: (len(key["key-reference"]), key["key-reference"].lower()))
+    return keys
+
+
+def _has_type(key: Node) -> bool:
+    return key.child("attributes").get("key-type") is not None
+
+
+def _is_brief(page: Node) -> bool:
+    keys = page.children("matched_keys")
+    return bool(keys) and not any(map(_has_type, keys))
+
+
+def _distinct_keys(entries: Sequence[Node], differences: Differences) -> list[Node]:
+    keys: dict[object, Node] = {}
+    for key in filter(_has_type, entries):
+        attributes = key["attributes"]
+        reference = key.text("key-reference")
+        # Keys of two clusters may have the same reference.
+        identity = (reference, str(attributes.get("check-value")), str(attributes["key-type"]))
+        earlier = keys.get(identity, key)
+        if earlier["attributes"] != attributes:
+            differences.add("keys that have changed between two lists are as in the last one", reference)
+        keys[identity if reference else id(key)] = key
+
+    references = Counter(key.text("key-reference") for key in keys.values())
+    del references[""]
+    for reference, count in references.items():
+        if count > 1:
+            differences.add("different keys with one reference all exist; they may be of several clusters", reference)
+
+    for key in entries:
+        if not _has_type(key) and key.text("key-reference") not in references:
+            raise key.error_at("The key has no 'key-type' in 'attributes': run `key list --verbose` as a crypto user.")
+    return list(keys.values())
+
+
+def _page(node: Node, differences: Differences) -> _Page:
+    keys = node.children("matched_keys")
+    returned = node.number("returned_key_count") or len(keys)
+    if returned > len(keys):
+        differences.add("keys that were taken out of a list are missing", node.start.file.name)
+
+    viewers: dict[object, set[str]] = {key.text("key-reference") or id(key): _viewers(key) for key in keys}
+    return _Page(node, viewers, returned, node.number("total_key_count"), str(node.get("next_token") or ""))
+
+
+def _viewers(key: Node) -> set[str]:
+    users = users_of(key, "key-owners") + users_of(key, "shared-users")
+    if not users or key.child("attributes").get("class") == "public-key":
+        return {_ANYBODY}
+    return {user.text("username").lower() for user in users}
+
+
+def _require_all_pages(pages: Sequence[_Page]) -> None:
+    """Refuse an incomplete list among pages with the same total, which may be of several users."""
+    viewers = {reference: users for page in pages for reference, users in page.viewers.items()}
+    seen = Counter(user for users in viewers.values() for user in users)
+    public = seen.pop(_ANYBODY, 0)
+    lasts = [page for page in pages if not page.token]
+
+    for page in pages:
+        if page.is_whole:
+            continue
+        present = public + max((seen[user] for user in page.listers or seen), default=0)
+        if present < (page.total or 0):
+            raise _missing_page(page, present)
+        if page.token and not any(_ends_list(last, page) for last in lasts):
+            raise _missing_page(page, len(page.viewers))
+
+
+def _ends_list(last: _Page, page: _Page) -> bool:
+    """Return whether a page without a token can end another page's list, or repeats that list in one piece."""
+    if not last.is_whole or last.total is None:
+        return not (last.listers and page.listers) or bool(last.listers & page.listers)
+
+    # All users see the public keys, so a page of them may be the beginning of anybody's list.
+    is_same_user = len(page.listers) == 1 or last.node.start.file == page.node.start.file
+    return is_same_user and page.viewers.keys() <= last.viewers.keys()
+
+
+def _missing_page(page: _Page, present: int) -> Exception:
+    return page.node.error_at(
+        f"A page of this list is missing; the files have {present} of its keys. List all at once with "
+        "`--max-items 20000`. To do without the others, take 'total_key_count' and 'next_token' out.",
+        "next_token" if page.token else "total_key_count",
+    )

@@ -1,0 +1,88 @@
+"""Tell the user what was understood of a twin's files."""
+
+from __future__ import annotations
+
+import logging
+import textwrap
+from collections import Counter
+
+from bridge.engine import Role
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.users import FIRST_ADMIN
+from bridge.twin.plan import Plan
+
+_log = logging.getLogger(__name__)
+
+_WIDTH = 100
+
+_IN_LOGS = "hsmbridge twin: "
+"""Begins each line in a log. Java's ``TwinLog`` picks these lines from the output of a command or a container."""
+
+
+def summary(plan: Plan, user: str | None) -> list[str]:
+    """Return lines with the type, the mode, the HSMs, the users and their keys.
+
+    ``user`` is the crypto user that the cluster was created with; None if it is not activated.
+    """
+    details = [_source_of_shape(plan)]
+    if user is not None:
+        details += _users_and_keys(plan, user.lower())
+
+    lines = [f"Cluster: {_shape(plan.hsm_type, plan.mode, plan.hsms or 1)}."]
+    for detail in filter(None, details):
+        lines += textwrap.wrap(detail, _WIDTH, subsequent_indent="  ", break_on_hyphens=False)
+    # Spaces without a break keep each user beside the number of keys.
+    return [line.replace("\xa0", " ") for line in lines]
+
+
+def log_summary(plan: Plan, user: str | None) -> str:
+    """Log the :func:`summary` and the notes of a twin, and return that text. It is empty for other plans."""
+    lines = [*summary(plan, user), *plan.notes] if plan.is_twin else []
+    for line in lines:
+        log_line(line)
+    return "".join(f"{_IN_LOGS}{line}\n" for line in lines)
+
+
+def log_line(line: str) -> None:
+    """Log a line about a twin as a warning, which shows without any set-up of logging."""
+    _log.warning("%s%s", _IN_LOGS, line)
+
+
+def _shape(hsm_type: HsmType, mode: Mode, hsms: int) -> str:
+    return f"{hsm_type}, {mode.name}, {_count(hsms, 'HSM')}"
+
+
+def _source_of_shape(plan: Plan) -> str:
+    """Return a sentence if type, mode or HSMs are not those of the files."""
+    real = plan.production
+    if real is None:
+        return (
+            "These are options or defaults, because the files describe no cluster. "
+            "To get production's, add the output of `aws cloudhsmv2 describe-clusters`."
+        )
+
+    hsms = real.hsms or plan.hsms or 1
+    if (real.hsm_type, real.mode, hsms) != (plan.hsm_type, plan.mode, plan.hsms or 1):
+        return f"Options override the files, by which the report judges: {_shape(real.hsm_type, real.mode, hsms)}."
+    return "" if real.hsms else "The files list no HSMs, so their number is an option or the default."
+
+
+def _users_and_keys(plan: Plan, user: str) -> list[str]:
+    admins = dict.fromkeys([FIRST_ADMIN, *(each.name for each in plan.users if each.role is Role.ADMIN)])
+    crypto_users = dict.fromkeys([*(each.name for each in plan.users if each.role is Role.CRYPTO_USER), user])
+    owned = Counter(each.key.owner or user for each in plan.keys)
+    with_keys = [f"{name} ({_count(owned[name], 'key')})".replace(" ", "\xa0") for name in crypto_users]
+    details = [f"Admins: {', '.join(admins)}.", f"Crypto users: {', '.join(with_keys)}."]
+
+    if ownerless := sum(not each.key.owner for each in plan.keys):
+        details.append(f"The files name no owner for {_count(ownerless, 'key')}, so that is {user}.")
+    if with_defaults := sum(each.has_defaults for each in plan.keys):
+        details.append(
+            f"The files leave out attributes of {_count(with_defaults, 'key')}, "
+            "so those have the defaults of AWS's JCE provider."
+        )
+    return details
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"

@@ -1,0 +1,151 @@
+"""Find the JSON in a text that was redirected to a file, or copied from a terminal with its prompts and colours."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from bridge.text import json_brackets, json_decoder, json_mistake
+from bridge.twin.nodes import Node, Place
+
+_CONTROLS = re.compile(
+    r"""
+    \x1b\[ [0-?]*+ [ -/]*+ [@-~]                 # colours and the cursor (ECMA-48, 5.4)
+    | \x1b\] [^\x07\x1b\n]*+ (?:\x07|\x1b\\)?    # a window's title
+    | \x1b [ -/]*+ [0-~]                         # other escape sequences (ECMA-35, 13.1)
+    """,
+    re.VERBOSE,
+)
+
+_OUTPUT = re.compile(
+    r"""
+    [^\S\n]*+ \ufeff? (?= \{\s*+(?:["}]|\Z) | \[\s*+(?:[][{"]|\Z) )   # at the start of a line
+    | (?=[^\n{"'>$#%:]*+[>$#%:]) [^\n{"']*+ (?= \{\s*+" )             # after a prompt, in the same line
+    """,
+    re.VERBOSE,
+)
+"""Matches what stands in front of a JSON object or list."""
+
+_COMMAND = re.compile(r"""[^"'{]*[>$#%] """)
+
+_NAMES = "Clusters|HsmType|KeyMetadata|Aliases|error_code|users|username|matched_keys|key-reference|attributes"
+
+_AS_JSON = "run the command again with `--output json`"
+_OTHER_FORMATS = (
+    (re.compile(rf"(?:- )?(?:{_NAMES}|Cluster|ClusterId|Mode|BackupPolicy):(?:\s|$)"), f"This is YAML: {_AS_JSON}."),
+    (re.compile(r"(?:CLUSTERS|HSMS|KEYMETADATA|ALIASES)\s"), f"This is the AWS CLI's text format: {_AS_JSON}."),
+    (re.compile(r"\|\s+(?:DescribeClusters|DescribeKey|ListAliases)\s"), f"This is the AWS CLI's table: {_AS_JSON}."),
+    (re.compile(rf"\{{\s*'(?:{_NAMES})'"), "This is how Python prints an answer: save it with `json.dump`."),
+    (
+        re.compile(r"Number [Oo]f [Uu]sers found|Total number of keys present"),
+        "This is the output of client SDK 3's tools: list the users and keys with cloudhsm-cli.",
+    ),
+    (
+        re.compile(rf""".*\\"(?:{_NAMES})\\\""""),
+        "This JSON is inside a string, with a backslash before each quotation mark: `jq -r` takes it out.",
+    ),
+    (
+        re.compile(r'"[^"]*"\s*[:,]|[]},]+$'),
+        "The beginning of this output is cut: save all of it. A terminal may keep too few lines.",
+    ),
+    (
+        re.compile(rf'.*"(?:{_NAMES})"\s*:'),
+        "The beginning of this output is cut, or its lines have something in front, such as a log's times: "
+        "redirect the command's output to a file.",
+    ),
+)
+"""Lines outside JSON that belong to an output. To ignore them would give a twin without that output."""
+
+_FAILURE = re.compile(
+    r"An error occurred|Unable to locate credentials|(?:aws: |jq: )?\[?error\b|.*: command not found", re.IGNORECASE
+)
+
+
+class Failure(NamedTuple):
+    """The message of a command that has failed."""
+
+    place: Place
+    message: str
+
+
+def read_transcript(file: Path, text: str) -> Iterator[Node | list[Any] | Failure]:
+    """Yield the JSON objects and lists of a text, and the error messages between them. Other lines are ignored.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` with the place, for JSON that is cut or damaged, and for outputs in other formats.
+    """
+    text = _CONTROLS.sub("", text)
+    offset = 0
+    while offset < len(text):
+        if in_front := _OUTPUT.match(text, offset):
+            value, offset = _read_value(Place(file, text, in_front.end()))
+            yield value
+            continue
+
+        end = text.find("\n", offset)
+        end = len(text) if end < 0 else end
+        line = text[offset:end].lstrip()
+        place = Place(file, text, end - len(line))
+        if _FAILURE.match(line) and not line.startswith("error_code"):
+            yield Failure(place, line.strip())
+        else:
+            _require_no_output(place, line.strip())
+        offset = end + 1
+
+
+def _require_no_output(place: Place, line: str) -> None:
+    if _COMMAND.match(line):
+        return
+    for pattern, message in _OTHER_FORMATS:
+        if pattern.match(line):
+            raise place.error(message)
+
+
+def _read_value(start: Place) -> tuple[Node | list[Any], int]:
+    """Return the object or list that begins at a place, and the offset after it."""
+    try:
+        object_starts = _object_starts(start)
+
+        def node(pairs: list[tuple[str, Any]]) -> Node:
+            return _node(start._replace(offset=next(closed)), pairs)
+
+        closed = iter(object_starts)
+        return json_decoder(node).raw_decode(start.text, start.offset)
+    except json.JSONDecodeError as error:
+        place = start._replace(offset=error.pos)
+        if "}" not in start.text[error.pos :]:
+            raise place.error("The file is cut: save all of it.") from None
+        raise place.error(
+            f"This is not JSON: {json_mistake(error)}. The output may be cut, or mixed with other text, such as that "
+            "of a pager: redirect it to a file."
+        ) from None
+    except ValueError as error:
+        raise start.error(f"This output cannot be read: {error}.") from None
+
+
+def _object_starts(start: Place) -> list[int]:
+    """Return the offsets of a value's objects in the order in which they end, as a decoder builds them."""
+    opened: list[int] = []
+    closed: list[int] = []
+    for offset, depth in json_brackets(start.text, start.offset):
+        if start.text[offset] == "{":
+            opened.append(offset)
+        elif start.text[offset] == "}" and opened:
+            closed.append(opened.pop())
+        if depth == 0:
+            break
+    return closed
+
+
+def _node(start: Place, pairs: list[tuple[str, Any]]) -> Node:
+    node = Node(start)
+    for name, value in pairs:
+        if name in node:
+            raise node.error_at(f"{name!r} is here twice; take one out.", name)
+        node[name] = value
+        if name.lower() == "password":
+            raise node.error_at(f"Passwords do not belong in the files of a twin: take {name!r} out.", name)
+    return node
