@@ -19,6 +19,9 @@ _ESCAPED_LINE_BREAK = re.compile(r"(?:\\r)?\\n|\\r")
 CERTIFICATES = ("CERTIFICATE", "X509 CERTIFICATE")
 """The kinds of blocks that are certificates."""
 
+REFERENCE_MARK = b"hsmbridge"
+"""The start of a reference PEM's private value. The handle follows, in eight bytes."""
+
 _PUBLIC_KEYS = ("PUBLIC KEY", "RSA PUBLIC KEY")
 _HINTS = (
     ("OPENSSH", "it holds a private key of OpenSSH, whose public key `ssh-keygen -y -f FILE` prints"),

@@ -16,9 +16,10 @@ from pathlib import Path
 
 import click
 
+from bridge.cli.file_passwords import AskedPasswords
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import connection, connection_options
-from bridge.cli.import_formats import Passwords, Progress, Source, SourceKey, diagnosis, read, unreadable
+from bridge.cli.import_formats import Progress, Source, SourceKey, diagnosis, read, unreadable
 from bridge.cli.import_formats.certificates import by_subject, chain_from
 from bridge.cli.import_formats.entries import public_key_of, unique_names
 from bridge.cli.keystore_file import stage_certificates
@@ -68,7 +69,7 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     """
     keystore = keystore or Path(f"{file.stem}.cloudhsm.p12")
     with login_session() as (session, user), progress_line() as progress:
-        content = read(file, Passwords(file), progress)
+        content = read(file, AskedPasswords(file), progress)
         whole = _assign_labels(file, content, label) if content.keys else _match_hsm_keys(session, file, content, label)
         source, left_out = _supported_entries(session, whole, progress, skip=skip)
         missing = _missing_keys(session, user, source, extractable) if content.keys else []

@@ -10,7 +10,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from bridge.cli import file_io
-from bridge.cli.import_formats import Passwords, Source, read
+from bridge.cli.file_passwords import AskedPasswords
+from bridge.cli.import_formats import Source, read
 from bridge.cli.prompts import ask_secret
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
@@ -76,7 +77,7 @@ def _load(path: Path, content: bytes | None) -> KeyStoreFile:
     if content is None:
         password = ask_secret(_VARIABLE, f"New password for {path}", new=True, check=partial(_check_new_password, path))
         return KeyStoreFile(None, password)
-    passwords, file = Passwords(path, _VARIABLE), None
+    passwords, file = AskedPasswords(path, _VARIABLE), None
     while file is None:
         try:
             file = KeyStoreFile(content, passwords.file_password())

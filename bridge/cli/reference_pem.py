@@ -22,12 +22,9 @@ from bridge.cli.key_and_user_json import reference
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import number
 from bridge.engine.objects import describe
-from bridge.pem import Block
+from bridge.pem import REFERENCE_MARK, Block
 
 _UTF8_STRING, _VISIBLE_STRING = 12, 26
-
-MARK = b"hsmbridge"
-"""The start of a reference PEM's private value. The handle follows, in eight bytes."""
 
 
 def encode_pem(kind: str, der: bytes) -> bytes:
@@ -41,7 +38,7 @@ def reference_pem(key: KeyInfo) -> bytes:
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY or not isinstance(info, bytes):
         raise _key_error(key, "reference-pem is for private keys; --encoding pem writes a public one")
     public = load_der_public_key(info)
-    placeholder = MARK + key.handle.to_bytes(8, "big")
+    placeholder = REFERENCE_MARK + key.handle.to_bytes(8, "big")
     if isinstance(public, RSAPublicKey):
         numbers = public.public_numbers()
         fields = [0, numbers.n, numbers.e, int.from_bytes(placeholder), 1, 1, 1, 1, 1]

@@ -13,7 +13,8 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import PKCS12Certificat
 from cryptography.x509 import load_pem_x509_certificate
 from jpype import JClass
 
-from bridge.cli.import_formats import Passwords, read
+from bridge.cli.file_passwords import AskedPasswords
+from bridge.cli.import_formats import read
 from bridge.cli.keystore_file import stage_certificates
 from bridge.engine import HsmError
 from cli.command import ADMIN, ALICE, process, run
@@ -270,7 +271,7 @@ def test_keys_are_deleted_if_the_keystore_file_cannot_be_renamed(importer, monke
 
 def test_import_does_not_overwrite_a_concurrent_one(importer, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_KEYSTORE_PASSWORD", STORE_PASSWORD)
-    slower = read(Path("ca.pem"), Passwords(Path("ca.pem")), lambda *_: None)
+    slower = read(Path("ca.pem"), AskedPasswords(Path("ca.pem")), lambda *_: None)
     with stage_certificates(Path("keys.p12"), slower, replace=False) as publish:
         importer.imports("chain.pem")
         with pytest.raises(HsmError, match="meanwhile: repeat the command"):

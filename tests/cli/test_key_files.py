@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.cli.reference_pem import MARK
+from bridge.pem import REFERENCE_MARK
 from cli.command import ALICE, Cli
 from cli.openssl import openssl
 
@@ -45,7 +45,7 @@ def test_reference_pem_has_the_public_key_and_the_handle(cli, importer, name):
     assert openssl("pkey", "-in", "new.pem", "-pubout") == openssl("pkey", "-in", f"{name}.key", "-pubout")
     assert Path("new.pem").read_bytes().endswith(Path("old.pem").read_bytes())
     assert stat.S_IMODE(Path("new.pem").stat().st_mode) == 0o600
-    assert MARK + importer.handles()[name].to_bytes(8) in openssl("pkey", "-in", "new.pem", "-outform", "DER")
+    assert REFERENCE_MARK + importer.handles()[name].to_bytes(8) in openssl("pkey", "-in", "new.pem", "-outform", "DER")
 
 
 def test_encoding_that_does_not_fit_the_key_is_refused(cli):

@@ -8,7 +8,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from bridge.cli.import_formats import diagnosis, jks, openssh_and_dotnet, pem, pkcs12
-from bridge.cli.import_formats.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword
+from bridge.cli.import_formats.entries import Progress, Source, SourceKey, Unreadable
+from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.der import length_of
 from bridge.engine import HsmError, ReturnCode
 from bridge.pem import blocks

@@ -1,31 +1,21 @@
-"""The format-independent form of keys and certificates from files, and their passwords."""
+"""The format-independent form of keys and certificates from files."""
 
 from __future__ import annotations
 
-import os
-import re
-import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import count
-from pathlib import Path
-from typing import TypeVar
 
-import click
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.cli.import_formats.certificates import Certificate, by_subject, chain_from, parse_certificate
-from bridge.cli.prompts import ask_secret
 from bridge.engine import Attribute, KeyType
 from bridge.engine.attributes import Attributes
 from bridge.engine.private_key_parsing import load_private_key
-from bridge.text import strip_bom_and_newline
 
 Progress = Callable[[str, int, int], None]  # task, finished items, total
-_Key = TypeVar("_Key")
 
 
 @dataclass(frozen=True)
@@ -75,60 +65,6 @@ class Source:
 
 class Unreadable(Exception):
     """A file cannot be imported. The message is a clause with the reason."""
-
-
-class WrongPassword(Exception):
-    """The password does not open the file, or the key with this alias."""
-
-    def __init__(self, alias: str = "") -> None:
-        super().__init__(alias)
-        self.alias = alias
-
-
-class Passwords:
-    """The passwords of a file, each asked for at most once."""
-
-    def __init__(self, path: Path, variable: str = "HSMBRIDGE_SOURCE_PASSWORD") -> None:
-        self._name = path.name
-        self._variable = variable
-        self._file_password: str | None = None
-        self._typed: list[str] = []
-
-    def file_password(self) -> str:
-        """Return the password of the whole file."""
-        if self._file_password is None:
-            self._file_password = ask_secret(self._variable, f"Password of {self._name}", may_be_empty=True)
-        return self._file_password
-
-    @property
-    def origin(self) -> str:
-        """A sentence that names the variable with the file's password; empty if it was typed."""
-        return f" The password came from {self._variable}." if self._variable in os.environ else ""
-
-    def strip_file_password(self) -> bool:
-        """Remove stray characters, such as a newline, from the file's password. Return whether there were any."""
-        given = self._file_password or ""
-        self._file_password = strip_bom_and_newline(given)
-        return self._file_password != given
-
-    def open_key(self, alias: str, decrypt: Callable[[str], _Key | None]) -> _Key:
-        """Try each password with ``decrypt``, which returns None or raises ValueError for a wrong one.
-
-        An empty alias means the file's only key, which has no separate password to prompt for.
-        """
-        for password in self._candidates(alias):
-            with suppress(ValueError):
-                if (key := decrypt(password)) is not None:
-                    return key
-        raise WrongPassword(alias)
-
-    def _candidates(self, alias: str) -> Iterator[str]:
-        # Try the whole variable before its lines, because a password may contain a line break.
-        given = strip_bom_and_newline(os.environ.get("HSMBRIDGE_KEY_PASSWORD", ""))
-        yield from dict.fromkeys([self.file_password(), given, *re.split("\r?\n", given), *self._typed, ""])
-        if alias and sys.stdin.isatty():
-            self._typed.append(click.prompt(f"Password of key {alias!r} in {self._name}", hide_input=True, err=True))
-            yield self._typed[-1]
 
 
 def secret_key(alias: str, algorithm: str, key_type: KeyType | None, value: bytes) -> SourceKey:

@@ -8,7 +8,8 @@ from functools import partial
 from typing import Any
 
 from bridge.cli.import_formats import entries
-from bridge.cli.import_formats.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword
+from bridge.cli.import_formats.entries import Progress, Source, SourceKey, Unreadable
+from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.engine import Attribute, KeyType
 
 _JKS, _JCEKS = bytes.fromhex("feedfeed"), bytes.fromhex("cececece")

@@ -13,12 +13,12 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from bridge.cli.import_formats import diagnosis, entries, openssh_and_dotnet, pbe
 from bridge.cli.import_formats.certificates import parse_certificate
-from bridge.cli.import_formats.entries import LooseCertificate, Passwords, Source, SourceKey, Unreadable
-from bridge.cli.reference_pem import MARK
+from bridge.cli.import_formats.entries import LooseCertificate, Source, SourceKey, Unreadable
+from bridge.cli.import_formats.passwords import Passwords
 from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, length_of, parts, to_der
 from bridge.engine import Attribute
 from bridge.engine.private_key_parsing import UnusableKey, load_private_key
-from bridge.pem import Block
+from bridge.pem import REFERENCE_MARK, Block
 
 _CIPHERS = ("AES-128-CBC", "AES-192-CBC", "AES-256-CBC", "AES-256-GCM", "DES-CBC", "DES-EDE3-CBC")
 """The ciphers of OpenSSL's traditional encrypted PEM that pycryptodomex supports."""
@@ -101,7 +101,7 @@ def _first_tags(der: bytes) -> list[int]:
 
 
 def _parse_key(alias: str, der: bytes) -> SourceKey:
-    if MARK + b"\0" in der:
+    if REFERENCE_MARK + b"\0" in der:
         raise Unreadable(diagnosis.REFERENCE)
     if _first_tags(der) == [INTEGER, SEQUENCE]:
         return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, der)

@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from bridge.cli.import_formats import diagnosis, entries, pbe
-from bridge.cli.import_formats.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword
+from bridge.cli.import_formats.entries import Progress, Source, SourceKey, Unreadable
+from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.der import algorithm, identifier, items, octets, to_der
 from bridge.engine import Attribute, KeyType
 

@@ -13,9 +13,10 @@ from Cryptodome.Util.asn1 import DerNull, DerSequence
 from jks import util
 from pyasn1.error import PyAsn1Error
 
-from bridge.cli.import_formats.entries import Passwords, Progress, Source, Unreadable, WrongPassword, certificate
+from bridge.cli.import_formats.entries import Progress, Source, Unreadable, certificate
 from bridge.cli.import_formats.jks import private_entry, secret_entry
 from bridge.cli.import_formats.jks import read as read_with_jdk
+from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.der import items
 
 # pyjks reads secret keys with javaobj, which would print its state when it meets a damaged one.

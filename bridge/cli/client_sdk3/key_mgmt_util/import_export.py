@@ -18,11 +18,11 @@ from bridge.cli.client_sdk3.key_mgmt_util.generating import KEY_USAGE, STORAGE_O
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, share_with
-from bridge.cli.reference_pem import MARK, encode_pem, reference_pem
+from bridge.cli.reference_pem import encode_pem, reference_pem
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes
 from bridge.engine.private_key_parsing import UnusableKey, load_key_file
-from bridge.pem import blocks, public_key
+from bridge.pem import REFERENCE_MARK, blocks, public_key
 
 _FILE, _OUT = "-f", "-out"
 _IMPORT_SYNTAX = f"-f <file> -l <label> {STORAGE_OPTIONS}"
@@ -103,7 +103,7 @@ def _write_reference(tool: KeyTool, args: Arguments) -> str:
 
 def _check_reference(tool: KeyTool, args: Arguments) -> str:
     for block in blocks(args.read(_FILE)):
-        _, mark, rest = block.content.partition(MARK)
+        _, mark, rest = block.content.partition(REFERENCE_MARK)
         if mark:
             return f"\nInput file has invalid key handle: {int.from_bytes(rest[:8])}\n"
     return "\nInput key file has real private key\n"

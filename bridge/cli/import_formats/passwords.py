@@ -1,0 +1,67 @@
+"""The passwords of a file with keys, and of the keys in it."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from typing import TypeVar
+
+from bridge.text import strip_bom_and_newline
+
+SOURCE_PASSWORD = "HSMBRIDGE_SOURCE_PASSWORD"  # noqa: S105 - the name of a variable
+KEY_PASSWORD = "HSMBRIDGE_KEY_PASSWORD"  # noqa: S105 - likewise
+
+_Key = TypeVar("_Key")
+
+
+class WrongPassword(Exception):
+    """The password does not open the file, or the key with this alias."""
+
+    def __init__(self, alias: str = "") -> None:
+        super().__init__(alias)
+        self.alias = alias
+
+
+def passwords_in(variable: str) -> list[str]:
+    """Return the value of a variable, because a password may contain a line break, and then each of its lines."""
+    given = strip_bom_and_newline(os.environ.get(variable, ""))
+    return list(dict.fromkeys([given, *re.split("\r?\n", given)]))
+
+
+class Passwords:
+    """The password of a file, and further ones for its keys from ``HSMBRIDGE_KEY_PASSWORD``. It asks nobody.
+
+    Attributes:
+        origin: a sentence for messages that names where the file's password came from, or nothing.
+    """
+
+    def __init__(self, file_password: str | None, origin: str = "") -> None:
+        """Without ``file_password``, a subclass gets it when it is first needed."""
+        self._file_password = file_password
+        self.origin = origin
+
+    def file_password(self) -> str:
+        """Return the password of the whole file."""
+        return self._file_password or ""
+
+    def strip_file_password(self) -> bool:
+        """Remove stray characters, such as a newline, from the file's password. Return whether there were any."""
+        given = self._file_password or ""
+        self._file_password = strip_bom_and_newline(given)
+        return self._file_password != given
+
+    def open_key(self, alias: str, decrypt: Callable[[str], _Key | None]) -> _Key:
+        """Try each password with ``decrypt``, which returns None or raises ValueError for a wrong one.
+
+        An empty alias means the file's only key, which has no separate password. Raises WrongPassword.
+        """
+        for password in self._candidates(alias):
+            with suppress(ValueError):
+                if (key := decrypt(password)) is not None:
+                    return key
+        raise WrongPassword(alias)
+
+    def _candidates(self, alias: str) -> Iterator[str]:
+        yield from dict.fromkeys([self.file_password(), *passwords_in(KEY_PASSWORD), ""])
