@@ -9,8 +9,8 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.import_formats.passwords import SOURCE_PASSWORD, Passwords
 from bridge.cli.prompts import ask_secret
+from bridge.importing.passwords import SOURCE_PASSWORD, Passwords
 from bridge.typing_override import override
 
 

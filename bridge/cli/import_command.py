@@ -19,9 +19,6 @@ import click
 from bridge.cli.file_passwords import AskedPasswords
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import connection, connection_options
-from bridge.cli.import_formats import Progress, Source, SourceKey, diagnosis, read, unreadable
-from bridge.cli.import_formats.certificates import by_subject, chain_from
-from bridge.cli.import_formats.entries import public_key_of, unique_names
 from bridge.cli.keystore_file import stage_certificates
 from bridge.cli.login_sessions import login_session
 from bridge.cli.option_helpers import file_option
@@ -35,6 +32,9 @@ from bridge.engine.key_import_checks import import_value
 from bridge.engine.key_material import describe as value_attributes
 from bridge.engine.new_keys import require_kind
 from bridge.engine.objects import describe
+from bridge.importing import Progress, Source, SourceKey, diagnosis, read, unreadable
+from bridge.importing.certificates import by_subject, chain_from
+from bridge.importing.entries import public_key_of, unique_names
 from bridge.quoting import for_shell, printable
 
 

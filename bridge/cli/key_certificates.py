@@ -20,8 +20,6 @@ from bridge.ca.alternative_names import subject_name
 from bridge.cli.file_io import write
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import connection_options
-from bridge.cli.import_formats import Source, SourceKey
-from bridge.cli.import_formats.certificates import Certificate
 from bridge.cli.key_and_user_json import reference
 from bridge.cli.keystore_file import stage_certificates
 from bridge.cli.login_sessions import login_session
@@ -32,6 +30,8 @@ from bridge.engine.key_material import PublicKey
 from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
 from bridge.engine.objects import describe
 from bridge.engine.post_quantum_parameter_sets import PARAMETER_SETS
+from bridge.importing import Source, SourceKey
+from bridge.importing.certificates import Certificate
 from bridge.quoting import for_shell, printable
 
 _Hash = SHA256 | SHA384 | SHA512 | None

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING
 
 from bridge.cli import file_io
 from bridge.cli.file_passwords import AskedPasswords
-from bridge.cli.import_formats import Source, read
 from bridge.cli.prompts import ask_secret
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
+from bridge.importing import Source, read
 from bridge.store.private_files import staged_replacement
 from bridge.text import MAX_FILE_BYTES
 

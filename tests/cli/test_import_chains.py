@@ -11,8 +11,8 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509 import CertificateBuilder, Name
 
-from bridge.cli.import_formats.certificates import Certificate, by_subject, chain_from
 from bridge.der import items
+from bridge.importing.certificates import Certificate, by_subject, chain_from
 from bridge.jvm import keystores as jdk
 from cli.importer import chains, der
 from cli.stock import PASSWORD, shell

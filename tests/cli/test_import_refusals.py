@@ -14,9 +14,9 @@ from cryptography.x509 import load_pem_x509_certificate
 from jpype import JClass
 
 from bridge.cli.file_passwords import AskedPasswords
-from bridge.cli.import_formats import read
 from bridge.cli.keystore_file import stage_certificates
 from bridge.engine import HsmError
+from bridge.importing import read
 from cli.command import ADMIN, ALICE, process, run
 from cli.importer import ENVIRONMENT, STORE_PASSWORD, WRONG, chains
 from cli.stock import KEYSTORES, PASSWORD, java_certificate, private_entry, secret_entry, shell, write_keystore

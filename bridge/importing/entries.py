@@ -10,10 +10,10 @@ from itertools import count
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from bridge.cli.import_formats.certificates import Certificate, by_subject, chain_from, parse_certificate
 from bridge.engine import Attribute, KeyType
 from bridge.engine.attributes import Attributes
 from bridge.engine.private_key_parsing import load_private_key
+from bridge.importing.certificates import Certificate, by_subject, chain_from, parse_certificate
 
 Progress = Callable[[str, int, int], None]  # task, finished items, total
 

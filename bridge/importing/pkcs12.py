@@ -8,11 +8,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 
-from bridge.cli.import_formats import diagnosis, entries, pbe
-from bridge.cli.import_formats.entries import Progress, Source, SourceKey, Unreadable
-from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.der import algorithm, identifier, items, octets, to_der
 from bridge.engine import Attribute, KeyType
+from bridge.importing import diagnosis, entries, pbe
+from bridge.importing.entries import Progress, Source, SourceKey, Unreadable
+from bridge.importing.passwords import Passwords, WrongPassword
 
 _X509 = "1.2.840.113549.1.9.22.1"
 _FRIENDLY_NAME = "1.2.840.113549.1.9.20"

@@ -7,10 +7,10 @@ from collections.abc import Iterable
 from functools import partial
 from typing import Any
 
-from bridge.cli.import_formats import entries
-from bridge.cli.import_formats.entries import Progress, Source, SourceKey, Unreadable
-from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.engine import Attribute, KeyType
+from bridge.importing import entries
+from bridge.importing.entries import Progress, Source, SourceKey, Unreadable
+from bridge.importing.passwords import Passwords, WrongPassword
 
 _JKS, _JCEKS = bytes.fromhex("feedfeed"), bytes.fromhex("cececece")
 MAGIC = (_JKS, _JCEKS)

@@ -11,13 +11,13 @@ from Cryptodome.IO import PEM
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bridge.cli.import_formats import diagnosis, entries, openssh_and_dotnet, pbe
-from bridge.cli.import_formats.certificates import parse_certificate
-from bridge.cli.import_formats.entries import LooseCertificate, Source, SourceKey, Unreadable
-from bridge.cli.import_formats.passwords import Passwords
 from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, length_of, parts, to_der
 from bridge.engine import Attribute
 from bridge.engine.private_key_parsing import UnusableKey, load_private_key
+from bridge.importing import diagnosis, entries, openssh_and_dotnet, pbe
+from bridge.importing.certificates import parse_certificate
+from bridge.importing.entries import LooseCertificate, Source, SourceKey, Unreadable
+from bridge.importing.passwords import Passwords
 from bridge.pem import REFERENCE_MARK, Block
 
 _CIPHERS = ("AES-128-CBC", "AES-192-CBC", "AES-256-CBC", "AES-256-GCM", "DES-CBC", "DES-EDE3-CBC")

@@ -8,8 +8,8 @@ from typing import Any
 from Cryptodome.PublicKey import ECC, RSA
 from Cryptodome.Util.asn1 import DerSequence
 
-from bridge.cli.import_formats.entries import Unreadable
-from bridge.cli.import_formats.passwords import Passwords
+from bridge.importing.entries import Unreadable
+from bridge.importing.passwords import Passwords
 from bridge.pem import Block
 from bridge.text import base64_bytes
 

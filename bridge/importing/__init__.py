@@ -7,11 +7,11 @@ import re
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.cli.import_formats import diagnosis, jks, openssh_and_dotnet, pem, pkcs12
-from bridge.cli.import_formats.entries import Progress, Source, SourceKey, Unreadable
-from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.der import length_of
 from bridge.engine import HsmError, ReturnCode
+from bridge.importing import diagnosis, jks, openssh_and_dotnet, pem, pkcs12
+from bridge.importing.entries import Progress, Source, SourceKey, Unreadable
+from bridge.importing.passwords import Passwords, WrongPassword
 from bridge.pem import blocks
 from bridge.text import MAX_FILE_BYTES, base64_bytes, decode_text, file_bytes, hex_bytes
 
@@ -61,7 +61,7 @@ def unreadable(path: Path, why: str) -> HsmError:
 def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progress) -> Source:
     if data[:4] in jks.MAGIC:
         if importlib.util.find_spec("jks"):
-            from bridge.cli.import_formats import pyjks
+            from bridge.importing import pyjks
 
             return pyjks.read(data, passwords, progress)
         return jks.read(data, passwords, progress)

@@ -13,11 +13,11 @@ from Cryptodome.Util.asn1 import DerNull, DerSequence
 from jks import util
 from pyasn1.error import PyAsn1Error
 
-from bridge.cli.import_formats.entries import Progress, Source, Unreadable, certificate
-from bridge.cli.import_formats.jks import private_entry, secret_entry
-from bridge.cli.import_formats.jks import read as read_with_jdk
-from bridge.cli.import_formats.passwords import Passwords, WrongPassword
 from bridge.der import items
+from bridge.importing.entries import Progress, Source, Unreadable, certificate
+from bridge.importing.jks import private_entry, secret_entry
+from bridge.importing.jks import read as read_with_jdk
+from bridge.importing.passwords import Passwords, WrongPassword
 
 # pyjks reads secret keys with javaobj, which would print its state when it meets a damaged one.
 logging.getLogger("javaobj").addHandler(logging.NullHandler())
