@@ -9,11 +9,21 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
+from typing import NamedTuple
 
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
-from bridge.der import RSASSA_PSS, certificate_fields, items, length_of, octets, to_der
+from bridge.der import INTEGER, RSASSA_PSS, certificate_fields, items, length_of, octets, parts, to_der
+from bridge.importing.names import Name, canonical_name
+
+
+class EncodedFields(NamedTuple):
+    """The fields by which PKCS#11 finds a certificate, in DER."""
+
+    serial_number: bytes
+    issuer: bytes
+    subject: bytes
 
 
 @dataclass(frozen=True)
@@ -27,14 +37,20 @@ class Certificate:
         return certificate_fields(self.der)
 
     @cached_property
-    def issuer(self) -> str:
+    def issuer(self) -> Name:
         """The issuer's name, in canonical form."""
-        return _name(self._fields[1])
+        return canonical_name(self._fields[1])
 
     @cached_property
-    def subject(self) -> str:
+    def subject(self) -> Name:
         """The subject's name, in canonical form."""
-        return _name(self._fields[3])
+        return canonical_name(self._fields[3])
+
+    @cached_property
+    def encoded_fields(self) -> EncodedFields:
+        """Serial number, issuer and subject as they are in the certificate."""
+        serial_number = next(part for part in parts(parts(self.der)[0]) if part[0] == INTEGER)
+        return EncodedFields(serial_number, self._fields[1], self._fields[3])
 
     @cached_property
     def expiry(self) -> str:
@@ -75,15 +91,15 @@ def normalize_public_key(public_key: bytes) -> bytes:
         return public_key
 
 
-def by_subject(certificates: Iterable[Certificate]) -> Mapping[str, Sequence[Certificate]]:
+def by_subject(certificates: Iterable[Certificate]) -> Mapping[Name, Sequence[Certificate]]:
     """Group certificates by subject."""
-    found: dict[str, list[Certificate]] = {}
+    found: dict[Name, list[Certificate]] = {}
     for certificate in dict.fromkeys(certificates):
         found.setdefault(certificate.subject, []).append(certificate)
     return found
 
 
-def chain_from(leaf: Certificate, issuers: Mapping[str, Sequence[Certificate]]) -> tuple[Certificate, ...]:
+def chain_from(leaf: Certificate, issuers: Mapping[Name, Sequence[Certificate]]) -> tuple[Certificate, ...]:
     """Build a chain by following issuer names, as the JDK does.
 
     Among issuers with the same name, prefer the one that signed, then one whose own issuer is present, then the one
@@ -94,14 +110,17 @@ def chain_from(leaf: Certificate, issuers: Mapping[str, Sequence[Certificate]]) 
         visited.add(name)
         found = issuers[name]
         if len(found) > 1:
-            from bridge.jvm import keystores
-
-            found = [issuer for issuer in found if keystores.is_signed_by(chain[-1].der, issuer.der)] or found
+            found = _signers(chain[-1], found) or found
         chain.append(max(found, key=lambda issuer: (issuer.issuer in issuers, issuer.expiry)))
     return tuple(chain)
 
 
-def _name(der: bytes) -> str:
+def _signers(certificate: Certificate, issuers: Sequence[Certificate]) -> list[Certificate]:
+    """Return the issuers whose key has signed a certificate. Without a JDK, which reads old ones too, none is known."""
     from bridge.jvm import keystores  # JPype is slow to load
+    from bridge.jvm.jdk import NoJdk
 
-    return keystores.canonical_name(der)
+    try:
+        return [issuer for issuer in issuers if keystores.is_signed_by(certificate.der, issuer.der)]
+    except NoJdk:
+        return []

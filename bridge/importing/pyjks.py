@@ -36,7 +36,17 @@ def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
     except util.KeystoreSignatureException:
         raise WrongPassword from None
     except _DAMAGED:
+        pass
+
+    from bridge.jvm.jdk import NoJdk
+
+    try:
         return read_with_jdk(data, passwords, progress)
+    except NoJdk:
+        raise Unreadable(
+            "it is truncated or damaged, or has an alias that only the JDK reads: `keytool -importkeystore "
+            "-srckeystore FILE -destkeystore NEW` converts a sound file to PKCS#12"
+        ) from None
 
 
 def _read(store: Any, passwords: Passwords, progress: Progress) -> Source:

@@ -46,15 +46,6 @@ def find_unreadable(certificates: Iterable[bytes]) -> dict[bytes, str]:
     return found
 
 
-def canonical_name(der: bytes) -> str:
-    """Return the name of a certificate's holder or issuer as Java compares it; raises ValueError if it is damaged."""
-    ensure_jvm()
-    try:
-        return str(jpype.JClass("javax.security.auth.x500.X500Principal")(jpype.JByte[:](der)).getName("CANONICAL"))
-    except jpype.JClass("java.lang.IllegalArgumentException") as error:
-        raise ValueError(_reason(error)) from None
-
-
 def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
     """Return whether the issuer's key signed the certificate; False if Java cannot read one of them."""
     ensure_jvm()

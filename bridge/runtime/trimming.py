@@ -49,6 +49,7 @@ _UNUSED_IN_SITE_PACKAGES = (
     "bin",
     "botocore/data/*/*/examples-1.json",
     "bridge/runtime/[!_]*",
+    "pyasn1_modules/rfc[!25]*",
 )
 
 

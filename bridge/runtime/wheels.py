@@ -1,4 +1,4 @@
-"""Install hsmbridge with the extra ``aws``, and without JPype."""
+"""Install hsmbridge with the extras ``aws`` and ``jks``, and without JPype."""
 
 from __future__ import annotations
 
@@ -15,7 +15,9 @@ from packaging.utils import canonicalize_name
 from bridge.runtime.contents import PYTHON_VERSION, SITE_PACKAGES, BuildError, Package, Tools, regular_files, run
 from bridge.runtime.platforms import Platform
 
-_JPYPE = "JPype1"
+_LEFT_OUT = ("jpype1", "twofish")
+"""The second has no wheels. pyjks needs it only for BouncyCastle's files, which hsmbridge does not read."""
+
 _OWN_MODULES = ("jpype.py", "sitecustomize.py")
 _LICENCE_FILE = re.compile(r"licen[cs]e|copying|notice|authors", re.IGNORECASE)
 
@@ -28,8 +30,12 @@ def install_wheels(runtime: Path, wheel: Path, target: Platform, tools: Tools) -
     pip = (sys.executable, "-m", "pip", "--python", str(tools.python), "install", "--quiet", "--no-cache-dir")
     platforms = [f"--platform={tag}" for tag in target.wheel_tags()]
     options = ("--no-compile", "--only-binary=:all:", "--target", str(site_packages), *platforms)
-    run(*pip, *options, *requirements_of(wheel, target))
-    run(*pip, *options, "--no-deps", wheel)
+    # pip would add what these two require, and has no option to leave some of that out.
+    (pyjks,) = set(requirements_of(wheel, target, "jks")) - set(requirements_of(wheel, target, ""))
+    run(*pip, *options, "--no-deps", wheel, pyjks)
+    (reader,) = distributions(name="pyjks", path=[str(site_packages)])
+    of_pyjks = [str(each) for each in _requirements(reader, target, extra="")]
+    run(*pip, *options, *requirements_of(wheel, target), *of_pyjks)
     for module in _OWN_MODULES:
         shutil.copyfile(Path(__file__).with_name(f"{module}.in"), site_packages / module)
 
@@ -51,9 +57,9 @@ def own_metadata(wheel: Path) -> Distribution:
     return PathDistribution(folders[0])
 
 
-def requirements_of(wheel: Path, target: Platform) -> list[str]:
-    """Return what the runtime needs beside a wheel of hsmbridge."""
-    return [str(requirement) for requirement in _requirements(own_metadata(wheel), target, extra="aws")]
+def requirements_of(wheel: Path, target: Platform, extra: str = "aws") -> list[str]:
+    """Return what the runtime needs beside a wheel of hsmbridge, for its core and one extra."""
+    return [str(requirement) for requirement in _requirements(own_metadata(wheel), target, extra)]
 
 
 def check_requirements(installed: list[Distribution], target: Platform) -> None:
@@ -69,7 +75,7 @@ def check_requirements(installed: list[Distribution], target: Platform) -> None:
 
 
 def _requirements(distribution: Distribution, target: Platform, extra: str) -> list[Requirement]:
-    """Return the requirements that apply on a platform, without their conditions, and without JPype."""
+    """Return the requirements that apply on a platform, without their conditions, and without those left out."""
     environment = {
         "extra": extra,
         "platform_machine": target.machine,
@@ -82,7 +88,7 @@ def _requirements(distribution: Distribution, target: Platform, extra: str) -> l
     for line in distribution.requires or ():
         requirement = Requirement(line)
         applies = requirement.marker is None or requirement.marker.evaluate(environment)
-        if applies and requirement.name.lower() != _JPYPE.lower():
+        if applies and requirement.name.lower() not in _LEFT_OUT:
             requirement.marker = None
             wanted.append(requirement)
     return wanted

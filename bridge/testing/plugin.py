@@ -274,7 +274,8 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     else:
         text = publish(config.stash[_USES], _setting(config, "report"), _rate(config), is_finished=is_finished)
 
-    text = "".join(dict.fromkeys(config.stash.get(_TWINS, []))) + text
+    twins = config.stash.setdefault(_TWINS, [])
+    text = "".join(dict.fromkeys(twins)) + text
     terminal = config.pluginmanager.get_plugin("terminalreporter")
     if text and terminal:
         terminal.write("\n")
