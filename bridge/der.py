@@ -68,6 +68,13 @@ def identifier(data: bytes) -> str:
     return DerObjectId().decode(data).value
 
 
+def encode_identifier(dotted: str) -> bytes:
+    """Return an object identifier with its header."""
+    from Cryptodome.Util.asn1 import DerObjectId
+
+    return DerObjectId(dotted).encode()
+
+
 def length_of(data: bytes) -> int | None:
     """Return the length of the first value with its header; None if it is indefinite, or there is none."""
     try:

@@ -15,6 +15,9 @@ if TYPE_CHECKING:
 
 _BOUNDARY = re.compile(r"-----(BEGIN|END) ([^-\r\n]+)-----")
 _HEADERS = re.compile(r"\s*((?:[A-Za-z][A-Za-z-]*+: [^\r\n]*\s+)+)")
+_ENCRYPTION = re.compile(r"\s*Proc-Type:\s*4,\s*ENCRYPTED\s*DEK-Info:\s*([\w-]+),\s*")
+"""The headers of OpenSSL's old encryption up to the IV (RFC 1421, 4.6.1.1 and 4.6.1.3), also in one line."""
+_IV = re.compile(r"[0-9A-Fa-f]{1,32}(?=\s)")
 _ESCAPED_LINE_BREAK = re.compile(r"(?:\\r)?\\n|\\r")
 CERTIFICATES = ("CERTIFICATE", "X509 CERTIFICATE")
 """The kinds of blocks that are certificates."""
@@ -137,8 +140,20 @@ def _parse_block(kind: str, body: str) -> Block:
     if "\\" in body:
         # Some writers of JSON escape slashes too.
         body = _ESCAPED_LINE_BREAK.sub("\n", body).replace("\\/", "/")
+    if encryption := _ENCRYPTION.match(body):
+        return _encrypted_block(kind, encryption[1], body[encryption.end() :])
+
     headers = _HEADERS.match(body)
     lines = [line.strip() for line in headers[1].splitlines()] if headers else []
     return Block(
         kind, "\n".join(line for line in lines if line), "".join(body[headers.end() if headers else 0 :].split())
     )
+
+
+def _encrypted_block(kind: str, cipher: str, rest: str) -> Block:
+    """Return a block in OpenSSL's old encryption; ``rest`` begins with the IV."""
+    # If the line breaks were removed, only the cipher's block size shows where the IV ends.
+    digits = 16 if cipher.startswith("DES") else 32
+    iv = _IV.match(rest)
+    end = iv.end() if iv else digits
+    return Block(kind, f"Proc-Type: 4,ENCRYPTED\nDEK-Info: {cipher},{rest[:end]}", "".join(rest[end:].split()))

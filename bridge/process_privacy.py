@@ -8,6 +8,7 @@ import itertools
 import os
 import re
 import sys
+from collections.abc import Collection
 from typing import Any
 
 if sys.platform != "win32":
@@ -45,10 +46,14 @@ def _variables(libc: ctypes.CDLL) -> Any:
     return addresses.in_dll(libc, "environ")
 
 
-def forget_secrets(*, but_passphrase: bool = False) -> None:
-    """Remove the secret variables that a server does not need, and close its memory to other programs."""
+def forget_secrets(*, but_passphrase: bool = False, but: Collection[str] = ()) -> None:
+    """Remove the secret variables that a server does not need, and close its memory to other programs.
+
+    ``but`` names further variables to keep.
+    """
+    kept = [_HOME_KEY_VARIABLE, *but] if but_passphrase else but
     for variable in filter(_SECRET.search, list(os.environ)):
-        if not (but_passphrase and variable == _HOME_KEY_VARIABLE):
+        if variable not in kept:
             del os.environ[variable]
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     if sys.platform == "linux":

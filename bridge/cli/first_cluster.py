@@ -22,6 +22,7 @@ from bridge.cli.aws_login_variables import FIRST_CLUSTER
 from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.key_material import encode
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.passwords import require_password
 from bridge.engine.users import FIRST_ADMIN, require_name
@@ -77,6 +78,7 @@ def make_ready(
 def _digest(plan: Plan) -> str | None:
     """Return a short hash of a twin's users and keys that does not depend on their order or layout."""
     parts = [user.name for user in plan.users] + [json.dumps(key.node, sort_keys=True) for key in plan.keys]
+    parts += [hashlib.sha256(encode(key.value)).hexdigest() for key in plan.keys if key.file and key.value]
     return f"of content {hashlib.sha256(' '.join(sorted(parts)).encode()).hexdigest()[:12]}" if parts else None
 
 

@@ -32,9 +32,10 @@ from bridge.engine.key_import_checks import import_value
 from bridge.engine.key_material import describe as value_attributes
 from bridge.engine.new_keys import require_kind
 from bridge.engine.objects import describe
-from bridge.importing import Progress, Source, SourceKey, diagnosis, read, unreadable
+from bridge.importing import diagnosis
 from bridge.importing.certificates import by_subject, chain_from
-from bridge.importing.entries import public_key_of, unique_names
+from bridge.importing.entries import Progress, Source, SourceKey, is_placeholder, public_key_of, unique_names
+from bridge.importing.reading import read, unreadable
 from bridge.quoting import for_shell, printable
 
 
@@ -58,6 +59,8 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     FILE is JKS, JCEKS, PKCS#12, PEM, DER, an OpenSSH key or a .NET RSAKeyValue, of up to 64 MiB. Private keys can be
     RSA, EC, Ed25519 or ML-DSA; secret keys can be AES, triple DES or HMAC. If FILE has only certificates, also in
     PKCS#7, they are matched to their private key in the HSM.
+
+    A JKS or JCEKS file whose own password is lost opens with an empty one, if you know the passwords of its keys.
 
     Either all keys are imported or none. Their aliases become their labels. If the import is interrupted, repeat it.
     keytool and jarsigner read the keystore file with -storetype CloudHSM. An existing file keeps its entries.
@@ -87,6 +90,11 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     if content.keys:
         kind = "extractable" if extractable else "not extractable"
         click.echo(f"Imported {_count(len(handles), 'key')} for crypto user {user!r}, {kind}.")
+    if content.is_unchecked:
+        click.echo(
+            f"Without the password of {printable(file)}, nothing shows whether somebody has changed it: "
+            "check its certificates."
+        )
     for why in left_out:
         click.echo(f"Left out: {why}")
     for key in source.keys:
@@ -134,7 +142,7 @@ def _match_hsm_keys(session: Session, file: Path, source: Source, label: str | N
 
 
 def _assign_labels(file: Path, source: Source, label: str | None) -> Source:
-    source = replace(source, keys=[key for key in source.keys if key.alias == file.stem or not _is_placeholder(key)])
+    source = replace(source, keys=[key for key in source.keys if key.alias == file.stem or not is_placeholder(key)])
     if not source.keys:
         raise unreadable(file, "it is a CloudHSM keystore file, whose keys are only placeholders for those in an HSM")
     if label is not None:
@@ -267,15 +275,6 @@ def _certificate_problem(key: SourceKey, rejected: Mapping[bytes, str]) -> str:
             "with AWS, and jarsigner and Java's TLS refuse that pair: it needs a certificate for RSA."
         )
     return ""
-
-
-def _is_placeholder(key: SourceKey) -> bool:
-    """Return whether a key has a hexadecimal alias and another key's certificate, as in a CloudHSM keystore file."""
-    try:
-        label = bytes.fromhex(key.alias).decode()
-    except ValueError:
-        return False
-    return label.isprintable() and bool(key.chain) and public_key_of(key.value) not in (None, key.chain[0].public_key)
 
 
 def _unreadable_certificates(source: Source) -> Mapping[bytes, str]:

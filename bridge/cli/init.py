@@ -76,7 +76,9 @@ def _show_twin(created: NewHome) -> None:
         return
 
     if plan.users or plan.keys:
-        click.echo(f"It is a twin with {len(plan.keys):,} new keys. All users of a role have the same password.")
+        new = sum(each.file is None for each in plan.keys)
+        keys = f"{new:,} new keys" if new == len(plan.keys) else f"{new:,} new keys and others from key files"
+        click.echo(f"It is a twin with {keys}. All users of a role have the same password.")
     else:
         click.echo("It is a twin, whose files have no users and keys.")
     for line in summary(plan, created.user):

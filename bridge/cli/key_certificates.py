@@ -30,8 +30,8 @@ from bridge.engine.key_material import PublicKey
 from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
 from bridge.engine.objects import describe
 from bridge.engine.post_quantum_parameter_sets import PARAMETER_SETS
-from bridge.importing import Source, SourceKey
 from bridge.importing.certificates import Certificate
+from bridge.importing.entries import Source, SourceKey
 from bridge.quoting import for_shell, printable
 
 _Hash = SHA256 | SHA384 | SHA512 | None

@@ -14,7 +14,8 @@ from bridge.cli.file_passwords import AskedPasswords
 from bridge.cli.prompts import ask_secret
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
-from bridge.importing import Source, read
+from bridge.importing.entries import Source
+from bridge.importing.reading import read
 from bridge.store.private_files import staged_replacement
 from bridge.text import MAX_FILE_BYTES
 

@@ -47,10 +47,15 @@ class LooseCertificate:
 
 @dataclass(frozen=True)
 class Source:
-    """The keys of one file, and by alias the certificates that belong to no key."""
+    """The keys of one file, and by alias the certificates that belong to no key.
+
+    ``is_unchecked`` is true for a JKS or JCEKS file that was read without its own password, which protects only its
+    integrity.
+    """
 
     keys: Sequence[SourceKey]
     trusted: Mapping[str, Certificate]
+    is_unchecked: bool = False
 
     @property
     def chains(self) -> Mapping[str, tuple[Certificate, ...]]:
@@ -129,3 +134,12 @@ def public_key_of(pkcs8: bytes) -> bytes | None:
     except (ValueError, UnsupportedAlgorithm):
         return None
     return private.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+
+
+def is_placeholder(key: SourceKey) -> bool:
+    """Return whether a key has a hexadecimal alias and another key's certificate, as in a CloudHSM keystore file."""
+    try:
+        label = bytes.fromhex(key.alias).decode()
+    except ValueError:
+        return False
+    return label.isprintable() and bool(key.chain) and public_key_of(key.value) not in (None, key.chain[0].public_key)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import sys
 from collections.abc import Iterable
 from functools import partial
@@ -11,9 +12,7 @@ from bridge.engine import Attribute, KeyType
 from bridge.importing import entries
 from bridge.importing.entries import Progress, Source, SourceKey, Unreadable
 from bridge.importing.passwords import Passwords, WrongPassword
-
-_JKS, _JCEKS = bytes.fromhex("feedfeed"), bytes.fromhex("cececece")
-MAGIC = (_JKS, _JCEKS)
+from bridge.importing.recognition import JKS_MAGIC
 
 _TYPES = {
     "aes": KeyType.AES,
@@ -23,12 +22,24 @@ _TYPES = {
 """Key types by Java algorithm name, in lower case. The many HMAC names are matched by prefix."""
 
 
+def with_empty_password(data: bytes) -> bytes:
+    """Return a file with the checksum of the empty password, so that it opens without its own.
+
+    The checksum is the file's last 20 bytes: SHA-1 of the password, these words, and all other bytes (the JDK's
+    ``sun.security.provider.JavaKeyStore``). The keys are encrypted with passwords of their own.
+    """
+    content = data[: -hashlib.sha1(usedforsecurity=False).digest_size]
+    return content + hashlib.sha1(b"Mighty Aphrodite" + content, usedforsecurity=False).digest()
+
+
 def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
     """Read a JKS or JCEKS file."""
     from bridge.jvm import keystores  # JPype is slow to load
 
     try:
-        store = keystores.load_keystore("JKS" if data.startswith(_JKS) else "JCEKS", data, passwords.file_password())
+        store = keystores.load_keystore(
+            "JKS" if data.startswith(JKS_MAGIC) else "JCEKS", data, passwords.file_password()
+        )
     except keystores.WrongPassword:
         raise WrongPassword from None
     except ValueError as error:

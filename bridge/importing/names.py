@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import unicodedata
 
-from bridge.der import identifier, octets, parts
+from bridge.der import SEQUENCE, identifier, octets, parts
 
 Name = tuple[frozenset[tuple[str, str | bytes]], ...]
 """The relative names of an X.501 name, each with its types and values."""
@@ -31,6 +31,8 @@ def canonical_name(der: bytes) -> Name:
 
     The rules are those of the format CANONICAL in the Javadoc of ``X500Principal.getName(String)``.
     """
+    if der[0] != SEQUENCE:
+        raise ValueError("a name is not a sequence")
     return tuple(frozenset(map(_canonical_attribute, parts(relative))) for relative in parts(der))
 
 

@@ -36,8 +36,9 @@ def from_openssh(block: Block, alias: str, passwords: Passwords) -> bytes:
     reader: Any = RSA if kind == b"ssh-rsa" else ECC
 
     def decrypt(password: str) -> bytes:
+        passphrase = password.encode(errors="surrogateescape")
         try:
-            return bytes(reader.import_key(block.text, password.encode()).export_key(format="DER"))
+            return bytes(reader.import_key(block.text, passphrase).export_key(format="DER"))
         except IndexError:
             raise ValueError("a part is empty") from None
 

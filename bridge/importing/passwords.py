@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import unicodedata
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import TypeVar
@@ -17,17 +18,33 @@ _Key = TypeVar("_Key")
 
 
 class WrongPassword(Exception):
-    """The password does not open the file, or the key with this alias."""
+    """The password does not open the file, or the key with this alias. ``remedy`` continues the message."""
 
-    def __init__(self, alias: str = "") -> None:
+    def __init__(self, alias: str = "", remedy: str = "") -> None:
         super().__init__(alias)
         self.alias = alias
+        self.remedy = remedy
 
 
 def passwords_in(variable: str) -> list[str]:
     """Return the value of a variable, because a password may contain a line break, and then each of its lines."""
     given = strip_bom_and_newline(os.environ.get(variable, ""))
     return list(dict.fromkeys([given, *re.split("\r?\n", given)]))
+
+
+def spellings(password: str) -> list[str]:
+    """Return a password as typed, and then as other systems may have encoded its letters outside ASCII.
+
+    A byte that is not UTF-8 is a surrogate, as in Python's error handler ``surrogateescape``.
+    """
+    # macOS may put an accent behind its letter.
+    found = [password, unicodedata.normalize("NFC", password), unicodedata.normalize("NFD", password)]
+    # OpenSSL before 1.1.0 took each byte for a character in PKCS#12 (passphrase-encoding(7)).
+    found.append(password.encode(errors="surrogateescape").decode("latin-1"))
+    # A terminal in Latin-1 gave one byte for each letter.
+    with suppress(UnicodeEncodeError):
+        found.append(password.encode("latin-1").decode(errors="surrogateescape"))
+    return list(dict.fromkeys(found))
 
 
 class Passwords:
@@ -57,10 +74,11 @@ class Passwords:
 
         An empty alias means the file's only key, which has no separate password. Raises WrongPassword.
         """
-        for password in self._candidates(alias):
-            with suppress(ValueError):
-                if (key := decrypt(password)) is not None:
-                    return key
+        for typed in self._candidates(alias):
+            for password in spellings(typed):
+                with suppress(ValueError):
+                    if (key := decrypt(password)) is not None:
+                        return key
         raise WrongPassword(alias)
 
     def _candidates(self, alias: str) -> Iterator[str]:

@@ -143,7 +143,7 @@ def verify_mac(mac: bytes, content: bytes, password: str) -> bool:
 def derive(digest: Any, purpose: int, password: str, salt: bytes, iterations: int, length: int) -> bytes:
     """Derive bytes from a password (RFC 7292, appendix B.2). ``digest`` is a constructor of :mod:`hashlib`."""
     block = digest().block_size
-    blocks = _fill_blocks(salt, block) + _fill_blocks(password.encode("utf-16-be"), block)
+    blocks = _fill_blocks(salt, block) + _fill_blocks(password.encode("utf-16-be", "surrogatepass"), block)
     result = b""
     while len(result) < length:
         part = digest(bytes([purpose]) * block + blocks).digest()
@@ -159,7 +159,7 @@ def derive(digest: Any, purpose: int, password: str, salt: bytes, iterations: in
 
 
 def _utf_8(password: str) -> bytes:
-    return password.removesuffix("\0").encode()
+    return password.removesuffix("\0").encode(errors="surrogateescape")
 
 
 def _fill_blocks(data: bytes, block: int) -> bytes:

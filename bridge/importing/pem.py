@@ -76,7 +76,7 @@ def _decrypt_block(block: Block, alias: str, passwords: Passwords) -> bytes:
         raise _unsupported_cipher(cipher)
 
     def decrypt(password: str) -> bytes | None:
-        der, _, _ = PEM.decode(block.text, password.encode())
+        der, _, _ = PEM.decode(block.text, password.encode(errors="surrogateescape"))
         return der if length_of(der) == len(der) else None
 
     return passwords.open_key(alias, decrypt)

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 
-from bridge.der import algorithm, identifier, items, octets, to_der
+from bridge.der import SEQUENCE, algorithm, identifier, items, length_of, octets, to_der
 from bridge.engine import Attribute, KeyType
 from bridge.importing import diagnosis, entries, pbe
 from bridge.importing.entries import Progress, Source, SourceKey, Unreadable
-from bridge.importing.passwords import Passwords, WrongPassword
+from bridge.importing.passwords import Passwords, WrongPassword, spellings
 
 _X509 = "1.2.840.113549.1.9.22.1"
 _FRIENDLY_NAME = "1.2.840.113549.1.9.20"
@@ -82,11 +82,12 @@ def _open(data: bytes, typed: str) -> list[bytes]:
         raise ValueError("a file signed with a public key")
     content = octets(wrapped)
     safes = items(to_der(content))
-    for password in pbe.password_forms(typed):
-        if not mac or pbe.verify_mac(mac[0], content, password):
-            with suppress(WrongPassword):
-                return [_decrypt_safe(safe, password) for safe in safes]
-    raise WrongPassword
+
+    # OpenSSL 1.0 encoded the password in one way for the MAC, and in another for PBES2.
+    forms = [form for spelling in spellings(typed) for form in pbe.password_forms(spelling)]
+    if mac and not any(pbe.verify_mac(mac[0], content, form) for form in forms):
+        raise WrongPassword
+    return [_decrypt_safe(safe, forms) for safe in safes]
 
 
 def _unsupported_protection(what: str, error: pbe.Unsupported) -> Unreadable:
@@ -96,15 +97,18 @@ def _unsupported_protection(what: str, error: pbe.Unsupported) -> Unreadable:
     )
 
 
-def _decrypt_safe(safe: bytes, password: str) -> bytes:
+def _decrypt_safe(safe: bytes, passwords: Sequence[str]) -> bytes:
     kind, content = items(safe)
     if identifier(kind) == _DATA:
         return octets(content)
     _, scheme, encrypted = items(items(items(content)[0])[1])
-    try:
-        return pbe.decrypt(scheme, octets(encrypted), password)
-    except ValueError:
-        raise WrongPassword from None
+    for password in passwords:
+        with suppress(ValueError):
+            decrypted = pbe.decrypt(scheme, octets(encrypted), password)
+            # With a wrong password, the padding is right once in 256 times, and RC4 has none.
+            if decrypted[:1] == bytes([SEQUENCE]) and length_of(decrypted) in (None, len(decrypted)):
+                return decrypted
+    raise WrongPassword
 
 
 def _bags(content: bytes) -> Iterator[_Bag]:

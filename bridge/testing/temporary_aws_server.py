@@ -35,6 +35,7 @@ from bridge.testing.run_report import RunReport, usage_rows
 from bridge.testing.templates import parse_shape
 from bridge.text import words
 from bridge.twin.creation import require_room_for_users
+from bridge.twin.key_files import PASSWORD_VARIABLES
 from bridge.twin.plan import Plan
 
 _LOGIN = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
@@ -43,7 +44,7 @@ _REGION = {"AWS_REGION": FIRST_REGION, "AWS_DEFAULT_REGION": FIRST_REGION}
 
 def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[list[str]], Shape]) -> None:
     """Handle the requests that the help of ``hsmbridge temporary`` describes."""
-    forget_secrets()
+    forget_secrets(but=PASSWORD_VARIABLES)
     # Use this region regardless of the developer's own configuration.
     os.environ["AWS_REGION"] = FIRST_REGION
     folder = new_folder("aws-", None)

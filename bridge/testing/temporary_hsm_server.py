@@ -24,6 +24,7 @@ from bridge.testing.line_protocol import LineProtocol
 from bridge.testing.run_report import Rows, RunReport
 from bridge.testing.templates import key_of
 from bridge.text import setting, words
+from bridge.twin.key_files import PASSWORD_VARIABLES
 
 _SECONDS_TO_DIE = 0.2  # a killed client's pipes close before the system shows that it has ended
 
@@ -31,7 +32,7 @@ _SECONDS_TO_DIE = 0.2  # a killed client's pipes close before the system shows t
 def serve_hsms(requests: Iterator[str], responses: TextIO, parse_faults: Parser, parse_options: Parser) -> None:
     """Handle the requests that the help of ``hsmbridge temporary`` describes, then remove all remaining HSMs."""
     client = os.getppid()
-    forget_secrets()
+    forget_secrets(but=PASSWORD_VARIABLES)
     # A program that names a cluster must get the new HSM too, not one of the developer's.
     os.environ.pop(VARIABLE, None)
     folder = new_folder("hsms-", None)

@@ -14,13 +14,15 @@ from bridge.engine.audit_records import Event, Opcode
 from bridge.engine.hsm import Hsm
 from bridge.engine.hsm_types_and_modes import PROFILES
 from bridge.engine.new_keys import require_room
-from bridge.engine.objects import HsmObject
+from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.passwords import PasswordHasher
 from bridge.engine.users import FIRST_ADMIN, Actor, User, new_user
 from bridge.production.twin_cluster import write_production
 from bridge.store.backup_file_format import Progress
 from bridge.store.errors import translate_errors
 from bridge.store.home_creation import create_home, staged_home
+from bridge.store.private_files import replace_file
+from bridge.twin.certificates import KEYSTORE, keystore_file
 from bridge.twin.keys import keys_with_values
 from bridge.twin.plan import Plan
 from bridge.twin.summary import log_line
@@ -78,6 +80,8 @@ def fill(
     (first_user,) = (user.name for user in existing if user.role is Role.CRYPTO_USER)
     users = _numbered_users(plan, existing, {Role.ADMIN: admin_password, Role.CRYPTO_USER: password})
     keys = _keys(hsm, plan, first_user, progress or _logged_progress())
+    certificates = [replace(each, handle=hsm.next_handle()) for each in plan.certificates]
+    objects: list[HsmObject | Certificate] = [*keys, *certificates]
 
     with hsm.transaction() as transaction:
         require_room(keys, hsm.count, hsm.profile)
@@ -87,13 +91,15 @@ def fill(
             if actor not in existing:
                 opcode = Opcode.CREATE_CO if user.role is Role.ADMIN else Opcode.CREATE_USER
                 transaction.audit(Event(opcode, hsm.now_us(), user=actor))
-        for key in keys:
-            transaction.put(key)
-            transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=key.handle))
+        for each in objects:
+            transaction.put(each)
+            transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=each.handle))
 
-    if plan.production:
-        with translate_errors(cluster.home):
+    with translate_errors(cluster.home):
+        if plan.production:
             write_production(cluster.home, plan.production)
+        if any(each.chain for each in plan.keys):
+            replace_file(cluster.home / KEYSTORE, keystore_file(plan.keys))
 
 
 def _numbered_users(plan: Plan, existing: dict[Actor, User], passwords: dict[Role, bytes]) -> list[User]:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.importing.recognition import is_key_file
 from bridge.quoting import message_line
 from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
 from bridge.twin.differences import Differences
@@ -15,7 +16,8 @@ from bridge.twin.outputs import Collector, Outputs
 from bridge.twin.transcripts import read_transcript
 
 _EXPECTED = (
-    "a twin takes the JSON of `cloudhsm-cli user list`, `key list --verbose` or `aws cloudhsmv2 describe-clusters`"
+    "a twin takes the JSON of `cloudhsm-cli user list`, `key list --verbose` and `aws cloudhsmv2 describe-clusters`, "
+    "and the key files of `hsmbridge import`"
 )
 
 _DOCUMENT = re.compile(
@@ -23,6 +25,7 @@ _DOCUMENT = re.compile(
 )
 """Names of texts and scripts about the outputs. They may have examples of outputs, which must not be read."""
 
+_LIKE_JSON = re.compile(rb'[{,]\s*"[A-Za-z_-]{4,}"\s*:')
 _OUTPUT_SUFFIXES = (".json", ".yaml", ".yml")
 _LEFT_OUT = "files and folders that are no outputs are left out"
 
@@ -55,7 +58,7 @@ class _Reader:
     def __init__(self, differences: Differences) -> None:
         self._differences = differences
         self._collector = Collector(differences)
-        self._texts: set[str] = set()
+        self._contents: set[bytes] = set()
         self.outputs = self._collector.outputs
 
     def read_folder(self, folder: Path) -> None:
@@ -75,52 +78,60 @@ class _Reader:
             raise _unreadable(folder, f"none of its files is an output, and folders in it are not read; {_EXPECTED}")
 
     def read_file(self, file: Path, *, may_be_other: bool) -> bool:
-        """Add a file's outputs. Without any, return False if it ``may_be_other``, and refuse it otherwise."""
-        text = _text_of(file, may_be_other)
-        if text is None:
-            return False
-        if text in self._texts:
+        """Add a file's outputs or keys. Without any, return False if it ``may_be_other``, and refuse it otherwise."""
+        try:
+            data = file_bytes(file, MAX_FILE_BYTES)
+        except OSError as error:
+            raise _unreadable(file, error.strerror or "it cannot be opened") from None
+        if data in self._contents:
             return True
 
+        # Outputs come first, because that of describe-clusters has certificates too.
+        text = _text_of(file, data)
+        if self._add_outputs(file, text or ""):
+            self._contents.add(data)
+        elif is_key_file(data):
+            self.outputs.key_files.append(file)
+        elif may_be_other and not self.outputs.failures:
+            return False
+        else:
+            raise self._no_output(file, text or "")
+        return True
+
+    def _add_outputs(self, file: Path, text: str) -> bool:
+        """Add the outputs in a text, and return whether there are any."""
         outputs = self.outputs
         count = outputs.count
         outputs.failures.clear()
         outputs.others.clear()
         for value in read_transcript(file, text):
             self._collector.add(value)
-
-        if outputs.count > count:
-            self._texts.add(text)
-            for failure in outputs.failures:
-                self._differences.add("the output of a command that has failed is missing", failure.message)
-            if outputs.others:
-                self._differences.add("the outputs of other commands are left out", file.name)
-            return True
-
-        if outputs.failures:
-            place, message = outputs.failures[-1]
-            raise place.error(f"The command failed, so run it again: {message}")
-        if may_be_other:
+        if outputs.count == count:
             return False
+
+        for failure in outputs.failures:
+            self._differences.add("the output of a command that has failed is missing", failure.message)
         if outputs.others:
-            raise outputs.others[0].error_at(f"This has no users, keys or cluster: {_EXPECTED}.")
-        raise Place(file, text, 0).error(f"The file has no JSON object, or jq has cut it down too far: {_EXPECTED}.")
+            self._differences.add("the outputs of other commands are left out", file.name)
+        return True
+
+    def _no_output(self, file: Path, text: str) -> HsmError:
+        if self.outputs.failures:
+            place, message = self.outputs.failures[-1]
+            return place.error(f"The command failed, so run it again: {message}")
+        if self.outputs.others:
+            return self.outputs.others[0].error_at(f"This has no users, keys or cluster: {_EXPECTED}.")
+        return Place(file, text, 0).error(f"The file has no JSON object, or jq has cut it down too far: {_EXPECTED}.")
 
 
-def _text_of(file: Path, may_be_other: bool) -> str | None:
-    """Return the text of a file; None if it is no text and ``may_be_other``."""
-    try:
-        data = file_bytes(file, MAX_FILE_BYTES)
-    except OSError as error:
-        raise _unreadable(file, error.strerror or "it cannot be opened") from None
-
+def _text_of(file: Path, data: bytes) -> str | None:
+    """Return the text of a file; None if it is neither text nor like JSON."""
     try:
         text = decode_text(data)
     except ValueError as error:
-        is_like_json = b'": ' in data
-        if may_be_other and not is_like_json:
-            return None
-        raise _unreadable(file, str(error)) from None
+        if _LIKE_JSON.search(data):
+            raise _unreadable(file, str(error)) from None
+        return None
 
     if not text.strip():
         raise _unreadable(file, f"it is empty, perhaps because its command failed; {_EXPECTED}")

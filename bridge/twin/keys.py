@@ -6,18 +6,21 @@ import json
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass
 from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC, RULES, SECRET
 from bridge.engine.attributes import Attributes, key_type_of
 from bridge.engine.cli_attribute_formats import with_cli_names
+from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.hsm_types_and_modes import Mode, Profile
 from bridge.engine.key_material import Key, PrivateKey, describe, encode
-from bridge.engine.limits import MAX_QUORUM
+from bridge.engine.limits import DES3_KEY_BYTES, MAX_QUORUM
 from bridge.engine.new_keys import require_kind
 from bridge.engine.objects import HsmObject
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum
 from bridge.engine.thread_limits import processor_count
+from bridge.importing.certificates import Certificate
 from bridge.twin.attributes import CHOSEN, Uncopyable, complete_attributes, label_of, read_attributes
 from bridge.twin.differences import Differences
 from bridge.twin.nodes import INCONSISTENT, Node
@@ -32,7 +35,10 @@ _SIZES = {
 }
 """The attributes that give the size of each type of key pair. The first is required."""
 
-_ONE_SIZE = (KeyType.DES3, KeyType.EC_EDWARDS)
+_ONLY_SIZE: dict[KeyType, Attributes] = {
+    KeyType.DES3: {Attribute.VALUE_LEN: DES3_KEY_BYTES},
+    KeyType.EC_EDWARDS: {Attribute.EC_PARAMS: ED25519_PARAMS},
+}
 _PAIR_MARKS = (Attribute.MODULUS, Attribute.EC_POINT, Attribute.CHECK_VALUE)
 _QUORUM = ("manage-key-quorum-value", "use-key-quorum-value")
 _KEY_FIELDS = ("key-reference", "key-info", "attributes")
@@ -49,6 +55,8 @@ class PlannedKey:
         pair: equal for keys with the same value, which are the halves of a pair.
         has_defaults: whether the entry leaves out a flag that the key has.
         value: the secret, private or public key, if the files give it.
+        file: the key file that gives the value.
+        chain: the certificate of a private key from a key file, and its issuers.
     """
 
     node: Node
@@ -56,6 +64,8 @@ class PlannedKey:
     pair: object
     has_defaults: bool
     value: Key | None = field(default=None, repr=False)
+    file: Path | None = None
+    chain: tuple[Certificate, ...] = ()
 
 
 def planned_keys(entries: Sequence[Node], differences: Differences) -> list[PlannedKey]:
@@ -157,11 +167,12 @@ def _classes(given: Attributes) -> list[ObjectClass]:
 def _type_and_size(node: Node, given: Attributes) -> Attributes:
     key_type = key_type_of(given)
     names = _SIZES.get(key_type, (Attribute.VALUE_LEN,))
-    if names[0] not in given and key_type not in _ONE_SIZE:
+    size = {**_ONLY_SIZE.get(key_type, {}), **{name: given[name] for name in names if name in given}}
+    if names[0] not in size:
         raise node.error_at(
             with_cli_names(f"The key has no {names[0].name}: keep all 'attributes' of `key list --verbose`.")
         )
-    return {Attribute.KEY_TYPE: key_type, **{name: given[name] for name in names if name in given}}
+    return {Attribute.KEY_TYPE: key_type, **size}
 
 
 def _users(node: Node, differences: Differences) -> tuple[str, frozenset[str]]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from bridge.twin.cluster import is_cluster
 from bridge.twin.differences import Differences
@@ -32,6 +33,7 @@ class Outputs:
     Attributes:
         cluster_lists: each answer of ``describe-clusters``, also one without a cluster.
         pages: each answer of ``key list``. A key that stands alone has a page of its own.
+        key_files: the files with keys or certificates, which are not read yet.
         failures: the messages of commands that have failed.
         others: the outputs of commands that a twin has no use for.
         count: how many outputs were recognised.
@@ -41,6 +43,7 @@ class Outputs:
     cluster_lists: list[Node] = field(default_factory=list)
     users: list[Node] = field(default_factory=list)
     pages: list[Node] = field(default_factory=list)
+    key_files: list[Path] = field(default_factory=list)
     failures: list[Failure] = field(default_factory=list)
     others: list[Node] = field(default_factory=list)
     count: int = 0

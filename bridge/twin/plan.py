@@ -12,12 +12,16 @@ from typing import TypeVar
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Mode, mode_of
 from bridge.engine.limits import MAX_HSMS
+from bridge.engine.objects import Certificate
 from bridge.engine.users import Actor
 from bridge.production.twin_cluster import Production
+from bridge.twin.certificates import stored_certificates
 from bridge.twin.cluster import Description, described_cluster, member_of
 from bridge.twin.differences import Differences
 from bridge.twin.files import read_outputs
+from bridge.twin.key_files import given_keys
 from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys
+from bridge.twin.material import entries_for, with_material
 from bridge.twin.pages import listed_keys
 from bridge.twin.users import planned_users
 
@@ -33,6 +37,7 @@ class Plan:
     Attributes:
         hsms: their number; None if it is not specified.
         user: the default login, the crypto user who owns the most keys; None if the files name none.
+        certificates: those for the HSM's certificate storage, without handles.
         notes: sentences on what the twin cannot copy from the files.
         production: the cluster that the files describe, whatever options override; None if they describe none.
         is_twin: whether it was made from files.
@@ -45,6 +50,7 @@ class Plan:
     user: str | None = None
     users: Sequence[Actor] = ()
     keys: Sequence[PlannedKey] = ()
+    certificates: Sequence[Certificate] = ()
     notes: Sequence[str] = ()
     production: Production | None = None
     is_twin: bool = False
@@ -62,7 +68,9 @@ def plan_of(
     differences = Differences()
     outputs = read_outputs(paths, differences)
     cluster = described_cluster(outputs.clusters, outputs.cluster_lists, differences)
-    listed = planned_keys(listed_keys(outputs.pages, differences), differences)
+    given = given_keys(outputs.key_files, differences)
+    entries = listed_keys(outputs.pages, differences) if outputs.pages else entries_for(given)
+    listed = with_material(planned_keys(entries, differences), given, differences)
     users = planned_users(outputs.users, listed, differences)
 
     production = _production(cluster, wanted_type, wanted_mode, listed, differences) if cluster else None
@@ -75,6 +83,7 @@ def plan_of(
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {MAX_HSMS} HSMs, not {hsms}.")
 
     keys = possible_keys(listed, chosen_mode, PROFILES[chosen_type], differences)
+    certificates = stored_certificates(keys, chosen_type, differences)
     return Plan(
         chosen_type,
         chosen_mode,
@@ -82,6 +91,7 @@ def plan_of(
         user=_default_user(users, keys),
         users=tuple(users),
         keys=tuple(keys),
+        certificates=tuple(certificates),
         notes=differences.sentences(),
         production=production,
         is_twin=bool(paths),

@@ -9,6 +9,7 @@ from collections import Counter
 from bridge.engine import Role
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.users import FIRST_ADMIN
+from bridge.twin.certificates import KEYSTORE
 from bridge.twin.plan import Plan
 
 _log = logging.getLogger(__name__)
@@ -80,6 +81,12 @@ def _users_and_keys(plan: Plan, user: str) -> list[str]:
         details.append(
             f"The files leave out attributes of {_count(with_defaults, 'key')}, "
             "so those have the defaults of AWS's JCE provider."
+        )
+    if from_files := sum(each.file is not None for each in plan.keys):
+        details.append(f"Key files give the values of {_count(from_files, 'key')}.")
+    if with_chain := sum(bool(each.chain) for each in plan.keys):
+        details.append(
+            f"The keystore file {KEYSTORE} in the HSM's folder has certificates for {_count(with_chain, 'key')}."
         )
     return details
 

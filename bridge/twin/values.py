@@ -45,12 +45,13 @@ def _require_rsa_size(facts: Attributes) -> None:
     if number(facts, Attribute.MODULUS_BITS) not in range(_MIN_RSA_BITS, MAX_RSA_BITS + 1, 8):
         raise Uncopyable(f"an RSA key has {_MIN_RSA_BITS} to {MAX_RSA_BITS} bits, in whole bytes")
 
-    exponent = _exponent(facts)
+    exponent = public_exponent(facts)
     if exponent < 3 or exponent % 2 == 0 or exponent.bit_length() > MAX_RSA_EXPONENT_BITS:
         raise Uncopyable(f"a public exponent is odd, at least 3, and at most {MAX_RSA_EXPONENT_BITS} bits long")
 
 
-def _exponent(attributes: Attributes) -> int:
+def public_exponent(attributes: Attributes) -> int:
+    """Return that of an RSA key; the usual one if the attributes have none."""
     given = attributes.get(Attribute.PUBLIC_EXPONENT)
     return int.from_bytes(given) if isinstance(given, bytes) else _USUAL_EXPONENT
 
@@ -65,7 +66,7 @@ def new_value(facts: Attributes) -> Key:
     except HsmError:
         if key_type_of(facts) is not KeyType.RSA:
             raise
-        return _imported_rsa_key(number(facts, Attribute.MODULUS_BITS), _exponent(facts))
+        return _imported_rsa_key(number(facts, Attribute.MODULUS_BITS), public_exponent(facts))
 
 
 def _imported_rsa_key(bits: int, exponent: int) -> rsa.RSAPrivateKey:
@@ -99,7 +100,7 @@ def listed_public_key(attributes: Attributes) -> PublicKey | None:
 
     with suppress(ValueError, IndexError):
         if key_type is KeyType.RSA and isinstance(modulus, bytes):
-            key = rsa.RSAPublicNumbers(_exponent(attributes), int.from_bytes(modulus)).public_key()
+            key = rsa.RSAPublicNumbers(public_exponent(attributes), int.from_bytes(modulus)).public_key()
             return key if key.key_size == attributes[Attribute.MODULUS_BITS] else None
         if key_type is KeyType.EC_EDWARDS and isinstance(point, bytes):
             return ed25519.Ed25519PublicKey.from_public_bytes(octets(point))

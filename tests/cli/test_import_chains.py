@@ -2,6 +2,7 @@
 
 import base64
 from datetime import datetime
+from itertools import starmap
 from pathlib import Path
 
 import pytest
@@ -10,10 +11,13 @@ from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_pri
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509 import CertificateBuilder, Name
+from jpype import JByte, JClass
 
-from bridge.der import items
+from bridge.der import SEQUENCE, encode_identifier, encode_value, items
 from bridge.importing.certificates import Certificate, by_subject, chain_from
+from bridge.importing.names import canonical_name
 from bridge.jvm import keystores as jdk
+from bridge.jvm.host import ensure_jvm
 from cli.importer import chains, der
 from cli.stock import PASSWORD, shell
 
@@ -65,6 +69,34 @@ def test_among_cas_with_one_name_the_signer_with_a_known_issuer_is_chosen():
     others = [root.issue(namesake, 2080), expired, valid, crossed, anchor]
     for first in range(len(others)):
         assert chain_from(end, by_subject([end, *others[first:], *others[:first]])) == (end, valid, anchor)
+
+
+def _name(*relatives: list[tuple[str, int, str]]) -> bytes:
+    def attribute(kind: str, tag: int, text: str) -> bytes:
+        encoding = "utf-16-be" if tag == 0x1E else "utf-8"
+        return encode_value(SEQUENCE, encode_identifier(kind), encode_value(tag, text.encode(encoding)))
+
+    return encode_value(SEQUENCE, *(encode_value(0x31, *starmap(attribute, each)) for each in relatives))
+
+
+def test_names_are_equal_where_they_are_for_the_jdk():
+    common, unit, email = "2.5.4.3", "2.5.4.11", "1.2.840.113549.1.9.1"
+    utf8, printable, ia5, bmp = 0x0C, 0x13, 0x16, 0x1E
+    texts = ["My CA", "my ca", " My   CA ", "MyCA", "Müller", "MU\u0308LLER", "Straße", "STRASSE"]
+    values = [(tag, text) for tag in (utf8, bmp) for text in texts] + [
+        (printable, "MY CA"),
+        (ia5, "My CA"),
+        (ia5, "my ca"),
+    ]
+    names = [_name([(kind, *value)]) for kind in (common, email) for value in values]
+    first, second = (common, utf8, "a"), (unit, utf8, "b")
+    names += [_name([first], [second]), _name([second], [first]), _name([first, second]), _name([second, first])]
+    ensure_jvm()
+    principals = [JClass("javax.security.auth.x500.X500Principal")(JByte[:](name)) for name in names]
+
+    ours = [[canonical_name(one) == canonical_name(other) for one in names] for other in names]
+
+    assert ours == [[bool(one.equals(other)) for one in principals] for other in principals]
 
 
 def test_cycle_of_issuers_ends_the_chain():

@@ -16,7 +16,7 @@ from jpype import JClass
 from bridge.cli.file_passwords import AskedPasswords
 from bridge.cli.keystore_file import stage_certificates
 from bridge.engine import HsmError
-from bridge.importing import read
+from bridge.importing.reading import read
 from cli.command import ADMIN, ALICE, process, run
 from cli.importer import ENVIRONMENT, STORE_PASSWORD, WRONG, chains
 from cli.stock import KEYSTORES, PASSWORD, java_certificate, private_entry, secret_entry, shell, write_keystore

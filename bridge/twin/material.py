@@ -1,0 +1,101 @@
+"""Give a twin's keys the values and certificates of the key files with their labels."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from bridge.engine import Attribute, KeyType
+from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC
+from bridge.engine.attributes import Attributes, key_type_of
+from bridge.engine.cli_attribute_formats import FIELDS
+from bridge.engine.key_material import describe, encode, size_name
+from bridge.twin.differences import Differences
+from bridge.twin.key_files import GivenKey
+from bridge.twin.keys import PlannedKey
+from bridge.twin.nodes import Node, Place
+from bridge.twin.values import public_exponent
+
+_KIND = ("key-type", "key-length-bytes", "modulus-size-bits", "public-exponent", "curve", "mldsa-algorithm")
+
+
+def entries_for(given: Iterable[GivenKey]) -> list[Node]:
+    """Return an entry as in ``key list --verbose`` for each label, for a twin whose files have no such list."""
+    entries = {}
+    for key in given:
+        facts = describe(key.value, key.secret_type)
+        fields = {name: FIELDS[name] for name in _KIND if FIELDS[name].attribute in facts}
+
+        place = Place(key.file, "", 0)
+        attributes = Node(place)
+        attributes.update({name: field.show(facts[field.attribute]) for name, field in fields.items()})
+        attributes.update(label=key.names[0], local=False)
+        entries[key.names[0]] = Node(place)
+        entries[key.names[0]]["attributes"] = attributes
+    return list(entries.values())
+
+
+def with_material(keys: Sequence[PlannedKey], given: Sequence[GivenKey], differences: Differences) -> list[PlannedKey]:
+    """Return the keys, with the given values in those of the same label and in their other halves.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if no key of the label has the given type and size, or two files disagree.
+    """
+    by_label = defaultdict[str, list[PlannedKey]](list)
+    for each in keys:
+        by_label[each.key.label].append(each)
+
+    by_pair: dict[object, GivenKey] = {}
+    for key in given:
+        named = _named(by_label, key)
+        if not named:
+            differences.add("keys of files are left out because no list has their label", key.names[0])
+        for each in _fitting(named, key):
+            earlier = by_pair.setdefault(each.pair, key)
+            if encode(earlier.value) != encode(key.value):
+                raise key.error(f"is for {each.key.label!r}, as the {earlier} is, but differs from it: remove one")
+
+    return [_with_value(each, by_pair[each.pair]) if each.pair in by_pair else each for each in keys]
+
+
+def _named(by_label: Mapping[str, list[PlannedKey]], key: GivenKey) -> list[PlannedKey]:
+    """Return the keys with a given key's label; public ones only if no others have it."""
+    for name in key.names:
+        # Java's keystores put aliases in lower case.
+        labels = [name] if name in by_label else [label for label in by_label if label.lower() == name.lower()]
+        named = [each for label in labels for each in by_label[label]]
+        if named:
+            return [each for each in named if each.key.object_class is not PUBLIC] or named
+    return []
+
+
+def _fitting(named: Sequence[PlannedKey], key: GivenKey) -> list[PlannedKey]:
+    facts = describe(key.value, key.secret_type)
+    fitting = [each for each in named if _size(each.key.attributes) == _size(facts)]
+    if named and not fitting:
+        listed = named[0].key
+        raise key.error(
+            f"is {_kind(facts)}, but {listed.label!r} is {_kind(listed.attributes)} at {named[0].node.place()}: "
+            "replace it with a key of that kind"
+        )
+    return fitting
+
+
+def _size(attributes: Attributes) -> object:
+    """Return what a key's value must agree with. The bytes of a secret fit any type that has their length."""
+    key_type = key_type_of(attributes)
+    if key_type is KeyType.RSA:
+        return key_type, attributes[Attribute.MODULUS_BITS], public_exponent(attributes)
+    return attributes.get(Attribute.VALUE_LEN) or size_name(attributes)
+
+
+def _kind(attributes: Attributes) -> str:
+    key_type = key_type_of(attributes)
+    kind = f"{key_type.title} {size_name(attributes)}"
+    return f"{kind} with the exponent {public_exponent(attributes)}" if key_type is KeyType.RSA else kind
+
+
+def _with_value(planned: PlannedKey, key: GivenKey) -> PlannedKey:
+    chain = key.chain if planned.key.object_class is PRIVATE else ()
+    return replace(planned, value=key.value, file=key.file, chain=chain)
