@@ -39,3 +39,8 @@ def command_to_add(extra: str) -> str:
     requirements = [line.split("; ") for line in requires("hsmbridge") or ()]
     packages = [package for package, *markers in requirements if markers == [f"extra == '{extra}'"]]
     return " ".join(map(for_shell, [*command, *packages]))
+
+
+def has_extra_aws() -> bool:
+    """Return whether the packages for AWS's API are installed."""
+    return all(map(find_spec, ("botocore", "jinja2", "starlette", "uvicorn")))

@@ -14,8 +14,8 @@ from botocore.configloader import load_config
 from botocore.exceptions import BotoCoreError
 
 from bridge.aws.errors import AwsError
-from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities
-from bridge.aws.resource_database import Records
+from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities, twin_place
+from bridge.aws.resource_database import Place, Records
 from bridge.aws.service_models import is_region
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import replace_file
@@ -39,7 +39,7 @@ class Profiles:
     def begin(self) -> None:
         """Add the first user if there is none, and write the file."""
         if not self._identities.users():
-            self._identities.add_user(FIRST_USER)
+            self._identities.add_user(FIRST_USER, self._identities.first_account)
         self._identities.migrate()
         self._write()
 
@@ -81,7 +81,7 @@ class Profiles:
         return user
 
     def _write(self) -> None:
-        profiles, text, region = ConfigParser(interpolation=None), StringIO(), usual_region()
+        profiles, text, region = ConfigParser(interpolation=None), StringIO(), first_place(self._records).region
         for user in self._identities.users():
             names = (PROFILE, _DEFAULT) if user["user"] == FIRST_USER else (user["user"],)
             for key in user["access-keys"][:1]:
@@ -93,9 +93,24 @@ class Profiles:
             replace_file(self._file, text.getvalue().encode())
 
 
+def first_place(records: Records) -> Place:
+    """Return the account of the first user, and the region that clients use unless they name one.
+
+    A twin's region replaces that of the user's configuration. Variables override both, as they do in the clients.
+    """
+    place = twin_place(records)
+    if place is None:
+        return Place(FIRST_ACCOUNT, usual_region())
+    return place._replace(region=usual_region()) if _region_variable() else place
+
+
+def _region_variable() -> str | None:
+    return os.environ.get("AWS_REGION") or os.environ.get("AWS_DEFAULT_REGION")
+
+
 def usual_region() -> str:
     """Return the region that the user's own variables and configuration select."""
-    region = os.environ.get("AWS_REGION") or os.environ.get("AWS_DEFAULT_REGION")
+    region = _region_variable()
     config = os.environ.get("AWS_CONFIG_FILE") or "~/.aws/config"
     try:
         region = region or load_config(config)["profiles"]["default"]["region"]

@@ -19,11 +19,12 @@ from bridge.aws.web_identity_tokens import public_keys
 
 ADMINISTRATOR = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
 _EMPTY_POLICY: Mapping[str, Any] = {"Version": "2012-10-17", "Statement": []}
-FIRST_ACCOUNT = "111122223333"  # of the first user; AWS's documentation uses it in examples
+FIRST_ACCOUNT = "111122223333"  # of the first user, without a twin; AWS's documentation uses it in examples
 FIRST_REGION = "us-east-1"  # for clients that name no region
 
 ROLE, PROVIDER = "role", "identity-provider"
 _USER, _KEY, _OLD_KEY, _SESSION = "user", "access-key", "old-access-key", "session-key"
+_FIRST_PLACE = "first-place", GLOBAL, "first"
 _KEY_LENGTH = 20
 _TEMPORARY_PREFIX = "ASIA"  # prefix of temporary access keys
 _NO_REGION = ""  # users belong to no region
@@ -33,6 +34,17 @@ _DAY = 24 * 60 * 60
 ACCOUNT = re.compile(r"[0-9]{12}", re.ASCII)
 _ISSUER = re.compile(r"https://[\w-]+(?:\.[\w-]+)+(?:/[^:\s]*)?", re.ASCII)
 _ROLE_NAME = re.compile(r"(?:[\w+=,.@-]+/)*[\w+=,.@-]{1,64}", re.ASCII)
+
+
+def twin_place(records: Records) -> Place | None:
+    """Return the account and region that a twin's KMS keys have made the first ones; None if none has."""
+    record = records.get(*_FIRST_PLACE)
+    return None if record is None else Place(record["account"], record["region"])
+
+
+def set_first_place(records: Records, place: Place) -> None:
+    """Choose the account and region of the first user, who must not exist yet, and of the access key ``test``."""
+    records.put(*_FIRST_PLACE, place._asdict())
 
 
 class Identities:
@@ -46,6 +58,12 @@ class Identities:
         self.clock = clock
         self._test_users = {_TEST: {"created": 0, **_policy_fields(ADMINISTRATOR)}} if tests else {}
 
+    @property
+    def first_account(self) -> str:
+        """The account of the first user, and of the access key ``test``."""
+        place = twin_place(self._records)
+        return FIRST_ACCOUNT if place is None else place.account
+
     def secret(self, key: str, *, temporary: bool = False) -> str | None:
         """Return an access key's secret, or None. With ``temporary``, also that of a session's key.
 
@@ -57,7 +75,8 @@ class Identities:
 
     def _key_record(self, key: str) -> Record | None:
         if self._test_users and (key == _TEST or ACCOUNT.fullmatch(key)):
-            return {"account": FIRST_ACCOUNT if key == _TEST else key, "user": _TEST, "secret": _TEST}
+            account = self.first_account if key == _TEST else key
+            return {"account": account, "user": _TEST, "secret": _TEST}
         # Check the length first: strangers can send keys of any length, and the records cache every lookup.
         kind = _SESSION if key.startswith(_TEMPORARY_PREFIX) else _KEY
         return self._records.get(kind, GLOBAL, key) if len(key) == _KEY_LENGTH else None

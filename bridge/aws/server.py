@@ -23,18 +23,18 @@ from bridge.aws.cloudwatch_logs import Logs
 from bridge.aws.cloudwatch_metrics import FILE as METRICS
 from bridge.aws.cloudwatch_metrics import Samples
 from bridge.aws.console.routes import Console
-from bridge.aws.credentials_file import PROFILE, Profiles, usual_region
+from bridge.aws.credentials_file import PROFILE, Profiles, first_place
 from bridge.aws.ec2 import Ec2
 from bridge.aws.faults import Faults
 from bridge.aws.host_origin_rate_checks import RequestFilter, is_private
 from bridge.aws.http_app import application
 from bridge.aws.http_server import HttpServer, Launcher
 from bridge.aws.iam import Iam
-from bridge.aws.identities import FIRST_ACCOUNT, FIRST_REGION, Identities
+from bridge.aws.identities import FIRST_REGION, Identities
 from bridge.aws.kms import Kms
 from bridge.aws.published_address import is_loopback, published_address
 from bridge.aws.request_handling import Api, error_response
-from bridge.aws.resource_database import GLOBAL, Place, Records
+from bridge.aws.resource_database import GLOBAL, Records
 from bridge.aws.server_files import CREDENTIALS, DATABASE, TRAIL, ServerInfo, aws_folder, new_server_info
 from bridge.aws.service_interface import Service
 from bridge.aws.service_models import is_region
@@ -73,12 +73,12 @@ class Options(NamedTuple):
 
 def create_services(home: Path, records: Records, trail: TrailFile, options: Options) -> Mapping[str, Service]:
     """Create the services of the default home, by botocore's names."""
-    home_place, homes = Place(FIRST_ACCOUNT, usual_region()), Homes(home)
+    homes = Homes(home)
     delays = REALISTIC if options.realistic or options.as_aws is Strictness.LIMITS else AT_ONCE
     outside = Address(options.listen.host, options.hsm_ports) if options.listen and options.hsm_ports else None
     daemons = Daemons(foreground=options.foreground, as_aws=options.as_aws)
     daemons.set_strictness(homes.initialized_homes())
-    clusters = CloudHsm(records, homes, home_place, delays, daemons, outside)
+    clusters = CloudHsm(records, homes, first_place(records), delays, daemons, outside)
     identities = Identities(records, tests=options.test_credentials)
     return {
         "cloudhsmv2": clusters,

@@ -7,7 +7,6 @@ import re
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import closing, suppress
-from importlib.util import find_spec
 from pathlib import Path
 from typing import Any
 
@@ -29,7 +28,7 @@ from bridge.cli.serve import Seconds, listen_address
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addition
-from bridge.installation import command_to_add
+from bridge.installation import command_to_add, has_extra_aws
 from bridge.quoting import printable
 from bridge.server import home_lock, stop_and_wait
 from bridge.store import default_home
@@ -211,7 +210,7 @@ def _require_options(info: ServerInfo, wanted: Strictness, any_principal: bool) 
 
 def require_extra() -> None:
     """Raise HsmError unless the packages for AWS's API are installed."""
-    if not all(map(find_spec, ("botocore", "jinja2", "starlette", "uvicorn"))):
+    if not has_extra_aws():
         raise HsmError(
             ReturnCode.FUNCTION_NOT_SUPPORTED,
             f"AWS's interfaces need packages that are not installed. Install them with `{command_to_add('aws')}`.",

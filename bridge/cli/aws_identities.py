@@ -40,6 +40,13 @@ def aws_records() -> Iterator[Records]:
         yield records
 
 
+def _account(option: str | None) -> str:
+    if option is not None:
+        return option
+    with aws_records() as records:
+        return Identities(records).first_account
+
+
 @contextmanager
 def _profiles() -> Iterator[Profiles]:
     from bridge.aws.credentials_file import Profiles
@@ -74,7 +81,9 @@ def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = F
 
 _name_argument = click.argument("name")
 _account_option = click.option(
-    "--account", metavar="NUMBER", default=FIRST_ACCOUNT, show_default=True, help="12 digits."
+    "--account",
+    metavar="NUMBER",
+    help=f"12 digits; by default the first user's: {FIRST_ACCOUNT}, or that of a twin's KMS keys.",
 )
 
 identities = CommandGroup()  # `hsmbridge aws` takes over these commands
@@ -84,7 +93,7 @@ identities = CommandGroup()  # `hsmbridge aws` takes over these commands
 @_name_argument
 @_account_option
 @file_option("--policy", text="The user's IAM policy; see set-policy.")
-def add_user(name: str, account: str, policy: Path | None) -> None:
+def add_user(name: str, account: str | None, policy: Path | None) -> None:
     """Add a user with an access key.
 
     AWS's clients use the key through the profile NAME. A user without a policy has no permissions. If you removed
@@ -95,7 +104,7 @@ def add_user(name: str, account: str, policy: Path | None) -> None:
       aws --profile alice sts get-caller-identity
     """
     with _profiles() as profiles:
-        profiles.add(name, account, _read_policy_file(policy) if policy else None)
+        profiles.add(name, _account(account), _read_policy_file(policy) if policy else None)
     click.echo(f"The profile {name} has the user's access key.")
 
 
@@ -132,7 +141,7 @@ def remove_key(name: str) -> None:
 )
 @click.pass_context
 def add_role(
-    context: click.Context, /, name: str, policy: Path, trust: Path | None, account: str, max_seconds: int
+    context: click.Context, /, name: str, policy: Path, trust: Path | None, account: str | None, max_seconds: int
 ) -> None:
     """Add a role, or replace it.
 
@@ -147,16 +156,16 @@ def add_role(
     role_policy = _read_policy_file(policy, "role")
     trust_policy = _read_policy_file(trust, "trust", any_principal) if trust else None
     with aws_records() as records:
-        Identities(records).put_role(name, account, role_policy, trust_policy, max_seconds)
+        Identities(records).put_role(name, _account(account), role_policy, trust_policy, max_seconds)
 
 
 @home_command(identities, "remove-role")
 @_name_argument
 @_account_option
-def remove_role(name: str, account: str) -> None:
+def remove_role(name: str, account: str | None) -> None:
     """Remove a role, and end its sessions."""
     with aws_records() as records:
-        Identities(records).delete(ROLE, account, name)
+        Identities(records).delete(ROLE, _account(account), name)
 
 
 _issuer_argument = click.argument("issuer")
@@ -175,7 +184,7 @@ _issuer_argument = click.argument("issuer")
     help="An audience that its tokens may have; can be repeated.",
 )
 @_account_option
-def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], account: str) -> None:
+def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], account: str | None) -> None:
     """Add an OpenID Connect provider that roles can trust.
 
     Pods and CI jobs get their tokens from such a provider. ISSUER is its URL, as in the tokens.
@@ -189,16 +198,16 @@ def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], a
     except ValueError:
         raise AwsError("ValidationError", f"{keys} is not valid JSON.") from None
     with aws_records() as records:
-        Identities(records).put_provider(issuer, account, key_set, audiences)
+        Identities(records).put_provider(issuer, _account(account), key_set, audiences)
 
 
 @home_command(identities, "remove-identity-provider")
 @_issuer_argument
 @_account_option
-def remove_identity_provider(issuer: str, account: str) -> None:
+def remove_identity_provider(issuer: str, account: str | None) -> None:
     """Remove an identity provider, and stop accepting its tokens."""
     with aws_records() as records:
-        Identities(records).delete(PROVIDER, account, issuer)
+        Identities(records).delete(PROVIDER, _account(account), issuer)
 
 
 @home_command(identities, "list-users")

@@ -14,9 +14,9 @@ from typing import Any
 from bridge.aws.clock import Clock
 from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, abandon_cluster, begin_cluster, finish_cluster
-from bridge.aws.credentials_file import usual_region
-from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.resource_database import Place, Records
+from bridge.aws.credentials_file import first_place
+from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
+from bridge.aws.resource_database import Records
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_login_variables import FIRST_CLUSTER
 from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
@@ -45,6 +45,7 @@ def make_ready(
     input, or an existing cluster of another shape, raises HsmError before anything is created.
     """
     plan = plan_of([absolute_path(strip_bom_and_newline(file)) for file in twin], **options)
+    require_fitting_files(plan.kms_keys)
     # Twin files also determine type and mode, even by leaving them out.
     specified = {**options, **(dict.fromkeys(("twin", "hsm_type", "mode"), True) if twin else {}), "hsms": plan.hsms}
     if plan.is_mode_assumed:
@@ -56,7 +57,7 @@ def make_ready(
     if not (database.exists() or homes.all()):
         _first_users(plan)
     with closing(Records(database)) as records:
-        clusters = CloudHsm(records, homes, Place(FIRST_ACCOUNT, usual_region()))
+        clusters = CloudHsm(records, homes, first_place(records))
         now, record = Clock(records).now(), records.get(*FIRST_CLUSTER)
         if record["ready"] if record else homes.all() or any(records.scan("cluster")):
             requested = {name: value for name, value in shape.items() if specified.get(name)}
@@ -66,6 +67,7 @@ def make_ready(
         users, saved = _first_users(plan)
         if record:
             abandon_cluster(clusters, now, record["cluster"])
+        add_twin_keys(clusters, now, plan.kms_keys)
         with records.transaction():
             record = {"cluster": begin_cluster(clusters, now, plan, cluster_id), "ready": False, "shape": shape}
             records.put(*FIRST_CLUSTER, record)
@@ -78,7 +80,11 @@ def make_ready(
 def _digest(plan: Plan) -> str | None:
     """Return a short hash of a twin's users and keys that does not depend on their order or layout."""
     parts = [user.name for user in plan.users] + [json.dumps(key.node, sort_keys=True) for key in plan.keys]
-    parts += [hashlib.sha256(encode(key.value)).hexdigest() for key in plan.keys if key.file and key.value]
+    parts += [json.dumps([key.arn, key.spec, key.state, sorted(key.aliases)]) for key in plan.kms_keys]
+
+    values = [key.value for key in plan.keys if key.file and key.value]
+    values += [key.given.value for key in plan.kms_keys if key.given]
+    parts += [hashlib.sha256(encode(value)).hexdigest() for value in values]
     return f"of content {hashlib.sha256(' '.join(sorted(parts)).encode()).hexdigest()[:12]}" if parts else None
 
 

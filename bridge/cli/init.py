@@ -80,7 +80,7 @@ def _show_twin(created: NewHome) -> None:
         keys = f"{new:,} new keys" if new == len(plan.keys) else f"{new:,} new keys and others from key files"
         click.echo(f"It is a twin with {keys}. All users of a role have the same password.")
     else:
-        click.echo("It is a twin, whose files have no users and keys.")
+        click.echo("It is a twin, whose files have no users and keys for the cluster.")
     for line in summary(plan, created.user):
         click.echo(f"  {line}")
     for note in plan.notes:

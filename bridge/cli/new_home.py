@@ -23,12 +23,14 @@ from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.strict_mode import NO_TALLY, Strictness, strictness_from_env, use_addition
 from bridge.engine.users import FIRST_ADMIN, require_name
-from bridge.store import create_unactivated_home, require_no_home
+from bridge.installation import command_to_add, has_extra_aws
+from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import LOGIN, set_strictness
 from bridge.store.use_counts import Uses
 from bridge.text import setting
 from bridge.twin.creation import create, grow
+from bridge.twin.key_files import PASSWORD_VARIABLES
 from bridge.twin.plan import Plan, plan_of
 
 _PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
@@ -69,7 +71,8 @@ new_home_options = options(
         *("--twin", "files"),
         multiple=True,
         text="Copy users, keys, type, mode and HSM count from the output of `cloudhsm-cli user list`, "
-        "`key list --verbose` and `aws cloudhsmv2 describe-clusters`. A file or a folder; may be repeated.",
+        "`key list --verbose` and `aws cloudhsmv2 describe-clusters`, KMS keys from `aws kms describe-key` and "
+        "`list-aliases`, and the keys' values from the files that `import` reads. A file or a folder; may be repeated.",
     ),
     passphrase_option,
     click.option(
@@ -84,6 +87,7 @@ new_home_options = options(
 NEW_HOME = (
     *("HSMBRIDGE_HOME", "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"),
     *("HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_KEYSTORE_PASSWORD", "HSMBRIDGE_AS_AWS"),
+    *PASSWORD_VARIABLES,
 )
 """The variables that :func:`make_home` reads."""
 
@@ -94,6 +98,8 @@ def make_home(
     """Create a home from the values of :data:`new_home_options`."""
     require_no_home(home)
     plan = plan_of(**options)
+    if plan.kms_keys:
+        plan = _with_possible_kms_keys(plan)
     strictness = strictness_from_env()
     plan = replace(plan, hsms=plan.hsms or (default_hsms if strictness is Strictness.OFF else MIN_KEY_COPIES))
     # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
@@ -110,6 +116,7 @@ def make_home(
         with closing(Cluster(home, lambda: passphrase)) as cluster:
             grow(cluster, plan)
         _finish(home, strictness, new_hsm1)
+        _add_kms_keys(plan, passphrase)
         return NewHome(home, plan, None, passphrase)
     admin_password = ask_secret(
         "HSMBRIDGE_ADMIN_PASSWORD", "New password for admin", new=True, check=password_rule(FIRST_ADMIN)
@@ -124,6 +131,7 @@ def make_home(
         shown = progress if sys.stderr.isatty() else None
         create(home, plan, progress=shown, user=user, passphrase=passphrase, **passwords)
     _finish(home, strictness, new_hsm1)
+    _add_kms_keys(plan, passphrase)
     if not variables:
         return NewHome(home, plan, user, passphrase)
     file = home / LOGIN
@@ -133,6 +141,25 @@ def make_home(
         why = f"The HSM was created, but {file} cannot be written ({error.strerror}): keep the passwords yourself."
         raise HsmError(ReturnCode.FUNCTION_FAILED, why) from None
     return NewHome(home, plan, user, passphrase, file, _PASSPHRASE in variables)
+
+
+def _with_possible_kms_keys(plan: Plan) -> Plan:
+    """Check the KMS keys of a twin; without the packages for AWS's API, leave them out."""
+    if not has_extra_aws():
+        note = f"In the twin, KMS keys are left out: they need the packages that `{command_to_add('aws')}` installs."
+        return replace(plan, kms_keys=(), notes=(*plan.notes, note))
+
+    from bridge.aws.kms.twin_keys import require_fitting_files
+
+    require_fitting_files(plan.kms_keys)
+    return plan
+
+
+def _add_kms_keys(plan: Plan, passphrase: str | None) -> None:
+    if plan.kms_keys:
+        from bridge.cli.twin_kms import add_kms_keys
+
+        add_kms_keys(default_home(), plan, passphrase)
 
 
 def _finish(home: Path, strictness: Strictness, new_hsm1: bool) -> None:

@@ -45,13 +45,15 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
     Attributes:
         url, variables: the address of all services, and the environment variables for AWS's clients.
         access_key, secret_key: of an administrator. An account number also works as that account's access key.
-        shape: the :class:`Shape` of new clusters. Its strictness applies from the next reset.
+        shape: the :class:`Shape` of new clusters. Its strictness and its twin's KMS keys apply from the next reset.
         uses: the rows for the report, up to the last reset.
+        twin_summary: the lines that say what was understood of the last twin's files.
     """
 
     def __init__(self) -> None:
         self.shape: dict[str, Any] = {}
         self.uses: list[Any] = []
+        self.twin_summary = ""
         self._accepted: list[str] = []
         command = [sys.executable, "-m", "bridge.cli", "temporary", "--aws"]
         # The report's file is written by this process.
@@ -59,12 +61,19 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         self._process = subprocess.Popen(
             command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8", env=variables
         )
+        self.region = ""
+        self._read_address()
+
+    def _read_address(self) -> None:
+        """Ask for the address and the variables. A twin's KMS keys decide the region."""
         response = self._send("url")
         self.url: str = response["url"]
         self.variables: Mapping[str, str] = response["variables"]
-        self.access_key, self.secret_key, self.region = (
-            self.variables[name] for name in ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION")
-        )
+        self.access_key = self.variables["AWS_ACCESS_KEY_ID"]
+        self.secret_key = self.variables["AWS_SECRET_ACCESS_KEY"]
+        if self.region != self.variables["AWS_REGION"]:
+            self.region = self.variables["AWS_REGION"]
+            vars(self).pop("session", None)
 
     def _send(self, request: str, **shape: Any) -> Any:
         for name, given in (self.shape | shape).items():
@@ -75,11 +84,13 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         response = json.loads(self._process.stdout.readline() or '{"error": "AWS\'s API for tests has ended."}')
         if "error" in response:
             raise RuntimeError(response["error"])
+        self.twin_summary = response.pop("twin_summary", self.twin_summary)
         return response
 
     def reset(self) -> None:
-        """Delete all resources. The address and the access keys stay valid."""
+        """Delete all resources but a twin's KMS keys. The address and the access keys stay valid."""
         self.uses += json.loads(self._send("reset").get("uses", "[]"))
+        self._read_address()
         self.let_pass(self._accepted)
 
     def let_pass(self, rows: Iterable[str]) -> None:
@@ -97,6 +108,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
     def active_cluster(self, **shape: Any) -> ActiveCluster:
         """Create a cluster that is ready for use. The arguments override :attr:`shape`."""
         cluster = self._send("cluster", **shape)
+        self._read_address()
         return ActiveCluster(**cluster | {name: Path(cluster[name]) for name in ("home", "ca")})
 
     @cached_property

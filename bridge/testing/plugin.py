@@ -334,6 +334,10 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
             environment.setenv(name, value)
         with _judged(request, lambda: _aws_process.uses + usage_rows(_aws_process.home)):
             yield _aws_process
+
+    _record_twin(request.config, _aws_process.twin_summary)
+    # The next test may have no twin, and its KMS keys take time.
+    _aws_process.shape = {name: value for name, value in shape.items() if name != "twin"}
     _aws_process.reset()
 
 

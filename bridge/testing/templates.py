@@ -24,7 +24,7 @@ from bridge.text import MAX_FILE_BYTES, file_bytes
 from bridge.twin.creation import create
 from bridge.twin.files import files_in
 from bridge.twin.plan import Plan, plan_of
-from bridge.twin.summary import log_summary
+from bridge.twin.summary import log_summary, summary_text
 
 _MAX_TEMPLATES = 16
 _MAX_BYTES = 128 * 1024 * 1024
@@ -105,7 +105,8 @@ def _new_template(shape: Shape, scratch: Path) -> _Template:
 
     image = HomeImage(scratch)
     shutil.rmtree(scratch)
-    return _Template(image, user, log_summary(plan, user))
+    log_summary(plan, user)
+    return _Template(image, user, summary_text(plan, user))
 
 
 def key_of(shape: Shape) -> Hashable:

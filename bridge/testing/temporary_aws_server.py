@@ -20,6 +20,7 @@ from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.http_server import HttpServer
 from bridge.aws.identities import FIRST_REGION
+from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
 from bridge.aws.server import Interfaces, Options
 from bridge.aws.server_files import aws_folder
 from bridge.aws.service_names import endpoint_variables
@@ -37,9 +38,10 @@ from bridge.text import words
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.key_files import PASSWORD_VARIABLES
 from bridge.twin.plan import Plan
+from bridge.twin.summary import summary_text
 
 _LOGIN = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
-_REGION = {"AWS_REGION": FIRST_REGION, "AWS_DEFAULT_REGION": FIRST_REGION}
+_REGION_VARIABLES = ("AWS_REGION", "AWS_DEFAULT_REGION")
 
 
 def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[list[str]], Shape]) -> None:
@@ -92,24 +94,32 @@ class _Server:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         await self.current.app(scope, receive, send)
 
+    @property
+    def _clusters(self) -> CloudHsm:
+        clusters = self.current.services["cloudhsmv2"]
+        assert isinstance(clusters, CloudHsm)  # noqa: S101 - for mypy
+        return clusters
+
     def handle(self, line: str) -> Mapping[str, object]:
         try:
             request, *options = words(line) or [""]
-            plan, strictness = parse_shape(self._parse_options(options))
+            shape = self._parse_options(options)
             if request == "url":
                 url = f"http://{self._address}"
-                return {"url": url, "variables": endpoint_variables(url) | _LOGIN | _REGION}
+                region = dict.fromkeys(_REGION_VARIABLES, self._clusters.home_place.region)
+                return {"url": url, "variables": endpoint_variables(url) | _LOGIN | region}
             if request == "home":
                 return {"home": str(self._home)}
-            if request == "reset":
-                return self._reset(strictness)
-            if request == "cluster":
-                return self._create_cluster(plan, strictness)
+            if request in ("reset", "cluster"):
+                plan, strictness = parse_shape(shape)
+                require_fitting_files(plan.kms_keys)
+                answer = self._reset(plan, strictness) if request == "reset" else self._create_cluster(plan, strictness)
+                return {**answer, "twin_summary": summary_text(plan, _user_of(plan))} if plan.is_twin else answer
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
         except (HsmError, OSError, ValueError) as error:
             return {"error": str(error)}
 
-    def _reset(self, strictness: Strictness) -> Mapping[str, object]:
+    def _reset(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
         uses = usage_rows(self._home)
         # The prepared home has the old strictness: skip it if that changes.
         for _ in range(1 if strictness is self._strictness else 2):
@@ -117,13 +127,16 @@ class _Server:
             self._strictness = strictness
             self._next = self._worker.submit(self._create_home)
             self._removals.append(self._worker.submit(_remove, *old))
+
+        add_twin_keys(self._clusters, time.time(), plan.kms_keys)
         return {"uses": json.dumps(uses)} if uses else {}
 
     def _create_cluster(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
-        clusters, now = self.current.services["cloudhsmv2"], time.time()
-        assert isinstance(clusters, CloudHsm)  # noqa: S101 - for mypy
-        users = Users(secrets.token_hex(12).encode(), plan.user or "alice", secrets.token_hex(12).encode())
+        clusters = self._clusters
+        now = time.time()
+        users = Users(secrets.token_hex(12).encode(), _user_of(plan), secrets.token_hex(12).encode())
         require_room_for_users(plan, users.name)
+        add_twin_keys(clusters, now, plan.kms_keys)
         identifier = begin_cluster(clusters, now, plan)
         finish_cluster(clusters, now, identifier, users, plan)
         home = clusters.homes.folder(identifier)
@@ -144,6 +157,10 @@ class _Server:
         self._worker.shutdown()
         for removal in self._removals:
             removal.result()
+
+
+def _user_of(plan: Plan) -> str:
+    return plan.user or "alice"
 
 
 def _remove(home: Path, interfaces: Interfaces) -> None:

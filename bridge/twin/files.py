@@ -16,8 +16,8 @@ from bridge.twin.outputs import Collector, Outputs
 from bridge.twin.transcripts import read_transcript
 
 _EXPECTED = (
-    "a twin takes the JSON of `cloudhsm-cli user list`, `key list --verbose` and `aws cloudhsmv2 describe-clusters`, "
-    "and the key files of `hsmbridge import`"
+    "a twin takes the JSON of `cloudhsm-cli user list`, `key list --verbose`, `aws cloudhsmv2 describe-clusters`, "
+    "`aws kms describe-key` and `list-aliases`, and the key files of `hsmbridge import`"
 )
 
 _DOCUMENT = re.compile(

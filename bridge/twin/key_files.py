@@ -21,7 +21,7 @@ PASSWORD_VARIABLES = (SOURCE_PASSWORD, KEY_PASSWORD)
 _ORIGIN = f" A twin tries each line of {SOURCE_PASSWORD} and {KEY_PASSWORD}."
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class GivenKey:
     """A private or secret key from a file.
 

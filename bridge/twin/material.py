@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bridge.engine import Attribute, KeyType
@@ -36,8 +36,12 @@ def entries_for(given: Iterable[GivenKey]) -> list[Node]:
     return list(entries.values())
 
 
-def with_material(keys: Sequence[PlannedKey], given: Sequence[GivenKey], differences: Differences) -> list[PlannedKey]:
+def with_material(
+    keys: Sequence[PlannedKey], given: Sequence[GivenKey], for_kms: Container[GivenKey], differences: Differences
+) -> list[PlannedKey]:
     """Return the keys, with the given values in those of the same label and in their other halves.
+
+    ``for_kms`` are the given keys that KMS keys have taken, and which therefore need no label here.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if no key of the label has the given type and size, or two files disagree.
@@ -49,7 +53,7 @@ def with_material(keys: Sequence[PlannedKey], given: Sequence[GivenKey], differe
     by_pair: dict[object, GivenKey] = {}
     for key in given:
         named = _named(by_label, key)
-        if not named:
+        if not named and key not in for_kms:
             differences.add("keys of files are left out because no list has their label", key.names[0])
         for each in _fitting(named, key):
             earlier = by_pair.setdefault(each.pair, key)
@@ -76,8 +80,8 @@ def _fitting(named: Sequence[PlannedKey], key: GivenKey) -> list[PlannedKey]:
     if named and not fitting:
         listed = named[0].key
         raise key.error(
-            f"is {_kind(facts)}, but {listed.label!r} is {_kind(listed.attributes)} at {named[0].node.place()}: "
-            "replace it with a key of that kind"
+            f"is {kind_name(facts)}, but {listed.label!r} is {kind_name(listed.attributes)} "
+            f"at {named[0].node.place()}: replace it with a key of that kind"
         )
     return fitting
 
@@ -90,7 +94,8 @@ def _size(attributes: Attributes) -> object:
     return attributes.get(Attribute.VALUE_LEN) or size_name(attributes)
 
 
-def _kind(attributes: Attributes) -> str:
+def kind_name(attributes: Attributes) -> str:
+    """Return the type and size of a key, for a message."""
     key_type = key_type_of(attributes)
     kind = f"{key_type.title} {size_name(attributes)}"
     return f"{kind} with the exponent {public_exponent(attributes)}" if key_type is KeyType.RSA else kind

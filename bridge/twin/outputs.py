@@ -1,4 +1,4 @@
-"""Recognise clusters, users and keys in JSON by their shape, because people merge and cut down outputs with jq."""
+"""Recognise clusters, users, keys and aliases by their shape, because people merge and cut down outputs with jq."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bridge.twin.differences import Differences
 from bridge.twin.nodes import Node
 from bridge.twin.transcripts import Failure
 
-_LISTS = ("Clusters", "users", "matched_keys")
+_LISTS = ("Clusters", "users", "matched_keys", "Aliases")
 """The fields in which the commands print their results."""
 
 _AROUND_LISTS = (
@@ -20,8 +20,13 @@ _AROUND_LISTS = (
     "returned_key_count",
     "next_token",
     "NextToken",
+    "NextMarker",
+    "Truncated",
     "ResponseMetadata",
 )
+
+_KMS_KEY_FIELDS = {"Arn", "KeyId", "KeyState"}
+"""Two of these make a KMS key. Answers such as that of ``get-public-key`` have only one."""
 
 _LOGIN_FIELDS = {"username", "role"}
 
@@ -43,6 +48,8 @@ class Outputs:
     cluster_lists: list[Node] = field(default_factory=list)
     users: list[Node] = field(default_factory=list)
     pages: list[Node] = field(default_factory=list)
+    kms_keys: list[Node] = field(default_factory=list)
+    aliases: list[Node] = field(default_factory=list)
     key_files: list[Path] = field(default_factory=list)
     failures: list[Failure] = field(default_factory=list)
     others: list[Node] = field(default_factory=list)
@@ -117,6 +124,13 @@ class Collector:
             self.outputs.pages.append(node)
         elif name == "users":
             self.outputs.users += node[name]
+        elif name == "Aliases":
+            self.outputs.aliases += node[name]
+            if node.get("NextToken") or node.get("NextMarker"):
+                self._differences.add(
+                    "the aliases of a list's later pages are missing, unless another file has them",
+                    node.start.file.name,
+                )
         else:
             self.outputs.cluster_lists.append(node)
             self.outputs.clusters += node[name]
@@ -129,6 +143,10 @@ class Collector:
             self.outputs.pages.append(_page(node))
         elif "username" in node:
             self.outputs.users.append(node)
+        elif "AliasName" in node:
+            self.outputs.aliases.append(node)
+        elif len(node.keys() & _KMS_KEY_FIELDS) > 1:
+            self.outputs.kms_keys.append(node)
         elif is_cluster(node):
             self.outputs.clusters.append(node)
         else:

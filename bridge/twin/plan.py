@@ -19,9 +19,11 @@ from bridge.twin.certificates import stored_certificates
 from bridge.twin.cluster import Description, described_cluster, member_of
 from bridge.twin.differences import Differences
 from bridge.twin.files import read_outputs
-from bridge.twin.key_files import given_keys
+from bridge.twin.key_files import GivenKey, given_keys
 from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys
+from bridge.twin.kms import KmsKey, planned_kms_keys
 from bridge.twin.material import entries_for, with_material
+from bridge.twin.outputs import Outputs
 from bridge.twin.pages import listed_keys
 from bridge.twin.users import planned_users
 
@@ -38,6 +40,7 @@ class Plan:
         hsms: their number; None if it is not specified.
         user: the default login, the crypto user who owns the most keys; None if the files name none.
         certificates: those for the HSM's certificate storage, without handles.
+        kms_keys: those for AWS's API, which are not in the cluster.
         notes: sentences on what the twin cannot copy from the files.
         production: the cluster that the files describe, whatever options override; None if they describe none.
         is_twin: whether it was made from files.
@@ -51,6 +54,7 @@ class Plan:
     users: Sequence[Actor] = ()
     keys: Sequence[PlannedKey] = ()
     certificates: Sequence[Certificate] = ()
+    kms_keys: Sequence[KmsKey] = ()
     notes: Sequence[str] = ()
     production: Production | None = None
     is_twin: bool = False
@@ -69,8 +73,8 @@ def plan_of(
     outputs = read_outputs(paths, differences)
     cluster = described_cluster(outputs.clusters, outputs.cluster_lists, differences)
     given = given_keys(outputs.key_files, differences)
-    entries = listed_keys(outputs.pages, differences) if outputs.pages else entries_for(given)
-    listed = with_material(planned_keys(entries, differences), given, differences)
+    kms_keys = planned_kms_keys(outputs.kms_keys, outputs.aliases, given, differences)
+    listed = _cluster_keys(outputs, given, kms_keys, differences)
     users = planned_users(outputs.users, listed, differences)
 
     production = _production(cluster, wanted_type, wanted_mode, listed, differences) if cluster else None
@@ -92,11 +96,24 @@ def plan_of(
         users=tuple(users),
         keys=tuple(keys),
         certificates=tuple(certificates),
+        kms_keys=tuple(kms_keys),
         notes=differences.sentences(),
         production=production,
         is_twin=bool(paths),
         is_mode_assumed=cluster is not None and cluster.mode is None and wanted_mode is None,
     )
+
+
+def _cluster_keys(
+    outputs: Outputs, given: Sequence[GivenKey], kms_keys: Sequence[KmsKey], differences: Differences
+) -> list[PlannedKey]:
+    """Return the keys of the lists; without a list, those of the key files that are not for KMS."""
+    for_kms = {key.given for key in kms_keys if key.given}
+    if outputs.pages:
+        entries = listed_keys(outputs.pages, differences)
+    else:
+        entries = entries_for(each for each in given if each not in for_kms)
+    return with_material(planned_keys(entries, differences), given, for_kms, differences)
 
 
 def _option(members: type[_Member], text: str | None) -> _Member | None:

@@ -28,6 +28,7 @@ def summary(plan: Plan, user: str | None) -> list[str]:
     details = [_source_of_shape(plan)]
     if user is not None:
         details += _users_and_keys(plan, user.lower())
+    details += _kms_keys(plan)
 
     lines = [f"Cluster: {_shape(plan.hsm_type, plan.mode, plan.hsms or 1)}."]
     for detail in filter(None, details):
@@ -36,12 +37,19 @@ def summary(plan: Plan, user: str | None) -> list[str]:
     return [line.replace("\xa0", " ") for line in lines]
 
 
-def log_summary(plan: Plan, user: str | None) -> str:
-    """Log the :func:`summary` and the notes of a twin, and return that text. It is empty for other plans."""
-    lines = [*summary(plan, user), *plan.notes] if plan.is_twin else []
-    for line in lines:
+def log_summary(plan: Plan, user: str | None) -> None:
+    """Log the :func:`summary` and the notes of a twin; nothing for other plans."""
+    for line in _summary_and_notes(plan, user):
         log_line(line)
-    return "".join(f"{_IN_LOGS}{line}\n" for line in lines)
+
+
+def summary_text(plan: Plan, user: str | None) -> str:
+    """Return what :func:`log_summary` logs."""
+    return "".join(f"{_IN_LOGS}{line}\n" for line in _summary_and_notes(plan, user))
+
+
+def _summary_and_notes(plan: Plan, user: str | None) -> list[str]:
+    return [*summary(plan, user), *plan.notes] if plan.is_twin else []
 
 
 def log_line(line: str) -> None:
@@ -88,6 +96,19 @@ def _users_and_keys(plan: Plan, user: str) -> list[str]:
         details.append(
             f"The keystore file {KEYSTORE} in the HSM's folder has certificates for {_count(with_chain, 'key')}."
         )
+    return details
+
+
+def _kms_keys(plan: Plan) -> list[str]:
+    if not plan.kms_keys:
+        return []
+
+    places = Counter((key.arn.account, key.arn.region) for key in plan.kms_keys)
+    counts = [f"{_count(number, 'key')} of {account} in {region}" for (account, region), number in places.items()]
+    aliases = sum(len(key.aliases) for key in plan.kms_keys)
+    details = [f"KMS, where AWS's API is served: {', '.join(counts)}. Aliases: {aliases:,}. Key policies: the default."]
+    if from_files := sum(key.given is not None for key in plan.kms_keys):
+        details.append(f"Key files give the values of {_count(from_files, 'KMS key')}.")
     return details
 
 

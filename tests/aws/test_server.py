@@ -97,7 +97,7 @@ def test_server_address_bypasses_a_proxy(served):
 
 
 def test_missing_packages_are_named(tmp_path, monkeypatch):
-    monkeypatch.setattr("bridge.cli.aws.find_spec", lambda name: None if name == "uvicorn" else name)
+    monkeypatch.setattr("bridge.installation.find_spec", lambda name: None if name == "uvicorn" else name)
     result = run(tmp_path, {}, "aws")
     assert result.exit_code == 1
     assert f"Install them with `{command_to_add('aws')}`." in result.stderr

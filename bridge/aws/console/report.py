@@ -8,7 +8,6 @@ from typing import Any
 
 from bridge.aws.console.page import Page, Visit
 from bridge.aws.errors import AwsError
-from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.report import SECTIONS, collect, folders_of, report_of
 from bridge.production.report_formats import VERDICTS
@@ -20,10 +19,11 @@ _MAX_RATE_DIGITS = 9
 
 def _show_home(visit: Visit) -> Mapping[str, Any]:
     """Show the report of all accounts and regions, to a user of the home's own account who may use every cluster."""
-    if visit.caller.account != FIRST_ACCOUNT:
+    account = visit.api.identities.first_account
+    if visit.caller.account != account:
         raise AwsError(
             "AccessDeniedException",
-            f"This report covers all accounts, so only users of the account {FIRST_ACCOUNT} see it. "
+            f"This report covers all accounts, so only users of the account {account} see it. "
             "Open a cluster to see its own report.",
             403,
         )

@@ -20,6 +20,7 @@ from bridge.aws.console.one_time_links import PATH, redeem
 from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, for_display, redirect, render, with_form_fields
 from bridge.aws.console.sessions import Sessions
+from bridge.aws.credentials_file import first_place
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import client_of
 from bridge.aws.request_handling import Api
@@ -53,7 +54,7 @@ class Console:
         self._api = api
         self._records = records
         self._homes = homes
-        self.sessions = Sessions()
+        self.sessions = Sessions(region=lambda: first_place(records).region)
 
     def routes(self) -> list[Route | Mount]:
         """Return the console's routes, and a redirect to it from the root."""

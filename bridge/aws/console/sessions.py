@@ -35,7 +35,7 @@ class Session:
 
     access_key: str
     used: float  # time of the last request
-    region: str = field(default_factory=usual_region)
+    region: str
     notice: str = ""  # for the top of the next page
     token: str = field(default_factory=lambda: secrets.token_urlsafe(24), repr=False)  # against CSRF, in each form
     logins: dict[str, Login] = field(default_factory=dict)  # by cluster ID
@@ -50,8 +50,10 @@ class Session:
 class Sessions:
     """All sessions, by cookie. They end with the server."""
 
-    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+    def __init__(self, clock: Callable[[], float] = time.monotonic, region: Callable[[], str] = usual_region) -> None:
+        """``region`` returns the one in which a session begins."""
         self._clock = clock
+        self._region = region
         self._lock = threading.Lock()
         self._sessions: dict[bytes, Session] = {}
 
@@ -59,7 +61,7 @@ class Sessions:
         """Start a session and return its cookie."""
         cookie = secrets.token_urlsafe(24)
         with self._lock:
-            self._sessions[_lookup_key(cookie)] = Session(access_key, self._clock())
+            self._sessions[_lookup_key(cookie)] = Session(access_key, self._clock(), self._region())
         return cookie
 
     def find(self, cookie: str) -> Session | None:

@@ -15,14 +15,22 @@ from bridge.aws.kms.backing_hsms import public_key
 from bridge.aws.kms.errors import invalid_input, invalid_state, not_found, unsupported, wrong_origin
 from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas, without
-from bridge.aws.kms.key_specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, generate_pair, usage_attributes
+from bridge.aws.kms.key_specs import (
+    OAEP,
+    SPECS,
+    SYMMETRIC,
+    BackingKey,
+    generate_pair,
+    key_class,
+    usage_attributes,
+)
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_not_deleted
 from bridge.aws.kms.quotas import MAX_IMPORT_DAYS
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
-from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.attributes import Attributes
-from bridge.engine.key_material import encode
+from bridge.engine.key_material import Key, encode
 from bridge.engine.mechanisms import mechanism
 from bridge.engine.parameters import Parameter, RsaAesKeyWrap
 from bridge.store.record_encryption import SealBroken
@@ -182,36 +190,58 @@ def _expiration(call: Call) -> Record:
 
 def _unwrap_material(session: Session, key: Record, params: Record, wrapping_key: bytes, algorithm: str) -> str:
     """Unwrap the material of an import into the HSM, and return its ID. ``wrapping_key`` is in PKCS#8 DER."""
-    spec, label = SPECS[key["KeySpec"]], key["Arn"]
-    (key_type,) = mechanism(spec.generation).key_types
-    kind = ObjectClass.PRIVATE_KEY if spec.is_pair else ObjectClass.SECRET_KEY
-    public, private = usage_attributes(key["KeyUsage"])
-    uses: Attributes = private if spec.is_pair else {**public, **private}
     number, parameter = _ALGORITHMS[algorithm]
     unwrapping = session.import_key({Attribute.PRIVATE_KEY_INFO: wrapping_key, Attribute.UNWRAP: True})
     try:
-        template = {Attribute.CLASS: kind, Attribute.KEY_TYPE: key_type, **uses, **spec.template}
-        new = session.unwrap(unwrapping, number, params["EncryptedKeyMaterial"], template, parameter)
+        new = session.unwrap(unwrapping, number, params["EncryptedKeyMaterial"], _template(key), parameter)
     finally:
         session.destroy(unwrapping)
-    identifier = _fingerprint(session, new, spec, key["KeyId"] if key["MultiRegion"] else label)
-    names = BackingKey(label, identifier).names()
+
+    identifier = _fingerprint(session, new, key)
     try:
         _require_expected(key, params, identifier)
     except AwsError:
         session.destroy(new)
         raise
-    if session.find({**names, Attribute.CLASS: kind}):
-        session.destroy(new)
-    else:
-        if spec.is_pair:
-            session.import_key({Attribute.PUBLIC_KEY_INFO: public_key(session, new), **names, **public})
-        session.set_attributes(new, names)
+    _keep(session, new, key, identifier)
     return identifier
 
 
-def _fingerprint(session: Session, handle: int, spec: Spec, name: str) -> str:
+def store_material(session: Session, key: Record, value: Key) -> str:
+    """Import a secret or private key of a KMS key's spec into the HSM. Return the ID, which is the same each time."""
+    form = Attribute.VALUE if isinstance(value, bytes) else Attribute.PRIVATE_KEY_INFO
+    new = session.import_key({**_template(key), form: encode(value)})
+    identifier = _fingerprint(session, new, key)
+    _keep(session, new, key, identifier)
+    return identifier
+
+
+def _template(key: Record) -> Attributes:
+    """Return the attributes of a KMS key's secret or private key in the HSM, while it is a session key."""
+    spec = SPECS[key["KeySpec"]]
+    (key_type,) = mechanism(spec.generation).key_types
+    public, private = usage_attributes(key["KeyUsage"])
+    uses: Attributes = private if spec.is_pair else {**public, **private}
+    return {Attribute.CLASS: key_class(key["KeySpec"]), Attribute.KEY_TYPE: key_type, **uses, **spec.template}
+
+
+def _keep(session: Session, new: int, key: Record, identifier: str) -> None:
+    """Make a session key the material with this ID, unless the HSM has that already."""
+    names = BackingKey(key["Arn"], identifier).names()
+    if session.find({**names, Attribute.CLASS: key_class(key["KeySpec"])}):
+        session.destroy(new)
+        return
+
+    if SPECS[key["KeySpec"]].is_pair:
+        public, _ = usage_attributes(key["KeyUsage"])
+        session.import_key({Attribute.PUBLIC_KEY_INFO: public_key(session, new), **names, **public})
+    session.set_attributes(new, names)
+
+
+def _fingerprint(session: Session, handle: int, key: Record) -> str:
     """Return a fingerprint of a key, so that the same material is recognized when it is imported again."""
+    spec = SPECS[key["KeySpec"]]
+    name = key["KeyId"] if key["MultiRegion"] else key["Arn"]
     salt = hashlib.sha256(name.encode()).digest()
     if spec.is_pair:
         found = salt + public_key(session, handle)

@@ -46,12 +46,17 @@ def _has_effect(statement: Mapping[str, Any]) -> bool:
     return all({element, f"Not{element}"} & statement.keys() for element in ("Action", "Resource"))
 
 
+def default_policy(place: Place) -> str:
+    """Return the policy of a key that was created without one. It delegates to IAM."""
+    statement = {"Sid": "Enable IAM User Permissions", **_allow(place, "kms:*")}
+    return json.dumps({"Version": "2012-10-17", "Id": "key-default-1", "Statement": [statement]}, indent=2)
+
+
 def requested_policy(call: Call, key: str = "") -> str:
-    """Validate and return the key policy of a call, or the default policy, which delegates to IAM."""
+    """Validate and return the key policy of a call, or the default policy."""
     text = call.params.get("Policy")
     if text is None:
-        statement = {"Sid": "Enable IAM User Permissions", **_allow(call.place, "kms:*")}
-        return json.dumps({"Version": "2012-10-17", "Id": "key-default-1", "Statement": [statement]}, indent=2)
+        return default_policy(call.place)
     if (size := policy_size(text)) > MAX_POLICY_SIZE:
         limit = f"Keys support only policies up to {MAX_POLICY_SIZE} characters long in this region."
         raise limit_exceeded(f"{limit} The supplied policy was {size} characters long.")

@@ -1,0 +1,21 @@
+"""Give the KMS keys of a twin from ``init`` or ``cluster create`` to the home's ``hsmbridge aws``."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from pathlib import Path
+
+from bridge.aws.clock import Clock
+from bridge.aws.cloudhsm import CloudHsm, Homes
+from bridge.aws.credentials_file import first_place
+from bridge.aws.kms.twin_keys import add_twin_keys
+from bridge.aws.resource_database import Records
+from bridge.aws.server_files import DATABASE, aws_folder
+from bridge.twin.plan import Plan
+
+
+def add_kms_keys(home: Path, plan: Plan, passphrase: str | None) -> None:
+    """Add the keys to the state of AWS's API in a default home; a server need not run."""
+    with closing(Records(aws_folder(home) / DATABASE)) as records:
+        clusters = CloudHsm(records, Homes(home, lambda: passphrase), first_place(records))
+        add_twin_keys(clusters, Clock(records).now(), plan.kms_keys)

@@ -1,0 +1,234 @@
+"""Plan a twin's KMS keys from the outputs of ``aws kms describe-key`` and ``list-aliases``."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from bridge.engine.key_material import encode
+from bridge.twin.differences import Differences
+from bridge.twin.key_files import GivenKey
+from bridge.twin.nodes import Node
+
+_IDENTIFIER = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
+_ARN = re.compile(r"arn:aws[a-z-]*:kms:(?P<region>[a-z0-9-]+):(?P<account>[0-9]{12}):(?:key|alias)/(?P<name>.+)")
+_ALIAS = re.compile(r"alias/[a-zA-Z0-9/_-]{1,250}")
+
+_SYMMETRIC = "SYMMETRIC_DEFAULT"
+_ORIGINS = ("AWS_KMS", "EXTERNAL")
+_STATES = ("Enabled", "Disabled", "PendingDeletion", "PendingImport")
+
+_FIELDS = (
+    "AWSAccountId",
+    "Arn",
+    "CloudHsmClusterId",
+    "CreationDate",
+    "CurrentKeyMaterialId",
+    "CustomKeyStoreId",
+    "CustomerMasterKeySpec",
+    "DeletionDate",
+    "Description",
+    "Enabled",
+    "EncapsulationAlgorithms",
+    "EncryptionAlgorithms",
+    "ExpirationModel",
+    "KeyAgreementAlgorithms",
+    "KeyId",
+    "KeyManager",
+    "KeySpec",
+    "KeyState",
+    "KeyUsage",
+    "MacAlgorithms",
+    "MultiRegion",
+    "MultiRegionConfiguration",
+    "Origin",
+    "PendingDeletionWindowInDays",
+    "SigningAlgorithms",
+    "ValidTo",
+    "XksKeyConfiguration",
+)
+"""API Reference, "KeyMetadata"."""
+
+_ALIAS_FIELDS = ("AliasArn", "AliasName", "CreationDate", "LastUpdatedDate", "TargetKeyId")
+
+
+class KeyArn(NamedTuple):
+    """The parts of a KMS key's ARN."""
+
+    account: str
+    region: str
+    identifier: str
+
+
+@dataclass(frozen=True)
+class KmsKey:
+    """A KMS key of a twin. Spec, usage, origin and state have the values of AWS's API.
+
+    Attributes:
+        primary_region: for a multi-Region key, the region of the primary key, which the twin has too; else empty.
+        is_only_related: whether the files name it only as the primary key or a replica of another.
+        given: the key of a file that has this key's identifier, or one of its aliases, as its label.
+    """
+
+    arn: KeyArn
+    spec: str = _SYMMETRIC
+    usage: str = "ENCRYPT_DECRYPT"
+    origin: str = "AWS_KMS"
+    state: str = "Enabled"
+    description: str = ""
+    aliases: tuple[str, ...] = ()
+    primary_region: str = ""
+    is_only_related: bool = False
+    given: GivenKey | None = None
+
+
+def planned_kms_keys(
+    described: Sequence[Node], aliases: Sequence[Node], given: Sequence[GivenKey], differences: Differences
+) -> list[KmsKey]:
+    """Return the keys that are described, or that an alias or a multi-Region key names.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for an entry without its ARN, and if two key files disagree.
+    """
+    keys: dict[KeyArn, KmsKey] = {}
+    for node in described:
+        key = _described_key(node, differences)
+        keys[key.arn] = key
+        for arn in _related(node):
+            keys.setdefault(arn, replace(key, arn=arn, is_only_related=True))
+
+    for arn, names in _aliases_by_key(aliases, differences).items():
+        if arn not in keys:
+            differences.add("KMS keys are symmetric if no output of `describe-key` has them", names[0])
+        keys[arn] = replace(keys.get(arn, KmsKey(arn)), aliases=tuple(names))
+
+    return _with_files(_with_one_primary(list(keys.values())), given)
+
+
+def main_place(keys: Sequence[KmsKey]) -> tuple[str, str]:
+    """Return the account and the region in which most of the keys were described."""
+    described = [key for key in keys if not key.is_only_related]
+    ((place, _),) = Counter((key.arn.account, key.arn.region) for key in described).most_common(1)
+    return place
+
+
+def _parse_arn(node: Node, field: str, command: str) -> re.Match[str]:
+    arn = _ARN.fullmatch(node.text(field))
+    if arn is None:
+        raise node.error_at(f"This has no {field!r} of KMS: keep that field of `aws kms {command}`.", field)
+    return arn
+
+
+def _key_arn(node: Node, arn: re.Match[str], identifier: str) -> KeyArn:
+    if not _IDENTIFIER.fullmatch(identifier):
+        raise node.error_at(f"{identifier!r} is not the identifier of a KMS key, which is a UUID, or begins with mrk-.")
+    return KeyArn(arn["account"], arn["region"], identifier)
+
+
+def _arn_of(node: Node) -> KeyArn:
+    arn = _parse_arn(node, "Arn", "describe-key")
+    return _key_arn(node, arn, arn["name"])
+
+
+def _related(node: Node) -> list[KeyArn]:
+    """Return the primary key and the replicas of a multi-Region key."""
+    related = node.child("MultiRegionConfiguration")
+    entries = [related.child("PrimaryKey"), *related.children("ReplicaKeys")]
+    return [_arn_of(entry) for entry in entries if entry]
+
+
+def _described_key(node: Node, differences: Differences) -> KmsKey:
+    differences.add_unknown(node, _FIELDS)
+    key = KmsKey(_arn_of(node))
+    identifier = key.arn.identifier
+
+    spec = node.text("KeySpec") or node.text("CustomerMasterKeySpec")
+    if not spec:
+        differences.add("KMS keys are symmetric if their output has no 'KeySpec'", identifier)
+
+    origin = node.text("Origin") or key.origin
+    if origin not in _ORIGINS:
+        differences.add(f"KMS keys of the origin {origin} are ordinary ones, outside any custom key store", identifier)
+        origin = key.origin
+
+    state = node.text("KeyState") or key.state
+    if state not in _STATES:
+        replacement = "Enabled" if state in ("Creating", "Updating") else "Disabled"
+        differences.add(f"KMS keys in the state {state} are {replacement}", identifier)
+        state = replacement
+    if node.get("ValidTo") is not None:
+        differences.add("the imported material of KMS keys does not expire", identifier)
+
+    primary = node.child("MultiRegionConfiguration").child("PrimaryKey")
+    return replace(
+        key,
+        spec=spec or key.spec,
+        usage=node.text("KeyUsage") or key.usage,
+        origin=origin,
+        state=state,
+        description=node.text("Description"),
+        primary_region=_arn_of(primary).region if primary else "",
+    )
+
+
+def _aliases_by_key(aliases: Sequence[Node], differences: Differences) -> dict[KeyArn, list[str]]:
+    """Group aliases by their keys. AWS lists those of its services even before they have a key."""
+    targets: dict[tuple[str, str, str], KeyArn] = {}
+    for node in aliases:
+        differences.add_unknown(node, _ALIAS_FIELDS)
+        name = node.text("AliasName")
+        if name.startswith("alias/aws/") and not node.text("TargetKeyId"):
+            continue
+
+        arn = _parse_arn(node, "AliasArn", "list-aliases")
+        if not _ALIAS.fullmatch(name):
+            raise node.error_at(f"{name!r} is not an alias: alias/, then letters, digits and /_-.", "AliasName")
+        if node.text("TargetKeyId"):
+            targets[arn["account"], arn["region"], name] = _key_arn(node, arn, node["TargetKeyId"])
+        else:
+            differences.add("aliases without a 'TargetKeyId' are left out", name)
+
+    names = defaultdict[KeyArn, list[str]](list)
+    for (_, _, name), target in targets.items():
+        names[target].append(name)
+    return names
+
+
+def _with_one_primary(keys: Sequence[KmsKey]) -> list[KmsKey]:
+    """Make related multi-Region keys agree on their primary key and their kind, also if the outputs leave that out."""
+    first: dict[tuple[str, str], KmsKey] = {}
+    for key in keys:
+        first.setdefault((key.arn.account, key.arn.identifier), key)
+
+    agreeing = []
+    for key in keys:
+        if key.arn.identifier.startswith("mrk-"):
+            model = first[key.arn.account, key.arn.identifier]
+            region = model.primary_region or model.arn.region
+            agreeing.append(
+                replace(key, spec=model.spec, usage=model.usage, origin=model.origin, primary_region=region)
+            )
+        else:
+            agreeing.append(replace(key, primary_region=""))
+    return agreeing
+
+
+def _with_files(keys: Sequence[KmsKey], given: Sequence[GivenKey]) -> list[KmsKey]:
+    """Give keys the files that name them. Related multi-Region keys have one identifier, and so one material."""
+    identifiers = defaultdict[str, set[str]](set)
+    for key in keys:
+        for name in (key.arn.identifier, *key.aliases):
+            identifiers[name.removeprefix("alias/").lower()].add(key.arn.identifier)
+
+    by_identifier: dict[str, GivenKey] = {}
+    for file_key in given:
+        named = (identifiers.get(name.removeprefix("alias/").lower()) for name in file_key.names)
+        for identifier in next(filter(None, named), ()):
+            earlier = by_identifier.setdefault(identifier, file_key)
+            if encode(earlier.value) != encode(file_key.value):
+                raise file_key.error(f"is for the KMS key {identifier}, as the {earlier} is, but differs: remove one")
+
+    return [replace(key, given=by_identifier.get(key.arn.identifier)) for key in keys]
