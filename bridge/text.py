@@ -143,12 +143,17 @@ def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = 
     if not text.strip():
         raise ValueError("it is empty")
 
-    for _ in json_brackets(text):
-        pass
+    require_shallow(text)
     try:
         return json_decoder(of_object).decode(text)
     except json.JSONDecodeError as error:
         raise ValueError(f"it is not JSON (line {error.lineno}: {json_mistake(error)})") from None
+
+
+def require_shallow(text: str) -> None:
+    """Raise ValueError if JSON is nested too deep; see :func:`json_brackets`."""
+    for _ in json_brackets(text):
+        pass
 
 
 def json_brackets(text: str, start: int = 0) -> Iterator[tuple[int, int]]:

@@ -20,6 +20,7 @@ from bridge.server.home_lock import is_served
 from bridge.server.metrics import FILE as COUNTERS
 from bridge.server.metrics import Scalar, read, read_tally
 from bridge.store.errors import translate_errors
+from bridge.store.free_space import has_spare_room
 from bridge.store.home_summary import Device, count_contents
 from bridge.store.private_files import write_new
 
@@ -90,9 +91,11 @@ class Samples:
             self._open()
 
     def add(self, place: Place, samples: Sequence[Sample]) -> None:
-        """Add samples, and delete the expired ones."""
+        """Add samples, and delete the expired ones. On a nearly full disk, nothing changes."""
         rows = [(*place, *sample[:3], json.dumps(sample.values)) for sample in samples]
         with self._lock, translate_errors(self._folder), self._reset_if_damaged():
+            if not has_spare_room(self._folder):
+                return
             self._database.execute("BEGIN")
             self._database.executemany(_INSERT, rows)
             for statement, limit in zip(_DELETE_OLD, (_MAX_SAMPLES, samples[0].time - _RETENTION_SECONDS), strict=True):

@@ -11,7 +11,7 @@ from starlette.applications import Starlette
 from starlette.concurrency import run_in_threadpool
 from starlette.datastructures import Headers
 from starlette.requests import ClientDisconnect, Request
-from starlette.responses import Response
+from starlette.responses import PlainTextResponse, Response
 from starlette.routing import BaseRoute, Match, Route
 from starlette.types import Scope
 
@@ -20,6 +20,7 @@ from bridge.aws.request_signatures import HttpRequest
 from bridge.aws.service_interface import Client
 from bridge.aws.wire_formats import Response as ApiResponse
 from bridge.typing_override import override
+from bridge.upgrades import explain_failure
 
 MAX_BODY_BYTES = 1024 * 1024  # the limit of CloudWatch and CloudWatch Logs
 _BODY_TIMEOUT_SECONDS = 30.0
@@ -70,7 +71,13 @@ def application(
             done.set()
         return Response(response.body, response.status, response.headers)
 
-    return Starlette(routes=[_QueryRoute("/", endpoint), *others, Route("/{path:path}", endpoint, methods=["POST"])])
+    routes = [_QueryRoute("/", endpoint), *others, Route("/{path:path}", endpoint, methods=["POST"])]
+    return Starlette(routes=routes, exception_handlers={500: _explain})
+
+
+def _explain(_: Request, error: Exception) -> Response:
+    """Answer for a page or download that has failed. Starlette then raises the error again, for the log."""
+    return PlainTextResponse(explain_failure("The request failed", error), 500)
 
 
 def client_of(request: Request) -> Client:

@@ -16,6 +16,7 @@ from bridge.aws import condition_operators as conditions
 from bridge.aws.condition_keys import is_known_key
 from bridge.aws.condition_operators import Context, complete_arn, matches_pattern
 from bridge.aws.errors import AwsError
+from bridge.text import require_shallow
 
 _log = logging.getLogger(__name__)
 
@@ -150,12 +151,15 @@ def read_policy(text: str | bytes, kind: Kind = IDENTITY) -> Any:
     if kind is SESSION and policy_size(str(text)) > _MAX_SESSION_POLICY_SIZE:  # the code is inferred
         raise AwsError("PackedPolicyTooLarge", f"A session policy has at most {_MAX_SESSION_POLICY_SIZE} characters.")
     try:
+        if isinstance(text, bytes):
+            text = text.decode(json.detect_encoding(text))
+        require_shallow(text)
         policy = json.loads(text, object_pairs_hook=_unique_object)
     except json.JSONDecodeError as error:
         raise _malformed(f"invalid JSON at line {error.lineno}, column {error.colno}") from None
     except UnicodeDecodeError:
         raise _malformed("it is not UTF-8 text") from None
-    except (ValueError, RecursionError):
+    except ValueError:
         raise _malformed("its JSON has a number that is too long, or is nested too deeply") from None
     require_policy(policy, kind)
     return policy

@@ -26,6 +26,7 @@ from bridge.aws.service_models import for_log, is_region, lower_first, service_m
 from bridge.aws.service_names import SERVICES
 from bridge.aws.wire_formats import S3, Cbor, Json, Query, QueryForJson, Response, WireFormat, parse_fields
 from bridge.engine import HsmError
+from bridge.upgrades import explain_failure
 
 _log = logging.getLogger(__name__)
 
@@ -85,7 +86,7 @@ class Api:
             return wire.refuse(failure, request_id, model)
         except Exception as error:
             _log.exception("a request failed")
-            message = f"The request failed ({type(error).__name__}); this is a bug in hsmbridge."
+            message = explain_failure("The request failed", error)
             return wire.refuse(AwsError("InternalFailure", message, 500), request_id, model)
 
     def run_due_tasks(self) -> None:

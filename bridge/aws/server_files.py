@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import logging
 import os
 import time
 from collections.abc import Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +17,7 @@ from bridge import __version__
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, RECORD, is_served
 from bridge.store.errors import translate_errors
-from bridge.store.home_layout import SERVICE
+from bridge.store.home_layout import SERVICE, options_for_hsm
 from bridge.store.private_files import make_folder
 
 DATABASE, CREDENTIALS, TRAIL = "state.db", "credentials", "cloudtrail.jsonl"
@@ -25,6 +27,8 @@ ServerInfo = Mapping[str, Any]
 """``pid``, ``version``, ``started``, ``url``, the server's switches, and the ``variables`` for AWS's clients."""
 
 _START_SECONDS = 30.0
+_log = logging.getLogger(__name__)
+
 _POLL_SECONDS = 0.05
 
 
@@ -50,6 +54,19 @@ def read_server_info(folder: Path, command: str = "aws", timeout: float = 0) -> 
             info: ServerInfo = json.loads((folder / RECORD).read_bytes())
             # A killed server leaves its file behind.
             if is_served(folder) and str(info["pid"]) == (folder / LOCK).read_text():
+                _warn_of_version(command, folder, info.get("version", "unknown"))
                 return info
         time.sleep(_POLL_SECONDS)
     raise HsmError(ReturnCode.FUNCTION_FAILED, f"No server runs in {folder}: `hsmbridge {command}` starts one.")
+
+
+@cache  # once for each command
+def _warn_of_version(command: str, folder: Path, version: str) -> None:
+    if version != __version__:
+        _log.warning(
+            "hsmbridge: The server has version %s, and this command %s. Restart it: `hsmbridge %s --stop%s` ends it.",
+            version,
+            __version__,
+            command,
+            options_for_hsm(folder.parent),
+        )

@@ -25,6 +25,7 @@ from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
 from bridge.store.use_counts import Uses
+from bridge.text import json_value
 
 if TYPE_CHECKING:
     from bridge.aws.credentials_file import Profiles
@@ -194,9 +195,9 @@ def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], a
       hsmbridge aws add-identity-provider https://kubernetes.default.svc.cluster.local --keys jwks.json
     """
     try:
-        key_set = json.loads(read(keys))
-    except ValueError:
-        raise AwsError("ValidationError", f"{keys} is not valid JSON.") from None
+        key_set = json_value(read(keys))
+    except ValueError as error:
+        raise AwsError("ValidationError", f"{keys} is not valid JSON: {error}.") from None
     with aws_records() as records:
         Identities(records).put_provider(issuer, _account(account), key_set, audiences)
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import logging
 import os
 import re
+import shlex
 from collections.abc import Iterable, Iterator, Mapping
 from configparser import ConfigParser
 from pathlib import Path
@@ -19,12 +21,15 @@ from bridge.aws.service_names import SERVICES, endpoint_variables
 from bridge.cli.cluster_addresses import aws_records, customer_ca
 from bridge.cli.file_io import base64_text, read
 from bridge.cli.login_file import first_login
+from bridge.engine import HsmError, ReturnCode
 from bridge.pem import blocks
 from bridge.quoting import for_shell
 from bridge.server.endpoint import CA_DATA
 from bridge.server.hsm_listeners import PORT
 from bridge.server.listeners import Address
 from bridge.store.certificate_files import CUSTOMER_CA
+
+_log = logging.getLogger(__name__)
 
 FIRST_CLUSTER = "first-cluster", GLOBAL, "first-cluster"  # the record of the cluster that --ready creates
 WEB_IDENTITY = "AWS_WEB_IDENTITY_TOKEN_FILE"
@@ -35,6 +40,9 @@ _OVERRIDING = (
     *("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"),
 )
 """Variables that override the printed ones, or conflict with them."""
+
+_NOT_IN_A_LINE = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029]")
+_NOT_FOR_ALL_READERS = re.compile(r"""[\s$`'"\\;&|<>()~]""")
 
 
 def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
@@ -69,7 +77,15 @@ def _access_key(info: ServerInfo) -> dict[str, str]:
 
 
 def _exports(variables: Mapping[str, str]) -> Iterator[str]:
-    return (f"export {name}={for_shell(value)}" for name, value in variables.items())
+    for name, value in variables.items():
+        if "\0" in value:
+            raise _cannot_print(name, "a zero byte, which no variable holds", "Change the password")
+        # Only single quotes mean the same in every POSIX shell: dash has no $'…'.
+        yield f"export {name}={shlex.quote(value)}"
+
+
+def _cannot_print(name: str, content: str, remedy: str) -> HsmError:
+    return HsmError(ReturnCode.ARGUMENTS_BAD, f"{name} has {content}. {remedy}.")
 
 
 class Login(NamedTuple):
@@ -121,14 +137,36 @@ def _for_powershell(login: Login) -> Iterator[str]:
     yield from (f"$env:{name} = $null" for name in unset)
     yield from (f"if ($env:{name} -eq '{url}') {{ $env:{name} = $null }}" for name, url in login.others.items())
     for name, value in _variables_with_ca(login).items():
-        # Typographic quotes end a string too (about_Quoting_Rules).
-        quoted = re.sub("['\u2018-\u201b]", r"\g<0>\g<0>", value)
-        yield f"$env:{name} = '{quoted}'"
+        yield f"$env:{name} = {_powershell_string(value)}"
+
+
+def _powershell_string(value: str) -> str:
+    """Return an expression in printable ASCII.
+
+    PowerShell decodes a pipe with the console's code page, which can turn UTF-8 into typographic quotes, and those end
+    a string too (about_Quoting_Rules).
+    """
+
+    def code_units(others: re.Match[str]) -> str:
+        units = others[0].encode("utf-16-be", "surrogatepass").hex(" ", 2).split()
+        return "'" + "".join(f" + [char]0x{unit}" for unit in units) + " + '"
+
+    return "'" + re.sub("[^ -~]+", code_units, value.replace("'", "''")) + "'"
 
 
 def _for_env_file(login: Login) -> Iterator[str]:
     """Yield lines without quotes, which Docker, kubectl and GitHub Actions would treat as part of the value."""
-    return (f"{name}={value}" for name, value in _variables_with_ca(login).items())
+    for name, value in _variables_with_ca(login).items():
+        if _NOT_IN_A_LINE.search(value):
+            content = "a line break or another control character, which an env file cannot hold"
+            raise _cannot_print(name, content, "Use `--format sh` or `--format powershell`, or change the password")
+        if _NOT_FOR_ALL_READERS.search(value):
+            _log.warning(
+                "hsmbridge: %s has characters that only `docker run --env-file`, kubectl and $GITHUB_ENV take as they "
+                "are. Compose needs `format: raw` for this file, and a shell needs `--format sh`.",
+                name,
+            )
+        yield f"{name}={value}"
 
 
 def _variables_with_ca(login: Login) -> Mapping[str, str]:

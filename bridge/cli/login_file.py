@@ -18,7 +18,7 @@ from bridge.locate.rules import RULES
 from bridge.quoting import for_shell, printable
 from bridge.store.home_layout import LOGIN
 from bridge.store.private_files import replace_file, write_new
-from bridge.text import decode_text, path_setting, setting, strip_bom_and_newline
+from bridge.text import decode_text, file_bytes, path_setting, setting, strip_bom_and_newline
 
 ADMIN_PASSWORD, USER, PASSWORD = LOGIN_VARIABLES = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"
 
@@ -43,7 +43,7 @@ def read_login(path: Path) -> dict[str, str]:
     """Return the variables that :func:`write_login` wrote; none if there is no such file."""
     if not path.exists():
         return {}
-    text = path.read_bytes().decode("utf-8", "surrogateescape")
+    text = read(path).decode("utf-8", "surrogateescape")
     found = re.findall(rf"^export (\w+)={_VALUE}", text, re.MULTILINE)
     return {name: "".join(shlex.split(value)) for name, value in found}
 
@@ -56,7 +56,8 @@ def first_login(home: Path | None = None) -> dict[str, str]:
         if (file := path_setting(f"{name}_FILE"))
     }
     saved, user = read_login(home / LOGIN) if home else {}, setting(USER)
-    variables = {name: os.environ.get(name, "") for name in LOGIN_VARIABLES} | {USER: user}
+    # A secret that `echo` made ends with a line break, which is no part of a password.
+    variables = {name: setting(name) for name in LOGIN_VARIABLES}
     # Never try the saved password for another user: that could lock the account.
     own = (USER, PASSWORD) if user and user.lower() != (saved | files).get(USER, user).lower() else ()
     found = {
@@ -78,7 +79,7 @@ def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> No
         return
     variable = PASSWORD_VARIABLES.get(role, PASSWORD)
     try:
-        old = file.read_bytes().decode("utf-8", "surrogateescape")
+        old = file_bytes(file).decode("utf-8", "surrogateescape")
         user = "admin" if role is Role.ADMIN else read_login(file).get(USER, "")
         if user.lower() != name.lower():
             return

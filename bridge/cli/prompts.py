@@ -17,7 +17,7 @@ from bridge.engine import HsmError
 from bridge.engine.passwords import require_password
 from bridge.quoting import for_shell
 from bridge.store.home_layout import LOGIN
-from bridge.text import setting, strip_bom_and_newline
+from bridge.text import MAX_TEXT_BYTES, setting, strip_bom_and_newline
 
 Check = Callable[[str], object]
 """Raises HsmError for a value that breaks a rule."""
@@ -122,7 +122,7 @@ def ask_path(prompt: str, default: Path | None = None) -> Path:
     if sys.stdin.isatty():
         text = click.prompt(prompt, default="" if default else None, show_default=False, prompt_suffix=":", err=True)
     else:
-        text = sys.stdin.readline()
+        text = sys.stdin.readline(MAX_TEXT_BYTES)
     if text := str(text).strip():
         return Path(text)
     if default is None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -16,7 +17,7 @@ from bridge.cli.option_helpers import file_option
 from bridge.cli.prompts import ask_passphrase
 from bridge.cli.serve import listen_address
 from bridge.engine import Role
-from bridge.quoting import for_shell, printable
+from bridge.quoting import printable
 from bridge.server import home_lock, stop_and_wait
 
 if TYPE_CHECKING:
@@ -95,7 +96,7 @@ def xks(
 
 def _print_variables(details: ServerInfo) -> None:
     for name, value in details["variables"].items():
-        click.echo(f"export {name}={for_shell(value)}")
+        click.echo(f"export {name}={shlex.quote(str(value))}")
 
 
 def _show_status(context: click.Context, folder: Path) -> None:

@@ -17,6 +17,7 @@ from bridge.engine.mechanisms import parameter_of
 from bridge.engine.quorum import Service, approval_of
 from bridge.engine.settings import ClientSwitches
 from bridge.engine.strict_mode import Strictness, strictness_of
+from bridge.upgrades import explain_failure
 
 _log = logging.getLogger(__name__)
 
@@ -209,5 +210,4 @@ def refusal(name: str, error: Exception) -> tuple[ReturnCode, str]:
             f"The system gives hsmbridge no memory for {name}: raise its limit (ulimit -v).",
         )
     _log.error("the engine failed", exc_info=error, extra={"method": name})
-    message = f"The engine failed in {name} ({type(error).__name__}); this is a defect of hsmbridge."
-    return ReturnCode.GENERAL_ERROR, message
+    return ReturnCode.GENERAL_ERROR, explain_failure(f"The engine failed in {name}", error)

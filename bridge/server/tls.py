@@ -25,6 +25,7 @@ from bridge.engine.settings import TrustAnchor
 from bridge.server.peer_identity import ANONYMOUS, identity_of_certificate
 from bridge.store.certificate_files import CA, CERTIFICATE, KEY, REVOKED, SERVER, SERVER_KEY
 from bridge.store.private_files import require_private
+from bridge.text import file_bytes
 
 _log = logging.getLogger(__name__)
 
@@ -122,6 +123,8 @@ class _Files:
             anchors = self.anchors()
             version = [(stat.st_ino, stat.st_mtime_ns, stat.st_size) for stat in map(Path.stat, self.paths)], anchors
             if self._context is None or version != self._version:
+                for path in self.paths:
+                    _require_size(path)
                 context = self.read(anchors, *self.paths)
                 context.files = self
                 context.sni_callback = self._select_context
@@ -175,6 +178,15 @@ def _load_authority(
     return context
 
 
+def _require_size(path: Path) -> None:
+    """Raise OSError for a file beyond the limit. OpenSSL would read all of it, and a device without end."""
+    try:
+        file_bytes(path)
+    except OSError as error:
+        error.filename = str(path)
+        raise
+
+
 def _load_https(_anchors: Sequence[TrustAnchor], certificate: Path, key: Path, clients: Path | None = None) -> _Context:
     context = _new_context(certificate, key)
     if clients:
@@ -202,6 +214,7 @@ def _new_context(certificate: Path, key: Path) -> _Context:
     context.num_tickets = 0
     context.options |= ssl.OP_NO_TICKET | ssl.OP_NO_COMPRESSION | ssl.OP_NO_RENEGOTIATION
     # A stopping daemon reads no more; clients should then see a clean end, not an alert.
-    context.options |= ssl.OP_IGNORE_UNEXPECTED_EOF
+    # OpenSSL 1.1.1 has no such option, and sends no such alert.
+    context.options |= getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
     context.load_cert_chain(certificate, key)
     return context

@@ -9,7 +9,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.store.errors import tampering_error
 from bridge.store.passphrase import KEY_BYTES, from_base64, seal_key, to_base64, unseal_key
 from bridge.store.private_files import require_private, write_new
-from bridge.text import json_value
+from bridge.text import file_bytes, json_value
 
 _FORMAT = "hsmbridge master key 1"
 
@@ -49,7 +49,7 @@ def read(path: Path, passphrase: str | None) -> bytes:
 
 def _load(path: Path) -> dict[str, object]:
     try:
-        content = json_value(path.read_bytes())
+        content = json_value(file_bytes(path))
     except ValueError:
         content = None
     if not isinstance(content, dict) or content.get("format") != _FORMAT:

@@ -8,6 +8,7 @@ was cleared.
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import itertools
 import mmap
@@ -23,6 +24,7 @@ from typing import NamedTuple
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.strict_mode import NO_TALLY, Tally
 from bridge.store.accepted_rows import is_accepted
+from bridge.store.free_space import has_spare_room
 from bridge.store.private_files import open_shared
 from bridge.typing_override import override
 
@@ -50,7 +52,7 @@ class Use(NamedTuple):
 
 
 class Uses(Tally, Locking):
-    """The counters of this process in a home; in a read-only home they are not saved."""
+    """The counters of this process in a home; in a read-only home, or on a nearly full disk, they are not saved."""
 
     def __init__(self, home: Path) -> None:
         self._home = home
@@ -151,11 +153,25 @@ def _map_free_file(folder: Path) -> mmap.mmap:
     for number in itertools.count():
         with open(open_shared(folder / str(number), os.O_CREAT), "r+b") as file, suppress(BlockingIOError):
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            # No holes: on a full disk, writing into one through the mapping would kill the process.
-            file.write(bytes(max(0, _SIZE - file.seek(0, os.SEEK_END))))
-            file.flush()
+            _grow(folder, file.fileno())
             return mmap.mmap(file.fileno(), _SIZE)
     raise AssertionError("the numbers have no end")
+
+
+def _grow(folder: Path, descriptor: int) -> None:
+    """Give a file its full size, or raise OSError and leave it as it was."""
+    size = os.fstat(descriptor).st_size
+    missing = _SIZE - size
+    if missing <= 0:
+        return
+
+    try:
+        # No holes: on a full disk, writing into one through the mapping would kill the process.
+        if not has_spare_room(folder, missing) or os.pwrite(descriptor, bytes(missing), size) < missing:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+    except OSError:
+        os.ftruncate(descriptor, size)
+        raise
 
 
 def read_uses(home: Path) -> Counter[Use]:

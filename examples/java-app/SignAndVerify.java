@@ -43,6 +43,6 @@ public final class SignAndVerify {
     if (!verifier.verify(signature)) {
       throw new AssertionError("the signature is wrong");
     }
-    System.out.printf("%s: %d bytes, verified; the key's bytes: %s%n", algorithm, signature.length, key.getEncoded());
+    System.out.printf("%s: %s bytes, verified; the key's bytes: %s%n", algorithm, signature.length, key.getEncoded());
   }
 }

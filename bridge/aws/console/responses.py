@@ -7,11 +7,10 @@ import re
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
 from functools import cache
-from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs
 
-from jinja2 import Environment, FileSystemLoader
+from jinja2 import DictLoader, Environment
 from markupsafe import Markup
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import ClientDisconnect, Request
@@ -19,6 +18,7 @@ from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from bridge import __version__
 from bridge.aws.cloudhsm.backup_retention import RETENTION_DAYS
+from bridge.aws.console.assets import TEMPLATES
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import read_body
@@ -157,7 +157,7 @@ def _parse_multipart(content_type: str, body: bytes) -> Fields:
 def _templates() -> Environment:
     # Undefined variables count as false, because AWS's responses omit members.
     environment = Environment(
-        loader=FileSystemLoader(Path(__file__).with_name("pages")),
+        loader=DictLoader(TEMPLATES),
         autoescape=True,
         finalize=_visible_text,
         trim_blocks=True,

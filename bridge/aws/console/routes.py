@@ -6,16 +6,15 @@ import hmac
 import time
 from collections.abc import Callable, Mapping
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Mount, Route
-from starlette.staticfiles import StaticFiles
 
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.console import audit_log, backups, clusters, kms, metrics, report, users
+from bridge.aws.console.assets import send_file
 from bridge.aws.console.one_time_links import PATH, redeem
 from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, for_display, redirect, render, with_form_fields
@@ -64,7 +63,7 @@ class Console:
             "/region": self._choose_region,
             **{page.path: partial(self._handle_page, page) for page in _PAGES},
         }
-        files = Mount("/files", StaticFiles(directory=Path(__file__).with_name("files")))
+        files = Route("/files/{name}", send_file)
         pages = [Route(path, with_form_fields(handler), methods=["GET", "POST"]) for path, handler in handlers.items()]
         return [
             Route("/", lambda _: RedirectResponse(f"{PATH}/", 303), methods=["GET"]),

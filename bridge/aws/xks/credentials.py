@@ -12,6 +12,7 @@ from pathlib import Path
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import require_private, write_new
+from bridge.text import file_bytes, json_value
 
 _KEY = re.compile(r"[A-Z2-7]{20,30}")
 _SECRET = re.compile(r"[A-Za-z0-9/+=]{43,64}")
@@ -60,11 +61,11 @@ class Credentials:
         with translate_errors(self.folder):
             try:
                 require_private(file)
-                content = file.read_bytes()
+                content = file_bytes(file)
             except FileNotFoundError:
                 return None
         try:
-            found = json.loads(content)[_CREDENTIAL]
+            found = json_value(content)[_CREDENTIAL]
             if found[_KEY_FIELD] == key and _SECRET.fullmatch(found[_SECRET_FIELD]):
                 return str(found[_SECRET_FIELD])
         except (ValueError, KeyError, TypeError):

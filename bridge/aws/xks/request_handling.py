@@ -22,6 +22,7 @@ from bridge.aws.xks.errors import AUTHENTICATION, BY_RETURN_CODE, INTERNAL, NO_P
 from bridge.aws.xks.fields import Fields
 from bridge.aws.xks.operations import ExternalKeys, parse_sealed
 from bridge.engine import HsmError
+from bridge.upgrades import explain_failure
 
 SERVICE = "kms-xks-proxy"  # the service name in request signatures
 _SIGNATURE_MINUTES = 5  # the largest age of a request
@@ -58,7 +59,7 @@ class Proxy:
             response = _error_response(XksError(BY_RETURN_CODE.get(error.code, INTERNAL), error.message), log_fields)
         except Exception as error:
             _log.exception("a request failed")
-            message = f"The request failed ({type(error).__name__}); this is a defect of hsmbridge."
+            message = explain_failure("The request failed", error)
             response = _error_response(XksError(INTERNAL, message), log_fields)
         # Anyone can send unauthenticated requests, so log them as warnings, which are rate-limited.
         level = logging.INFO if "operation" in log_fields else logging.WARNING

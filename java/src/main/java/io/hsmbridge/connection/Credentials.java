@@ -6,6 +6,7 @@ import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -58,7 +59,7 @@ public final class Credentials implements AutoCloseable {
     Properties file = new Properties();
     try (InputStream in = loader == null ? null : loader.getResourceAsStream(FILE)) {
       if (in != null) {
-        file.load(in);
+        file.load(new ByteArrayInputStream(Text.read(in)));
       }
     } catch (IOException | IllegalArgumentException e) {
       Log.LOGGER.warning(

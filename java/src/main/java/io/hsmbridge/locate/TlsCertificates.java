@@ -40,7 +40,6 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /** Reads the certificates and the key of a TLS connection. */
 final class TlsCertificates {
 
-  private static final int MAX_BYTES = 1 << 20;
   private static final Map<String, String> SIGNATURES =
       Map.of("EC", "SHA256withECDSA", "RSA", "SHA256withRSA", "EdDSA", "EdDSA");
   private static final Pattern CERTIFICATES =
@@ -240,16 +239,15 @@ final class TlsCertificates {
   }
 
   private static byte[] read(String key, Path file) throws IOException {
-    try {
-      if (Files.size(file) > MAX_BYTES) {
-        throw error(key, file, "it is longer than " + MAX_BYTES + " bytes", null);
-      }
-      return Files.readAllBytes(file);
+    try (InputStream stream = Files.newInputStream(file)) {
+      return Text.read(stream);
     } catch (NoSuchFileException e) {
       throw error(key, file, "there is no such file", e);
     } catch (FileSystemException e) {
       throw error(
           key, file, e.getReason() == null ? "it is not a readable file" : e.getReason(), e);
+    } catch (IOException e) {
+      throw error(key, file, e.getMessage(), e);
     }
   }
 

@@ -5,6 +5,7 @@ import io.hsmbridge.connection.JvmEnvironment;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Text;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -35,6 +36,8 @@ import javax.crypto.SecretKey;
  */
 public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
+  private static final int MAX_FILE_BYTES = 64 << 20;
+
   /** The entry of a public key, for which the JCA has no class. */
   private record PublicKeyEntry(PublicKey key) implements KeyStore.Entry {}
 
@@ -58,7 +61,15 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   @Override
   public void engineLoad(InputStream stream, char[] password) throws IOException {
     setter.clearPending();
-    file.read(stream == null ? null : stream.readAllBytes(), password);
+    file.read(stream == null ? null : content(stream), password);
+  }
+
+  private static byte[] content(InputStream stream) throws IOException {
+    try {
+      return Text.read(stream, MAX_FILE_BYTES);
+    } catch (IOException e) {
+      throw new IOException("The keystore file cannot be read: " + Quoting.reason(e) + ".", e);
+    }
   }
 
   /** Persists the keys that were added since the keystore was loaded, then writes the file. */

@@ -1,6 +1,7 @@
 package io.hsmbridge.text;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
@@ -24,7 +25,31 @@ public final class Text {
           .map(Charset::forName)
           .toList();
 
+  private static final int MAX_BYTES = 1 << 20;
+
   private Text() {}
+
+  /**
+   * Reads a stream to its end, up to the limit for the provider's files, also from a device.
+   *
+   * @throws IOException with a clause if it is longer
+   */
+  public static byte[] read(InputStream stream) throws IOException {
+    return read(stream, MAX_BYTES);
+  }
+
+  /**
+   * Reads a stream to its end.
+   *
+   * @throws IOException with a clause if it has more bytes than the limit
+   */
+  public static byte[] read(InputStream stream, int limit) throws IOException {
+    byte[] content = stream.readNBytes(limit + 1);
+    if (content.length > limit) {
+      throw new IOException("it is longer than " + limit + " bytes");
+    }
+    return content;
+  }
 
   /**
    * Decodes UTF-8, or UTF-16 as PowerShell writes it, with or without a byte-order mark; an error
@@ -37,7 +62,7 @@ public final class Text {
       int at = in.position();
       throw new IOException(
           String.format(
-              "it is not text in UTF-8 (byte 0x%02x at %d): save it as UTF-8", data[at], at));
+              "it is not text in UTF-8 (byte 0x%02x at %s): save it as UTF-8", data[at], at));
     }
     return withoutMark(out.flip().toString());
   }

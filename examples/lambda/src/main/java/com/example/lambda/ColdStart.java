@@ -47,7 +47,7 @@ final class ColdStart {
     }
     Arrays.sort(cold);
     System.out.printf(
-        "%s: median %d ms, %d to %d ms; warm call: median %d µs, 99 %% below %d µs (%d containers, %d calls each)%n",
+        "%s: median %s ms, %s to %s ms; warm call: median %s µs, 99 %% below %s µs (%s containers, %s calls each)%n",
         what, middle(cold), cold[0], cold[containers - 1], middle(median), middle(slow), containers, WARM_CALLS);
   }
 
