@@ -10,6 +10,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.resource_database import GLOBAL, Record, Records
 from bridge.aws.service_models import description, service_model
 from bridge.aws.service_names import SERVICES
+from bridge.spellings import member_of
 
 FAULT = "fault"  # the kind of record
 _THROTTLED = "ThrottlingException"  # every operation can return it, so the models do not list it
@@ -27,10 +28,12 @@ class Faults:
 
         The operation is named as in the AWS CLI or in the API. Unknown names raise ``ValidationError``.
         """
+        name = member_of(SERVICES, name) or name
         if name not in SERVICES:
             raise _invalid(f"There is no service {name!r}. Choose from {', '.join(SERVICES)}.")
-        model, wanted = service_model(name), operation.replace("-", "").lower()
-        api_name = next((each for each in model.operation_names if each.lower() == wanted), None)
+
+        model = service_model(name)
+        api_name = member_of(model.operation_names, operation)
         if api_name is None:
             raise _invalid(f"The service {name} has no operation {operation!r}.")
         shapes, documented = description(name)["shapes"], model.operation_model(api_name).error_shapes

@@ -31,6 +31,7 @@ from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addit
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.quoting import printable
 from bridge.server import home_lock, stop_and_wait
+from bridge.spellings import member_of
 from bridge.store import default_home
 from bridge.store.home_layout import SERVICE
 from bridge.store.unseen_changes import let_time_pass
@@ -50,7 +51,7 @@ def _parse_duration(text: str) -> float:
 
 
 def _parse_services(text: str) -> Sequence[str]:
-    names = text.lower().replace(",", " ").split()
+    names = [member_of(SERVICES, name) or name for name in text.replace(",", " ").split()]
     if not names or set(names) - SERVICES.keys():
         raise ValueError(f"{text!r} is not a list of services: choose from {','.join(SERVICES)}.")
     return names

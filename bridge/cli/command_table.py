@@ -54,6 +54,19 @@ VERBS = {
     "demo": ("demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
 }
 
+_OTHER_WORDS = {
+    "start": "Use `hsmbridge serve` for the HSM's daemon, or `hsmbridge aws` for AWS's API and console.",
+    "stop": "Use `hsmbridge serve --stop` for the HSM's daemon, or `hsmbridge aws --stop` for AWS's API and console.",
+    "restart": "Stop it with `hsmbridge serve --stop` or `hsmbridge aws --stop`, and run that command without --stop.",
+    "console": "Use `hsmbridge aws console`.",
+    "list": "Use `hsmbridge keys` or `hsmbridge user list`.",
+    "users": "Use `hsmbridge user list`.",
+    "logs": "Use `hsmbridge audit show` for the HSM's log.",
+    "twin": "Use `hsmbridge init --twin FOLDER`.",
+    "version": "Use `hsmbridge --version`.",
+}
+"""What people expect from other tools, and the verb of hsmbridge for it. A similar spelling would mislead them."""
+
 
 class Verbs(HelpGroup):
     """A group that imports a verb's module when the verb is used."""
@@ -84,6 +97,8 @@ class Verbs(HelpGroup):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
+        if self._verbs is VERBS and args[0] in _OTHER_WORDS:
+            raise click.UsageError(f"No such command {args[0]!r}. {_OTHER_WORDS[args[0]]}", ctx)
         if not args[0].startswith("-") and args[0] not in self._verbs:
             raise click.exceptions.NoSuchCommand(args[0], possibilities=self._verbs, ctx=ctx)
         return super().resolve_command(ctx, args)

@@ -14,7 +14,7 @@ import click
 
 from bridge.cli.hsm_selection import HOME
 from bridge.cli.login_file import write_command, write_login
-from bridge.cli.option_helpers import file_option, options
+from bridge.cli.option_helpers import AnySpelling, file_option, options
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
@@ -56,13 +56,13 @@ passphrase_option = click.option(
 new_home_options = options(
     click.option(
         "--mode",
-        type=click.Choice([mode.value for mode in Mode]),
+        type=AnySpelling(Mode),
         help="Mode of the HSM; cannot be changed later. fips enforces FIPS 140-3. By default "
         "non-fips; an hsm1.medium is always fips.",
     ),
     click.option(
         "--hsm-type",
-        type=click.Choice([kind.value for kind in HsmType]),
+        type=AnySpelling(HsmType),
         help="Type of the HSM; cannot be changed later. It limits the number of keys and users, and which key "
         "attributes can change. By default hsm2m.medium.",
     ),

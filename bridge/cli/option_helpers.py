@@ -8,6 +8,7 @@ from typing import Any
 
 import click
 
+from bridge.spellings import member_of
 from bridge.typing_override import override
 
 Decorator = Callable[[Callable[..., Any]], Callable[..., Any]]
@@ -43,6 +44,17 @@ def bytes_options(name: str, what: str) -> Decorator:
 def host_option(text: str) -> Decorator:
     """Add ``--host``, which may be repeated; the parameter is ``hosts``."""
     return click.option("--host", "hosts", metavar="NAME_OR_IP", multiple=True, help=text)
+
+
+class AnySpelling(click.Choice[str]):
+    """A choice that is also taken as AWS's API spells it: ``NON_FIPS`` gives ``non-fips``."""
+
+    def __init__(self, choices: Iterable[str]) -> None:
+        super().__init__([str(choice) for choice in choices])
+
+    @override
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        return super().convert(member_of(self.choices, value) or value, param, ctx)
 
 
 class VariadicOption(click.Option):

@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 
 from bridge.cli.help import environment
-from bridge.cli.hsm_selection import hsm_home, hsm_options, named_cluster
+from bridge.cli.hsm_selection import ENDPOINT, hsm_home, hsm_options, named_cluster
 from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.engine.additions.table import DOORS
 from bridge.engine.errors import HsmError, ReturnCode
@@ -20,15 +20,18 @@ from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
 from bridge.production.runs import RUN
-from bridge.quoting import printable
+from bridge.quoting import for_shell, printable
 from bridge.server.home_lock import record_older_daemons
 from bridge.store import default_home, require_home
 from bridge.store.errors import translate_errors
-from bridge.store.home_layout import CLUSTERS, SERVICE, clusters_in
+from bridge.store.home_layout import CLUSTERS, SERVICE, clusters_in, has_hsm
 from bridge.store.retired_uses import retired_clusters
 from bridge.store.use_counts import clear_uses
+from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3
+
+_REPORT = "HSMBRIDGE_REPORT"
 
 _PASSING = {"fails": ("passes", "may-fail"), "may-fail": ("passes",)}
 """The verdicts that pass, for each value of ``--fail-on``."""
@@ -167,9 +170,27 @@ def _reported_home() -> Path:
         home = hsm_home()
 
     with translate_errors(home):
-        if not clusters_in(home) and not (home / SERVICE).is_dir():
-            require_home(home)
+        if clusters_in(home) or (home / SERVICE).is_dir():
+            return home
+        if not has_hsm(home):
+            raise _nothing_to_report(home)
+    require_home(home)
     return home
+
+
+def _nothing_to_report(home: Path) -> HsmError:
+    """Return the error for a folder without an HSM: the tests have used temporary HSMs, or a container."""
+    file = path_setting(_REPORT)
+    if file:
+        of_tests = f"For the tests that wrote {_REPORT}, run `hsmbridge report --check {for_shell(file)}`."
+    else:
+        of_tests = (
+            f"For tests with temporary HSMs, set {_REPORT}=FILE for them, and run `hsmbridge report --check FILE`."
+        )
+
+    of_container = "For a container, run `docker exec CONTAINER hsmbridge report --check`."
+    remedies = [of_container, of_tests] if setting(ENDPOINT) else [of_tests, of_container]
+    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"There is no HSM in {home}, and so no report. {' '.join(remedies)}")
 
 
 def _table() -> Iterator[str]:

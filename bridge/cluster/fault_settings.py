@@ -61,6 +61,10 @@ def _parse_order(options: Order) -> Faults:
         options = {"fail": ALL, "code": ReturnCode.DEVICE_BUSY.name, **options}
     if not options:
         return NO_FAULTS
+    if "code" in options:
+        # AWS's documents and PKCS#11 write the codes with this prefix.
+        options = {**options, "code": options["code"].upper().removeprefix("CKR_")}
+
     faults = Faults(secrets.randbits(63), **options)  # type: ignore[misc] # busy is gone
     if faults.fail not in KINDS and (faults.fail or any(name in options for name in _FAIL_OPTIONS)):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Say which operations fail: {', '.join(KINDS)}.")

@@ -19,6 +19,11 @@ MISSING = (
     "(Debian, Ubuntu: apt-get install default-jdk-headless)."
 )
 
+_IN_THE_CONTAINER = (
+    "hsmbridge's container has no Java. Run keytool, jarsigner and java outside of it, after a login: set the "
+    "variables that `docker exec CONTAINER hsmbridge aws login` prints."
+)
+
 
 class NoJdk(Exception):
     """There is no JDK that is new enough."""
@@ -32,7 +37,7 @@ def find_jdk() -> Path:
     for home in _homes():
         if release(home) >= OLDEST:
             return home
-    raise NoJdk
+    raise NoJdk(_IN_THE_CONTAINER if os.environ.get("HSMBRIDGE_CONTAINER") else MISSING)
 
 
 def readable_locale() -> dict[str, str]:

@@ -8,6 +8,7 @@ import ssl
 from codecs import BOM_UTF8
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from operator import itemgetter
 from pathlib import Path
 from tempfile import TemporaryFile
 
@@ -28,6 +29,11 @@ from bridge.typing_override import override
 
 UNIX = "unix:"
 CA_DATA = "HSMBRIDGE_TLS_CA_DATA"
+_CA_FILE = "HSMBRIDGE_TLS_CA"
+
+_NOT_THE_CA = (9, 10, 62, 64)
+"""The errors that the right CA can cause too: X509_V_ERR_CERT_NOT_YET_VALID, CERT_HAS_EXPIRED, HOSTNAME_MISMATCH and
+IP_ADDRESS_MISMATCH (OpenSSL's x509_vfy.h)."""
 
 
 class UnusableFile(HsmError):
@@ -51,18 +57,31 @@ def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | N
             return _connect_unix(Path(endpoint.removeprefix(UNIX)), timeout)
         return connect_tls(parse_address(endpoint), client_contexts(ca, certificate, key), timeout)
     except ssl.SSLCertVerificationError as error:
-        where = f"in {CA_DATA}" if ca is None and setting(CA_DATA) else "with --hsm-ca-cert"
+        has_ca_data = ca is None and bool(setting(CA_DATA))
+        if _is_login(endpoint, ca, certificate) and error.verify_code not in _NOT_THE_CA:
+            remedy = RULES["error.old_login"] % (endpoint, CA_DATA if has_ca_data else _CA_FILE)
+            raise HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy}.") from None
+
+        where = f"in {CA_DATA}" if has_ca_data else "with --hsm-ca-cert"
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
             f"The daemon at {endpoint} could not be authenticated ({error.verify_message}): name its CA "
             f"{where}, and the host as its certificate does.",
         ) from None
     except OSError as error:
+        place = f"{endpoint} ({failure_reason(error)})"
+        if _is_login(endpoint, ca, certificate):
+            raise HsmError(ReturnCode.DEVICE_REMOVED, f"{RULES['error.stopped_login'] % place}.") from None
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"No daemon answers at {endpoint} ({failure_reason(error)}): start it with `hsmbridge serve`, or "
-            "name another.",
+            f"No daemon answers at {place}: start it with `hsmbridge serve`, or name another.",
         ) from None
+
+
+def _is_login(endpoint: str, ca: Path | None, certificate: Path | None) -> bool:
+    """Return whether the variables name the server and its CA, and no client, as those of ``aws login`` do."""
+    is_from_variables = endpoint == setting("HSMBRIDGE_ENDPOINT") and ca in (None, path_setting(_CA_FILE))
+    return is_from_variables and not has_client_identity(endpoint, certificate)
 
 
 def failure_reason(error: OSError) -> str:
@@ -100,7 +119,7 @@ def _require_trusted_owner(uid: int, what: str) -> None:
 
 def connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -> socket.socket:
     """Connect with the first of the contexts that trusts the server; raises OSError."""
-    refusals = {}
+    refusals = []
     for context in contexts:
         try:
             # wrap_socket takes the descriptor over, so this closes it only after an error.
@@ -108,14 +127,16 @@ def connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: f
                 connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 return context.wrap_socket(connection, server_hostname=address.host)
         except ssl.SSLCertVerificationError as error:
-            refusals[context] = error
-    # Report the error of the context that checks the host's name: the other may only say "not a cluster".
-    raise next(refusals[context] for context in contexts if context.check_hostname)
+            refusals.append((context.check_hostname, error))
+
+    # OpenSSL checks the host's name before the CA's signature, so the context without that check names a foreign CA.
+    telling = [(checks_name, error) for checks_name, error in refusals if not isinstance(error, _NoCluster)]
+    raise min(telling, key=itemgetter(0))[1]
 
 
 def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
     """Return :func:`contexts_of` these files, or of those that the variables or the home name; keep the key private."""
-    authority = ca or ca_data() or path_setting("HSMBRIDGE_TLS_CA")
+    authority = ca or ca_data() or path_setting(_CA_FILE)
     certificate = certificate or path_setting("HSMBRIDGE_TLS_CERT")
     key = key or path_setting("HSMBRIDGE_TLS_KEY")
     if authority is None and certificate is None and key is None:
@@ -240,12 +261,16 @@ class _ClusterObject(ssl.SSLObject):
         _require_cluster(self)
 
 
+class _NoCluster(ssl.SSLCertVerificationError):
+    """The server's certificate is from the CA, but is not that of a cluster."""
+
+    verify_message = "not a cluster's certificate"
+
+
 def _require_cluster(connection: ssl.SSLSocket | ssl.SSLObject) -> None:
     """Refuse a server that is not a cluster: its certificate may be for another host."""
     certificate = load_der_x509_certificate(connection.getpeercert(binary_form=True) or b"")
     names = [str(name.value) for name in certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
     has_host_names = any(each.oid == ExtensionOID.SUBJECT_ALTERNATIVE_NAME for each in certificate.extensions)
     if has_host_names or not any(name.startswith(RULES["server.cluster_name_prefix"]) for name in names):
-        error = ssl.SSLCertVerificationError("the certificate is not that of a cluster")
-        error.verify_message = "not a cluster's certificate"
-        raise error
+        raise _NoCluster("the certificate is not that of a cluster")

@@ -130,7 +130,7 @@ def require_home(home: Path) -> None:
             f"There is no HSM in {home}. HSMBRIDGE_ENDPOINT names the daemon at {endpoint}, but this needs the folder "
             "of an HSM: run it where that daemon runs, or set HSMBRIDGE_HOME to such a folder.",
         )
-    remedy = "set HSMBRIDGE_HOME to the folder of another"
+    remedy = f"set HSMBRIDGE_HOME to the folder of another. {RULES['error.no_login']}"
     if clusters:
         configure = f"hsmbridge configure{option_for_home(home)} --cluster-id ID"
         remedy = f"choose a cluster ({', '.join(clusters)}) with `{configure}`"

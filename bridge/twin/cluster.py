@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Sequence
-from enum import StrEnum
-from typing import NamedTuple, TypeVar
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.spellings import member_of, plain
 from bridge.twin.differences import Differences
 from bridge.twin.nodes import Node
-
-_Member = TypeVar("_Member", bound=StrEnum)
 
 _TYPE = ("HsmType",)
 # The user guide's example has the second name ("hsm1-to-hsm2-migration").
@@ -45,11 +42,6 @@ class Description(NamedTuple):
     hsm_type: HsmType | None
     mode: Mode | None
     hsms: int | None
-
-
-def member_of(members: Iterable[_Member], text: str) -> _Member | None:
-    """Return the type, mode or role that a text names in hsmbridge's or AWS's spelling; None if it names none."""
-    return next((member for member in members if _plain(member) == _plain(text)), None)
 
 
 def is_cluster(node: Node) -> bool:
@@ -119,9 +111,5 @@ def _count_hsms(cluster: Node, name: str) -> int | None:
 
 def _field(node: Node, names: Sequence[str]) -> str:
     """Return the object's own spelling of the first of these fields that it has; empty if it has none."""
-    spellings = {_plain(name): name for name, value in node.items() if value is not None}
-    return next((spellings[_plain(name)] for name in names if _plain(name) in spellings), "")
-
-
-def _plain(name: str) -> str:
-    return re.sub(r"[\s_-]", "", name).lower()
+    spellings = {plain(name): name for name, value in node.items() if value is not None}
+    return next((spellings[plain(name)] for name in names if plain(name) in spellings), "")

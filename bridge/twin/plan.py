@@ -15,8 +15,9 @@ from bridge.engine.limits import MAX_HSMS
 from bridge.engine.objects import Certificate
 from bridge.engine.users import Actor
 from bridge.production.twin_cluster import Production
+from bridge.spellings import member_of
 from bridge.twin.certificates import stored_certificates
-from bridge.twin.cluster import Description, described_cluster, member_of
+from bridge.twin.cluster import Description, described_cluster
 from bridge.twin.differences import Differences
 from bridge.twin.files import read_outputs
 from bridge.twin.key_files import GivenKey, given_keys

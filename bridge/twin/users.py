@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from bridge.engine import Role
 from bridge.engine.users import FIRST_ADMIN, Actor, require_name
-from bridge.twin.cluster import member_of
+from bridge.spellings import member_of
 from bridge.twin.differences import Differences
 from bridge.twin.keys import PlannedKey
 from bridge.twin.nodes import INCONSISTENT, Node

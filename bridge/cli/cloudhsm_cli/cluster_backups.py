@@ -17,7 +17,7 @@ from bridge.cli.help import environment
 from bridge.cli.login_file import write_command
 from bridge.cli.login_sessions import open_cluster
 from bridge.cli.new_home import new_passphrase, passphrase_option
-from bridge.cli.option_helpers import file_option
+from bridge.cli.option_helpers import AnySpelling, file_option
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask_passphrase, ask_secret
 from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
@@ -64,8 +64,8 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
 @click.command("restore", cls=HomeCommand, epilog=_ENVIRONMENT)
 @click.argument("file", type=click.Path(path_type=Path))
 @file_option("--key-file", text="The key file of the backup, if it was made with one.")
-@click.option("--mode", type=click.Choice([mode.value for mode in Mode]), help="Refuse a backup of another mode.")
-@click.option("--hsm-type", type=click.Choice([kind.value for kind in HsmType]), help="Refuse another HSM type.")
+@click.option("--mode", type=AnySpelling(Mode), help="Refuse a backup of another mode.")
+@click.option("--hsm-type", type=AnySpelling(HsmType), help="Refuse another HSM type.")
 @passphrase_option
 def restore(file: Path, key_file: Path | None, mode: str | None, hsm_type: str | None, sealed: bool) -> object:
     """Create a clone of a cluster from the backup in FILE.

@@ -230,7 +230,14 @@ static bool start_daemon(const char *home) {
 
 /* Notes the remedy for a daemon that cannot be reached. */
 static void note_remedy(const char *home, const char *socket) {
-    if (!has_file(home, "/" RULE_FILE_DATABASE) && errno == ENOENT && !is_configured(home)) {
+    bool is_empty = !has_file(home, "/" RULE_FILE_DATABASE) && errno == ENOENT && !is_configured(home);
+    char endpoint[MAX_OUTPUT];
+    if (is_empty && setting("HSMBRIDGE_ENDPOINT", endpoint, sizeof endpoint)) {
+        note_reason(
+            "This module does not read HSMBRIDGE_ENDPOINT, and there is no HSM in %s. For a container, "
+            "use the module of its client: /opt/cloudhsm/lib/libcloudhsm_pkcs11.so.",
+            home);
+    } else if (is_empty) {
         note_reason("Run `hsmbridge init`: there is no HSM in %s yet.", home);
     } else {
         note_reason("No daemon answers at %s: `hsmbridge serve` starts one.", socket);

@@ -97,7 +97,12 @@ record Home(Path folder) {
             + ": the HSMs in "
             + folder
             + " belong to clusters."
-        : "Run " + command("init") + ": there is no HSM in " + folder + " yet.";
+        : "Run "
+            + command("init")
+            + ": there is no HSM in "
+            + folder
+            + " yet. "
+            + Rules.error("no_login");
   }
 
   private String command(String verb) {

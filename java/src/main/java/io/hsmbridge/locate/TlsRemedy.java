@@ -39,6 +39,13 @@ record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
   /** Returns a sentence that names the command to run. */
   String of(IOException failure) {
     Cause cause = Cause.of(failure);
+    if (isLogin() && cause == Cause.FOREIGN_CA) {
+      return Rules.error("old_login", server, file == null ? Variables.TLS_CA_DATA : file.path());
+    }
+    if (isLogin() && cause == Cause.NO_ANSWER) {
+      return Rules.error("stopped_login", server);
+    }
+
     boolean bySettings = !byProgram && file == null;
     String asPrinted = " as `hsmbridge aws login` prints it.";
     if (cause == Cause.FOREIGN_CA) {
@@ -70,6 +77,17 @@ record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
             ? "the program's CloudHsmProviderConfig"
             : file.path() + " " + whereToSet("-a ADDRESS"))
         + ".";
+  }
+
+  /**
+   * Returns whether the variables name this server and no client, as those of {@code hsmbridge aws
+   * login} do. For a shell, that command also writes a file with the same server.
+   */
+  private boolean isLogin() {
+    if (byProgram || Variables.ENDPOINT.isProperty() || Variables.TLS_CERT.get() != null) {
+      return false;
+    }
+    return file == null || server.toString().equals(Variables.ENDPOINT.get());
   }
 
   private String whereToSet(String options) {

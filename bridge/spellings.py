@@ -1,0 +1,19 @@
+"""Match names that AWS's API, its CLI and people spell differently, such as ``NON_FIPS`` and ``non-fips``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from typing import TypeVar
+
+_Name = TypeVar("_Name", bound=str)
+
+
+def plain(name: str) -> str:
+    """Return what all spellings of a name share."""
+    return re.sub(r"[\s_-]", "", name).lower()
+
+
+def member_of(members: Iterable[_Name], text: str) -> _Name | None:
+    """Return the member that a text names in any spelling; None if it names none."""
+    return next((member for member in members if plain(member) == plain(text)), None)
