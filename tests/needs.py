@@ -131,6 +131,7 @@ PROGRAMS = {
     "chromium": Program("chromium", lambda: find_chromium() is not None),
     "cmake": Program("cmake"),
     "curl": Program("curl"),
+    "dash": Program("dash"),
     "debootstrap": Program("debootstrap"),
     "docker-compose": Program("docker-compose"),
     "go": Program("golang-go", _has_go),

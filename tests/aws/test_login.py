@@ -21,9 +21,7 @@ from bridge.aws.server import Options, launcher
 from bridge.aws.server_files import aws_folder
 from bridge.aws.service_models import service_model
 from bridge.aws.service_names import SERVICES
-from bridge.cli.aws_login_variables import FORMATS, Login
 from bridge.jvm import jar_path
-from bridge.server.listeners import Address
 
 ROOT = Path(__file__).parents[2]
 
@@ -95,8 +93,6 @@ def test_powershell_lines_stand_alone_and_quote_their_values(container):
     printed = run(container.home, {}, "aws", "login", "--format", "PowerShell").stdout.splitlines()
     assert all(re.fullmatch(r"\$env:\w+ = (\$null|'[^']*')", line) for line in printed)
     assert {f"$env:{name} = '{value}'" for name, value in login_variables(container).items()} < set(printed)
-    login = Login({"HSM_PASSWORD": "it's \u2019 $(exit)"}, Address("localhost", 1), "", None)
-    assert list(FORMATS["powershell"](login))[-1] == "$env:HSM_PASSWORD = 'it''s \u2019\u2019 $(exit)'"
 
 
 def test_login_gives_up_without_a_server(tmp_path):

@@ -231,6 +231,7 @@ def test_invalid_policy_file_is_refused(served, auditor):
         (b'{\n  "Statement": oops', "invalid JSON at line 2, column 16."),
         (b"\xff\xfe\xff", "it is not UTF-8 text."),
         (b"[" * 100_000, "nested too deeply"),
+        (b"[" * 101 + b"]" * 101, "nested too deeply"),
     ):
         auditor.write_bytes(content)
         for command, *option in (("add-user", "--policy"), ("set-policy",)):

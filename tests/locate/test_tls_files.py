@@ -86,6 +86,13 @@ def test_invalid_file_is_named(probe, files, name, content, reason):
     assert reason.format(files / name) in probe.refuses("default", kind=IO_EXCEPTION)
 
 
+def test_device_without_an_end_is_refused(probe, files):
+    (files / "ca.crt").unlink()
+    (files / "ca.crt").symlink_to("/dev/zero")
+
+    assert "it is longer than 1048576 bytes" in probe.refuses("default", kind=IO_EXCEPTION)
+
+
 def test_key_of_another_certificate_is_refused(probe, files):
     openssl(files, "genpkey -algorithm EC -pkeyopt group:P-256 -out client.key")
     expected = f"The key in {files}/client.key is not that of the first certificate in {files}/client.crt. Name the two"

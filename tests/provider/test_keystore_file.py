@@ -58,6 +58,13 @@ def test_every_truncated_file_is_refused(account, content):
         account.store(content[: len(content) // 2], STORE_PASSWORD)
 
 
+def test_stream_without_an_end_is_refused(account):
+    store = account.store()
+
+    with java("java.io.FileInputStream")("/dev/zero") as endless, refused(IO_ERROR, "longer than 67108864 bytes"):
+        store.load(endless, None)
+
+
 def empty_file(kind: str) -> bytes:
     store = java("java.security.KeyStore").getInstance(kind)
     store.load(None, None)

@@ -165,3 +165,11 @@ def test_handshakes_succeed_while_other_certificates_are_revoked(site):
 def test_unchanged_files_are_not_read_again(site):
     assert site.accepts(site.alice)
     assert site.server.files.current() is site.server
+
+
+def test_python_with_openssl_1_1_1_serves_tls(tmp_path, monkeypatch):
+    """Such a Python lacks only this constant (Python's documentation of ssl)."""
+    monkeypatch.delattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", raising=False)
+    site = Site(tmp_path)
+
+    assert site.connect(site.alice).startswith("certificate sha256 ")

@@ -1,17 +1,20 @@
 """A home on a full disk, which is a small tmpfs; test_mounted_disks.py runs these tests."""
 
+import os
 import subprocess
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
 
 import pytest
+from cli.command import ALICE, process, run
 from conftest import PASSWORDS, log_in
 from engine.keys import code_of, new_aes, refused
 
 from bridge.cluster import Cluster, backup_and_restore
 from bridge.engine import Attribute, ReturnCode, Role
 from bridge.store import open_home, read_audit, verify_audit
+from bridge.store.use_counts import read_uses
 from store.tampering import new_home
 
 
@@ -90,6 +93,21 @@ def test_wrong_passwords_are_counted_in_memory_while_the_disk_is_full(disk):
     (disk / "ballast").unlink()
     with refused(ReturnCode.PIN_LOCKED):
         log_in(hsm, "alice")
+
+
+@pytest.mark.parametrize("disk", ["4M"], indirect=True)
+@pytest.mark.parametrize("free", [100, 300, 1000], ids="{} KiB free".format)
+def test_counters_leave_the_last_space_to_the_hsm(disk, free):
+    home = new_home(disk / "home")
+    fill(disk)
+    os.truncate(disk / "ballast", (disk / "ballast").stat().st_size - free * 1024)
+
+    assert run(home, ALICE, "keys").exit_code == 0
+    assert [file for file in (home / "uses").iterdir() if file.stat().st_size] == []
+
+    (disk / "ballast").unlink()
+    assert process(home, ALICE, "keys").returncode == 0
+    assert read_uses(home)
 
 
 def test_home_is_created_on_a_mount_point(disk):
