@@ -76,9 +76,8 @@ def _show_twin(created: NewHome) -> None:
         return
 
     if plan.users or plan.keys:
-        new = sum(each.file is None for each in plan.keys)
-        keys = f"{new:,} new keys" if new == len(plan.keys) else f"{new:,} new keys and others from key files"
-        click.echo(f"It is a twin with {keys}. All users of a role have the same password.")
+        kind = "keys" if any(each.file for each in plan.keys) else "new keys"
+        click.echo(f"It is a twin with {len(plan.keys):,} {kind}. All users of a role have the same password.")
     else:
         click.echo("It is a twin, whose files have no users and keys for the cluster.")
     for line in summary(plan, created.user):

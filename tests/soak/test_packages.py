@@ -170,7 +170,7 @@ def test_the_runtime_lacks_only_what_the_developers_and_a_jvm_need(runtime):
     printed = subprocess.check_output([runtime / "bin/python3", "-Ic", IMPORT_ALL], text=True)
 
     reasons = {line.split()[1] for line in printed.splitlines()}
-    assert reasons <= {"NoJdk", "boto3", "jks", "pyasn1", "pytest"}, printed
+    assert reasons <= {"NoJdk", "pytest"}, printed
     # Python has found all bytecode, and has taken none for stale.
     assert regular_files(runtime) == before
     assert [file.stat().st_mtime_ns for file in before] == times
