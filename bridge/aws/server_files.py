@@ -26,9 +26,9 @@ DATABASE, CREDENTIALS, TRAIL = "state.db", "credentials", "cloudtrail.jsonl"
 ServerInfo = Mapping[str, Any]
 """``pid``, ``version``, ``started``, ``url``, the server's switches, and the ``variables`` for AWS's clients."""
 
-_START_SECONDS = 30.0
 _log = logging.getLogger(__name__)
 
+_START_SECONDS = 30.0
 _POLL_SECONDS = 0.05
 
 
@@ -57,7 +57,11 @@ def read_server_info(folder: Path, command: str = "aws", timeout: float = 0) -> 
                 _warn_of_version(command, folder, info.get("version", "unknown"))
                 return info
         time.sleep(_POLL_SECONDS)
-    raise HsmError(ReturnCode.FUNCTION_FAILED, f"No server runs in {folder}: `hsmbridge {command}` starts one.")
+
+    message = f"No server runs in {folder}: `hsmbridge {command}` starts one."
+    if command == "aws" and not os.environ.get("HSMBRIDGE_CONTAINER"):
+        message += " If yours is in a container, run this there, with `docker exec CONTAINER` in front."
+    raise HsmError(ReturnCode.FUNCTION_FAILED, message)
 
 
 @cache  # once for each command

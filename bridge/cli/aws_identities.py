@@ -25,7 +25,7 @@ from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
 from bridge.store.use_counts import Uses
-from bridge.text import json_value
+from bridge.text import json_value, setting
 
 if TYPE_CHECKING:
     from bridge.aws.credentials_file import Profiles
@@ -37,14 +37,23 @@ _MAX_POLICY_SIZES = {"user": 6144, "role": 10240, "trust": 2048}
 @contextmanager
 def aws_records() -> Iterator[Records]:
     """Open the server's database."""
-    with closing(Records(aws_folder(default_home()) / DATABASE)) as records:
+    folder = aws_folder(default_home())
+    if setting("HSMBRIDGE_ENDPOINT") and not is_served(folder):
+        click.echo(
+            f"hsmbridge: This is for the server of {printable(folder)}, which does not run, and not for the one that "
+            "HSMBRIDGE_ENDPOINT names. "
+            "If that is in a container, run this there, with `docker exec CONTAINER` in front.",
+            err=True,
+        )
+
+    with closing(Records(folder / DATABASE)) as records:
         yield records
 
 
 def _account(option: str | None) -> str:
     if option is not None:
         return option
-    with aws_records() as records:
+    with closing(Records(aws_folder(default_home()) / DATABASE)) as records:
         return Identities(records).first_account
 
 

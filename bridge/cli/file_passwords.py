@@ -17,6 +17,8 @@ from bridge.typing_override import override
 class AskedPasswords(Passwords):
     """The passwords of a file, each asked for at most once."""
 
+    other_way = " Or run this on a terminal, which asks for them."
+
     def __init__(self, path: Path, variable: str = SOURCE_PASSWORD) -> None:
         super().__init__(None, f" The password came from {variable}." if variable in os.environ else "")
         self._name = path.name

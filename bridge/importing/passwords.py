@@ -52,7 +52,10 @@ class Passwords:
 
     Attributes:
         origin: a sentence for messages that names where the file's password came from, or nothing.
+        other_way: a sentence for messages on how else to give a key's password, or nothing.
     """
+
+    other_way = ""
 
     def __init__(self, file_password: str | None, origin: str = "") -> None:
         """Without ``file_password``, a subclass gets it when it is first needed."""

@@ -26,6 +26,10 @@ _ONLY_FOR_KEYS = (
 _HEXADECIMAL = re.compile(rb"(0[xX])?[0-9a-fA-F\s:]+")
 
 
+class LockedKey(HsmError):
+    """The password opens the file, but not one of its keys."""
+
+
 def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
     """Read and decrypt a file of keys and certificates.
 
@@ -48,12 +52,13 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
     except Unreadable as error:
         raise unreadable(path, str(error)) from None
     except WrongPassword as error:
-        why = f"Wrong password for {path}, or the file is damaged.{passwords.origin}{error.remedy}"
         if error.alias:
-            why = (
+            raise LockedKey(
+                ReturnCode.PIN_INCORRECT,
                 f"The password for {path} does not open its key {error.alias!r}: put the passwords of such keys into "
-                "HSMBRIDGE_KEY_PASSWORD, one per line. Or run this on a terminal, which asks for them."
-            )
+                f"HSMBRIDGE_KEY_PASSWORD, one per line.{passwords.other_way} Nothing was changed.",
+            ) from None
+        why = f"Wrong password for {path}, or the file is damaged.{passwords.origin}{error.remedy}"
         raise HsmError(ReturnCode.PIN_INCORRECT, f"{why} Nothing was changed.") from None
 
 

@@ -18,8 +18,11 @@ _MARKS_IN_TEXT = re.compile(r"-----BEGIN [A-Z ]*(?:PRIVATE KEY|CERTIFICATE|PKCS7
 
 def is_key_file(data: bytes) -> bool:
     """Return whether bytes are meant as a file with keys or certificates, even a damaged one."""
-    if data[:4] in JAVA_MAGIC or _DER_START.match(data):
+    if data[:4] in JAVA_MAGIC:
         return True
+    if _DER_START.match(data):
+        return not _is_public(data)
+
     try:
         text = decode_text(data)
     except ValueError:
@@ -31,4 +34,17 @@ def is_key_file(data: bytes) -> bool:
         with suppress(ValueError):
             inner = decode(text)
             return inner != b"" and is_key_file(inner)
+    return False
+
+
+def _is_public(der: bytes) -> bool:
+    """Return whether DER is a public key, a request for a certificate, or a revocation list."""
+    from cryptography.exceptions import UnsupportedAlgorithm
+    from cryptography.hazmat.primitives.serialization import load_der_public_key
+    from cryptography.x509 import InvalidVersion, load_der_x509_crl, load_der_x509_csr
+
+    for load in (load_der_public_key, load_der_x509_csr, load_der_x509_crl):
+        with suppress(ValueError, UnsupportedAlgorithm, InvalidVersion):
+            load(der)
+            return True
     return False

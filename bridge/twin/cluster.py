@@ -62,12 +62,9 @@ def described_cluster(clusters: Sequence[Node], lists: Sequence[Node], differenc
     if not clusters and not lists:
         return None
 
-    distinct: dict[object, Description] = {}
-    for node in clusters:
-        if node.get("State") != "DELETED":
-            description = _description(node, differences)
-            distinct[node.text("ClusterId"), *description[1:]] = description
-    found = list(distinct.values())
+    descriptions = [_description(node, differences) for node in clusters if node.get("State") != "DELETED"]
+    distinct = {_facts(each): each for each in descriptions}
+    found = [each for facts, each in distinct.items() if not any(_is_cut_down(facts, other) for other in distinct)]
     if len(found) == 1:
         return found[0]
 
@@ -81,6 +78,16 @@ def described_cluster(clusters: Sequence[Node], lists: Sequence[Node], differenc
         f"The files describe {len(found)} clusters, and a twin is one: save what "
         "`aws cloudhsmv2 describe-clusters --filters clusterIds=ID` prints in the cluster's region."
     )
+
+
+def _facts(description: Description) -> tuple[object, ...]:
+    return description.node.text("ClusterId") or None, description.hsm_type, description.mode, description.hsms
+
+
+def _is_cut_down(part: tuple[object, ...], whole: tuple[object, ...]) -> bool:
+    if part == whole or not any(part):
+        return False
+    return all(value in (other, None) for value, other in zip(part, whole, strict=True))
 
 
 def _description(node: Node, differences: Differences) -> Description:

@@ -21,11 +21,14 @@ _EXPECTED = (
 )
 
 _DOCUMENT = re.compile(
-    r"(?:readme|licen[cs]e|makefile)(?:\.txt)?|.*\.(?:md|markdown|rst|adoc|html|pdf|sh|ps1|bat|py)", re.IGNORECASE
+    r"readme.*|(?:notes?|changelog|licen[cs]e|makefile)(?:\.txt)?"
+    r"|.*\.(?:md|markdown|rst|adoc|org|html|pdf|sh|ps1|bat|py)",
+    re.IGNORECASE,
 )
 """Names of texts and scripts about the outputs. They may have examples of outputs, which must not be read."""
 
 _LIKE_JSON = re.compile(rb'[{,]\s*"[A-Za-z_-]{4,}"\s*:')
+_LIKE_JSON_IN_UTF16 = re.compile(rb'"\0(?:[A-Za-z_-]\0){4,}"\0:')
 _OUTPUT_SUFFIXES = (".json", ".yaml", ".yml")
 _LEFT_OUT = "files and folders that are no outputs are left out"
 
@@ -126,6 +129,14 @@ class _Reader:
 
 def _text_of(file: Path, data: bytes) -> str | None:
     """Return the text of a file; None if it is neither text nor like JSON."""
+    # In either encoding, the other part would look like text that is no output.
+    if _LIKE_JSON_IN_UTF16.search(data) and _LIKE_JSON.search(data):
+        raise _unreadable(
+            file,
+            "a part of it is in UTF-16 and a part is not, as after PowerShell's `>>`; "
+            "save each output in a file of its own",
+        )
+
     try:
         text = decode_text(data)
     except ValueError as error:

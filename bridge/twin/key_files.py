@@ -74,7 +74,7 @@ def given_keys(files: Sequence[Path], differences: Differences) -> list[GivenKey
 def _read(file: Path) -> Source:
     """Try each password of the variables, because a folder's files may have different ones. Nobody is asked."""
     # These are slow to load, and each test run makes a plan.
-    from bridge.importing.reading import read, unreadable
+    from bridge.importing.reading import LockedKey, read, unreadable
     from bridge.jvm.jdk import NoJdk
 
     given = [password for variable in PASSWORD_VARIABLES for password in passwords_in(variable) if password]
@@ -88,7 +88,7 @@ def _read(file: Path) -> Source:
             if error.code is not ReturnCode.PIN_INCORRECT:
                 raise
             refusals.append(error)
-    raise refusals[0]
+    raise next((refusal for refusal in refusals if isinstance(refusal, LockedKey)), refusals[0])
 
 
 def _value(entry: SourceKey, differences: Differences) -> Key | None:

@@ -185,6 +185,10 @@ def _users(node: Node, differences: Differences) -> tuple[str, frozenset[str]]:
     if len(owners) > 1:
         differences.add("keys with several owners belong to the first, and the others share them", label)
 
+    for name in ("key-owners", "shared-users"):
+        if info.get(name) == INCONSISTENT:
+            differences.add(f"keys whose {name!r} are inconsistent between the HSMs have none of them", label)
+
     users = owners + users_of(node, "shared-users")
     coverages = [info.get("cluster-coverage"), *(user.get("key-coverage") for user in users)]
     if INCONSISTENT in coverages:

@@ -21,6 +21,20 @@ _SYMMETRIC = "SYMMETRIC_DEFAULT"
 _ORIGINS = ("AWS_KMS", "EXTERNAL")
 _STATES = ("Enabled", "Disabled", "PendingDeletion", "PendingImport")
 
+_USAGES_BY_FIELD = {
+    "EncapsulationAlgorithms": "ENCAPSULATE_DECAPSULATE",
+    "EncryptionAlgorithms": "ENCRYPT_DECRYPT",
+    "KeyAgreementAlgorithms": "KEY_AGREEMENT",
+    "MacAlgorithms": "GENERATE_VERIFY_MAC",
+    "SigningAlgorithms": "SIGN_VERIFY",
+}
+_USAGES_BY_SPEC = {
+    _SYMMETRIC: "ENCRYPT_DECRYPT",
+    "HMAC_": "GENERATE_VERIFY_MAC",
+    "ML_DSA_": "SIGN_VERIFY",
+    "ML_KEM_": "ENCAPSULATE_DECAPSULATE",
+}
+
 _FIELDS = (
     "AWSAccountId",
     "Arn",
@@ -94,7 +108,7 @@ def planned_kms_keys(
         HsmError: ``ARGUMENTS_BAD`` for an entry without its ARN, and if two key files disagree.
     """
     keys: dict[KeyArn, KmsKey] = {}
-    for node in described:
+    for node in _latest(described, differences):
         key = _described_key(node, differences)
         keys[key.arn] = key
         for arn in _related(node):
@@ -113,6 +127,20 @@ def main_place(keys: Sequence[KmsKey]) -> tuple[str, str]:
     described = [key for key in keys if not key.is_only_related]
     ((place, _),) = Counter((key.arn.account, key.arn.region) for key in described).most_common(1)
     return place
+
+
+def _latest(described: Sequence[Node], differences: Differences) -> list[Node]:
+    """Return the most complete output of each key, or else its last one."""
+    latest: dict[KeyArn, Node] = {}
+    for node in described:
+        arn = _arn_of(node)
+        earlier = latest.setdefault(arn, node)
+        if earlier.covers(node):
+            continue
+        if not node.covers(earlier):
+            differences.add("KMS keys that have changed between two outputs are as in the last one", arn.identifier)
+        latest[arn] = node
+    return list(latest.values())
 
 
 def _parse_arn(node: Node, field: str, command: str) -> re.Match[str]:
@@ -154,7 +182,9 @@ def _described_key(node: Node, differences: Differences) -> KmsKey:
         differences.add(f"KMS keys of the origin {origin} are ordinary ones, outside any custom key store", identifier)
         origin = key.origin
 
-    state = node.text("KeyState") or key.state
+    state = node.text("KeyState") or ("Disabled" if node.get("Enabled") is False else key.state)
+    if node.get("KeyState") is None and node.get("Enabled") is None:
+        differences.add("KMS keys are enabled if their output has no 'KeyState'", identifier)
     if state not in _STATES:
         replacement = "Enabled" if state in ("Creating", "Updating") else "Disabled"
         differences.add(f"KMS keys in the state {state} are {replacement}", identifier)
@@ -166,12 +196,25 @@ def _described_key(node: Node, differences: Differences) -> KmsKey:
     return replace(
         key,
         spec=spec or key.spec,
-        usage=node.text("KeyUsage") or key.usage,
+        usage=node.text("KeyUsage") or _implied_usage(node, spec or key.spec, differences),
         origin=origin,
         state=state,
         description=node.text("Description"),
         primary_region=_arn_of(primary).region if primary else "",
     )
+
+
+def _implied_usage(node: Node, spec: str, differences: Differences) -> str:
+    """Return the usage of a key whose output lacks it: from its algorithms, or from a spec that has only one."""
+    for field, usage in _USAGES_BY_FIELD.items():
+        if node.get(field):
+            return usage
+    for prefix, usage in _USAGES_BY_SPEC.items():
+        if spec.startswith(prefix):
+            return usage
+
+    differences.add("asymmetric KMS keys sign if their output has no 'KeyUsage'", _arn_of(node).identifier)
+    return "SIGN_VERIFY"
 
 
 def _aliases_by_key(aliases: Sequence[Node], differences: Differences) -> dict[KeyArn, list[str]]:

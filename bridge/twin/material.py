@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Container, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bridge.engine import Attribute, KeyType
@@ -36,31 +36,41 @@ def entries_for(given: Iterable[GivenKey]) -> list[Node]:
     return list(entries.values())
 
 
-def with_material(
-    keys: Sequence[PlannedKey], given: Sequence[GivenKey], for_kms: Container[GivenKey], differences: Differences
-) -> list[PlannedKey]:
-    """Return the keys, with the given values in those of the same label and in their other halves.
+def without_listed(keys: Sequence[PlannedKey], given: Sequence[GivenKey]) -> list[GivenKey]:
+    """Return the given keys that no listed key with their label, type and size takes."""
+    by_label = _by_label(keys)
+    return [key for key in given if not _of_its_size(_named(by_label, key), key)]
 
-    ``for_kms`` are the given keys that KMS keys have taken, and which therefore need no label here.
+
+def with_material(keys: Sequence[PlannedKey], given: Sequence[GivenKey], differences: Differences) -> list[PlannedKey]:
+    """Return the keys, with the given values in those of the same label and in their other halves.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if no key of the label has the given type and size, or two files disagree.
     """
-    by_label = defaultdict[str, list[PlannedKey]](list)
-    for each in keys:
-        by_label[each.key.label].append(each)
-
+    by_label = _by_label(keys)
     by_pair: dict[object, GivenKey] = {}
     for key in given:
         named = _named(by_label, key)
-        if not named and key not in for_kms:
+        if not named:
             differences.add("keys of files are left out because no list has their label", key.names[0])
-        for each in _fitting(named, key):
+
+        fitting = _fitting(named, key)
+        if len({each.pair for each in fitting}) > 1:
+            differences.add("different keys with one label all have the value of its file", key.names[0])
+        for each in fitting:
             earlier = by_pair.setdefault(each.pair, key)
             if encode(earlier.value) != encode(key.value):
                 raise key.error(f"is for {each.key.label!r}, as the {earlier} is, but differs from it: remove one")
 
     return [_with_value(each, by_pair[each.pair]) if each.pair in by_pair else each for each in keys]
+
+
+def _by_label(keys: Sequence[PlannedKey]) -> dict[str, list[PlannedKey]]:
+    by_label = defaultdict[str, list[PlannedKey]](list)
+    for each in keys:
+        by_label[each.key.label].append(each)
+    return by_label
 
 
 def _named(by_label: Mapping[str, list[PlannedKey]], key: GivenKey) -> list[PlannedKey]:
@@ -74,10 +84,15 @@ def _named(by_label: Mapping[str, list[PlannedKey]], key: GivenKey) -> list[Plan
     return []
 
 
+def _of_its_size(named: Sequence[PlannedKey], key: GivenKey) -> list[PlannedKey]:
+    size = _size(describe(key.value, key.secret_type))
+    return [each for each in named if _size(each.key.attributes) == size]
+
+
 def _fitting(named: Sequence[PlannedKey], key: GivenKey) -> list[PlannedKey]:
-    facts = describe(key.value, key.secret_type)
-    fitting = [each for each in named if _size(each.key.attributes) == _size(facts)]
+    fitting = _of_its_size(named, key)
     if named and not fitting:
+        facts = describe(key.value, key.secret_type)
         listed = named[0].key
         raise key.error(
             f"is {kind_name(facts)}, but {listed.label!r} is {kind_name(listed.attributes)} "

@@ -57,6 +57,17 @@ class Node(dict[str, Any]):
         except HsmError as error:
             raise self.error_at(error.message, name) from None
 
+    def covers(self, part: Node) -> bool:
+        """Return whether another object is this one, or may have been cut down from it."""
+        for name, value in part.items():
+            own = self.get(name)
+            if isinstance(own, Node) and isinstance(value, Node):
+                if not own.covers(value):
+                    return False
+            elif value not in (own, None):
+                return False
+        return True
+
     def text(self, name: str) -> str:
         """Return a field that is text; empty if it is missing."""
         value = self.get(name)

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Sequence
+from collections import Counter, defaultdict
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from bridge.twin.differences import Differences
-from bridge.twin.nodes import Node
+from bridge.twin.nodes import INCONSISTENT, Node
 
 _ANYBODY = ""
 """Stands for all crypto users, who see the public keys."""
@@ -43,8 +43,9 @@ class _Page:
 
 
 def users_of(key: Node, field: str) -> list[Node]:
-    """Return the entries of a key's ``key-owners`` or ``shared-users``."""
-    return key.child("key-info").children(field)
+    """Return the entries of a key's ``key-owners`` or ``shared-users``; none if the HSMs disagree on them."""
+    info = key.child("key-info")
+    return [] if info.get(field) == INCONSISTENT else info.children(field)
 
 
 def listed_keys(nodes: Sequence[Node], differences: Differences) -> list[Node]:
@@ -53,7 +54,9 @@ def listed_keys(nodes: Sequence[Node], differences: Differences) -> list[Node]:
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if a page is missing, or a key is only in a list without ``--verbose``.
     """
-    keys = _distinct_keys([key for node in nodes for key in node.children("matched_keys")], differences)
+    lists = [node.children("matched_keys") for node in nodes]
+    keys = _keys_by_reference([key for entries in lists for key in entries], differences)
+    keys += _keys_without_reference(lists, keys, differences)
 
     pages = [_page(node, differences) for node in nodes if not _is_brief(node)]
     for total in {page.total for page in pages}:
@@ -74,28 +77,81 @@ def _is_brief(page: Node) -> bool:
     return bool(keys) and not any(map(_has_type, keys))
 
 
-def _distinct_keys(entries: Sequence[Node], differences: Differences) -> list[Node]:
-    keys: dict[object, Node] = {}
+def _keys_by_reference(entries: Sequence[Node], differences: Differences) -> list[Node]:
+    """Return each key that has a reference once, from its most complete or else its last entry."""
+    by_reference = defaultdict[str, list[Node]](list)
     for key in filter(_has_type, entries):
-        attributes = key["attributes"]
         reference = key.text("key-reference")
-        # Keys of two clusters may have the same reference.
-        identity = (reference, str(attributes.get("check-value")), str(attributes["key-type"]))
-        earlier = keys.get(identity, key)
-        if earlier["attributes"] != attributes:
-            differences.add("keys that have changed between two lists are as in the last one", reference)
-        keys[identity if reference else id(key)] = key
+        if not reference:
+            continue
 
-    references = Counter(key.text("key-reference") for key in keys.values())
-    del references[""]
-    for reference, count in references.items():
-        if count > 1:
+        known = by_reference[reference]
+        position = next((position for position, each in enumerate(known) if _has_same_value(each, key)), None)
+        if position is None:
+            known.append(key)
+        elif not known[position].covers(key):
+            if not key["attributes"].covers(known[position]["attributes"]):
+                differences.add("keys that have changed between two lists are as in the last one", reference)
+            known[position] = key
+
+    for reference, known in by_reference.items():
+        if len(known) > 1:
             differences.add("different keys with one reference all exist; they may be of several clusters", reference)
 
     for key in entries:
-        if not _has_type(key) and key.text("key-reference") not in references:
+        if not _has_type(key) and key.text("key-reference") not in by_reference:
             raise key.error_at("The key has no 'key-type' in 'attributes': run `key list --verbose` as a crypto user.")
-    return list(keys.values())
+    return [key for known in by_reference.values() for key in known]
+
+
+def _check_value(key: Node) -> str:
+    return str(key["attributes"].get("check-value") or "")
+
+
+def _has_same_value(first: Node, second: Node) -> bool:
+    """Return whether two entries with one reference are one key. Keys of two clusters may share a reference."""
+    check_values = {_check_value(first), _check_value(second)} - {""}
+    return first["attributes"]["key-type"] == second["attributes"]["key-type"] and len(check_values) < 2
+
+
+def _keys_without_reference(
+    lists: Sequence[list[Node]], others: Sequence[Node], differences: Differences
+) -> list[Node]:
+    """Return the keys whose reference was cut away, unless ``others`` or an earlier list have them.
+
+    Equal entries in one list are different keys.
+    """
+    known = defaultdict[tuple[str, str], list[Node]](list)
+    keys: list[Node] = []
+    new = others
+    for entries in lists:
+        for key in new:
+            for check_value in {_check_value(key), ""}:
+                known[str(key["attributes"].get("label")), check_value].append(key)
+
+        new = _new_keys([key for key in entries if not key.text("key-reference")], known, differences)
+        keys += new
+    return keys
+
+
+def _new_keys(
+    entries: Sequence[Node], known: Mapping[tuple[str, str], list[Node]], differences: Differences
+) -> list[Node]:
+    """Return the entries of a list that repeat no known key. ``known`` has the keys by label and check value."""
+    repeated: set[int] = set()
+    new = []
+    for key in entries:
+        label = str(key["attributes"].get("label"))
+        candidates = known.get((label, _check_value(key)), [])
+        earlier = next((each for each in candidates if id(each) not in repeated and each.covers(key)), None)
+        if earlier is None:
+            new.append(key)
+            continue
+
+        repeated.add(id(earlier))
+        if not _check_value(key):
+            differences.add("equal keys of several lists are one key, because they have no 'key-reference'", label)
+    return new
 
 
 def _page(node: Node, differences: Differences) -> _Page:

@@ -20,10 +20,10 @@ from bridge.twin.certificates import stored_certificates
 from bridge.twin.cluster import Description, described_cluster
 from bridge.twin.differences import Differences
 from bridge.twin.files import read_outputs
-from bridge.twin.key_files import GivenKey, given_keys
+from bridge.twin.key_files import given_keys
 from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys
 from bridge.twin.kms import KmsKey, planned_kms_keys
-from bridge.twin.material import entries_for, with_material
+from bridge.twin.material import entries_for, with_material, without_listed
 from bridge.twin.outputs import Outputs
 from bridge.twin.pages import listed_keys
 from bridge.twin.users import planned_users
@@ -73,9 +73,7 @@ def plan_of(
     differences = Differences()
     outputs = read_outputs(paths, differences)
     cluster = described_cluster(outputs.clusters, outputs.cluster_lists, differences)
-    given = given_keys(outputs.key_files, differences)
-    kms_keys = planned_kms_keys(outputs.kms_keys, outputs.aliases, given, differences)
-    listed = _cluster_keys(outputs, given, kms_keys, differences)
+    listed, kms_keys = _keys(outputs, differences)
     users = planned_users(outputs.users, listed, differences)
 
     production = _production(cluster, wanted_type, wanted_mode, listed, differences) if cluster else None
@@ -105,16 +103,20 @@ def plan_of(
     )
 
 
-def _cluster_keys(
-    outputs: Outputs, given: Sequence[GivenKey], kms_keys: Sequence[KmsKey], differences: Differences
-) -> list[PlannedKey]:
-    """Return the keys of the lists; without a list, those of the key files that are not for KMS."""
-    for_kms = {key.given for key in kms_keys if key.given}
-    if outputs.pages:
-        entries = listed_keys(outputs.pages, differences)
-    else:
-        entries = entries_for(each for each in given if each not in for_kms)
-    return with_material(planned_keys(entries, differences), given, for_kms, differences)
+def _keys(outputs: Outputs, differences: Differences) -> tuple[list[PlannedKey], list[KmsKey]]:
+    """Return the keys of the cluster and of KMS.
+
+    A key file goes to a listed key that it fits, else to a KMS key. Without a list, the others become new keys.
+    """
+    given = given_keys(outputs.key_files, differences)
+    listed = planned_keys(listed_keys(outputs.pages, differences), differences)
+    kms_keys = planned_kms_keys(outputs.kms_keys, outputs.aliases, without_listed(listed, given), differences)
+
+    for_kms = {key.given for key in kms_keys}
+    for_cluster = [key for key in given if key not in for_kms]
+    if not outputs.pages:
+        listed = planned_keys(entries_for(for_cluster), differences)
+    return with_material(listed, for_cluster, differences), kms_keys
 
 
 def _option(members: type[_Member], text: str | None) -> _Member | None:

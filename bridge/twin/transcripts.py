@@ -29,14 +29,23 @@ _OUTPUT = re.compile(
 )
 """Matches what stands in front of a JSON object or list."""
 
-_COMMAND = re.compile(r"""[^"'{]*[>$#%] """)
-
 _NAMES = "Clusters|HsmType|KeyMetadata|Aliases|error_code|users|username|matched_keys|key-reference|attributes"
+
+_COMMAND = re.compile(rf"""[^"'{{]*[>$#%] (?!\s*"(?:{_NAMES})"\s*:)""")
+"""Matches a prompt, unless it is a sign in front of each line of an output."""
+
+_STRING = re.compile(r'"(?:[^"\\]++|\\.)*+"', re.DOTALL)
+_UNWRAPPED = re.compile(r'(?:[^"]++|"(?:[^"\\\n]++|\\.)*+")*+')
+"""Matches JSON in which each string ends in its line."""
+
+_TYPE_OR_MODE = re.compile(r"hsm\w+\.medium|(?:NON_)?FIPS")
+_WITHOUT_NAMES = "These values of a cluster lack their names: run the command again with `--output json` and no query."
 
 _AS_JSON = "run the command again with `--output json`"
 _OTHER_FORMATS = (
     (re.compile(rf"(?:- )?(?:{_NAMES}|Cluster|ClusterId|Mode|BackupPolicy):(?:\s|$)"), f"This is YAML: {_AS_JSON}."),
     (re.compile(r"(?:CLUSTERS|HSMS|KEYMETADATA|ALIASES)\s"), f"This is the AWS CLI's text format: {_AS_JSON}."),
+    (re.compile(rf'(?:\S*\t)*"?(?:{_TYPE_OR_MODE.pattern})"?(?:\t|$)'), _WITHOUT_NAMES),
     (re.compile(r"\|\s+(?:DescribeClusters|DescribeKey|ListAliases)\s"), f"This is the AWS CLI's table: {_AS_JSON}."),
     (re.compile(rf"\{{\s*'(?:{_NAMES})'"), "This is how Python prints an answer: save it with `json.dump`."),
     (
@@ -60,7 +69,9 @@ _OTHER_FORMATS = (
 """Lines outside JSON that belong to an output. To ignore them would give a twin without that output."""
 
 _FAILURE = re.compile(
-    r"An error occurred|Unable to locate credentials|(?:aws: |jq: )?\[?error\b|.*: command not found", re.IGNORECASE
+    r"An error occurred|Unable to locate credentials|Error (?:when|loading|parsing) "
+    r"|(?:aws|jq): \[?error\b|\[?error[]:]|.*: command not found",
+    re.IGNORECASE,
 )
 
 
@@ -81,7 +92,10 @@ def read_transcript(file: Path, text: str) -> Iterator[Node | list[Any] | Failur
     offset = 0
     while offset < len(text):
         if in_front := _OUTPUT.match(text, offset):
-            value, offset = _read_value(Place(file, text, in_front.end()))
+            start = Place(file, text, in_front.end())
+            value, offset = _read_value(start)
+            if _has_bare_cluster(value):
+                raise start.error(_WITHOUT_NAMES)
             yield value
             continue
 
@@ -89,7 +103,7 @@ def read_transcript(file: Path, text: str) -> Iterator[Node | list[Any] | Failur
         end = len(text) if end < 0 else end
         line = text[offset:end].lstrip()
         place = Place(file, text, end - len(line))
-        if _FAILURE.match(line) and not line.startswith("error_code"):
+        if _FAILURE.match(line):
             yield Failure(place, line.strip())
         else:
             _require_no_output(place, line.strip())
@@ -104,16 +118,19 @@ def _require_no_output(place: Place, line: str) -> None:
             raise place.error(message)
 
 
+def _has_bare_cluster(value: object) -> bool:
+    """Return whether a query has left a type or a mode in a list, outside any object."""
+    if isinstance(value, list):
+        return any(map(_has_bare_cluster, value))
+    return isinstance(value, str) and _TYPE_OR_MODE.fullmatch(value) is not None
+
+
 def _read_value(start: Place) -> tuple[Node | list[Any], int]:
     """Return the object or list that begins at a place, and the offset after it."""
     try:
-        object_starts = _object_starts(start)
-
-        def node(pairs: list[tuple[str, Any]]) -> Node:
-            return _node(start._replace(offset=next(closed)), pairs)
-
-        closed = iter(object_starts)
-        return json_decoder(node).raw_decode(start.text, start.offset)
+        value, end = _decoder(start).raw_decode(start.text, start.offset)
+        if not _UNWRAPPED.fullmatch(start.text, start.offset, end):
+            value = _decoder(start).decode(_unwrapped(start.text[start.offset : end]))
     except json.JSONDecodeError as error:
         place = start._replace(offset=error.pos)
         if "}" not in start.text[error.pos :]:
@@ -124,6 +141,18 @@ def _read_value(start: Place) -> tuple[Node | list[Any], int]:
         ) from None
     except ValueError as error:
         raise start.error(f"This output cannot be read: {error}.") from None
+    return value, end
+
+
+def _unwrapped(text: str) -> str:
+    """Join the strings that a terminal has wrapped. The commands themselves write a line break as an escape."""
+    return _STRING.sub(lambda string: re.sub(r"\r*\n", "", string[0]), text)
+
+
+def _decoder(start: Place) -> json.JSONDecoder:
+    """Return a decoder, for one use, whose objects know their places in the value that begins at ``start``."""
+    offsets = iter(_object_starts(start))
+    return json_decoder(lambda pairs: _node(start._replace(offset=next(offsets)), pairs))
 
 
 def _object_starts(start: Place) -> list[int]:

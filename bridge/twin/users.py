@@ -14,6 +14,9 @@ from bridge.twin.pages import users_of
 
 _FIELDS = ("username", "role", "locked", "mfa", "quorum", "cluster-coverage", "key-coverage")
 
+_FIXED_ROLES = {FIRST_ADMIN: Role.ADMIN, "app_user": None}
+"""The users of every cluster. The second is the service's own, which every twin has."""
+
 
 def planned_users(entries: Sequence[Node], keys: Sequence[PlannedKey], differences: Differences) -> list[Actor]:
     """Return the admins and crypto users of a list in its order, and then the others who own or share a key.
@@ -22,8 +25,11 @@ def planned_users(entries: Sequence[Node], keys: Sequence[PlannedKey], differenc
         HsmError: ``ARGUMENTS_BAD`` for a name that no HSM takes.
     """
     users: dict[Actor, None] = {}
+    with_role = {_name(node) for node in entries if node.text("role")}
     for node in entries:
         name = _name(node)
+        if name in with_role and not node.text("role"):
+            continue
         role = _role(node, differences)
         _compare_state(node, differences)
         if role is not None:
@@ -61,7 +67,10 @@ def _role(node: Node, differences: Differences) -> Role | None:
     if role is not None:
         return role if role in (Role.ADMIN, Role.CRYPTO_USER) else None
 
+    if not text and name in _FIXED_ROLES:
+        return _FIXED_ROLES[name]
     if not text:
+        differences.add("users are crypto users if their entry has no 'role'", name)
         return Role.CRYPTO_USER
     if text == INCONSISTENT:
         differences.add("users whose role is inconsistent between the HSMs are crypto users", name)

@@ -110,3 +110,10 @@ def test_report_without_an_hsm_says_where_the_uses_are(tmp_path, variables, reme
     assert result.exit_code == 1
     assert f"and so no report. {remedy}" in result.stderr
     assert "init" not in result.stderr
+
+
+@pytest.mark.parametrize("command", ["console --timeout 0", "fault kms encrypt ThrottlingException"])
+def test_command_for_the_server_belongs_into_the_container(tmp_path, command):
+    result = run(tmp_path, {"HSMBRIDGE_ENDPOINT": "localhost:2223"}, "aws", *command.split())
+
+    assert "run this there, with `docker exec CONTAINER` in front." in result.stderr

@@ -117,9 +117,21 @@ def with_info(**info):
         ([{"users": [{"username": "bob", "role": "inconsistent"}]}], 0, "are crypto users: 'bob'"),
         ([{"users": [{"username": "bob", "role": "auditor"}]}], 0, "does not know the role 'auditor': 'bob'"),
         ([{"users": [{"username": "bob", "role": "admin"}]}], 0, "the first admin exists"),
-        ([{"users": [{"username": "bob", "locked": "inconsistent"}]}], 0, "users are not locked: 'bob'"),
-        ([{"users": [{"username": "bob", "cluster-coverage": "inconsistent"}]}], 0, "only some HSMs have are on all"),
-        ([{"users": [{"username": "bob", "password-age": 3}]}], 0, "does not know are left out: 'password-age'"),
+        (
+            [{"users": [{"username": "bob", "role": "crypto-user", "locked": "inconsistent"}]}],
+            0,
+            "users are not locked: 'bob'",
+        ),
+        (
+            [{"users": [{"username": "bob", "role": "admin", "cluster-coverage": "inconsistent"}]}],
+            0,
+            "only some HSMs have are on all",
+        ),
+        (
+            [{"users": [{"username": "bob", "role": "admin", "password-age": 3}]}],
+            0,
+            "does not know are left out: 'password-age'",
+        ),
         ([{"Clusters": [FIPS_CLUSTER | {"FieldOfNextYear": 1}]}], 0, "are left out: 'FieldOfNextYear'"),
     ],
 )

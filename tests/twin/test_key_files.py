@@ -197,3 +197,33 @@ def test_the_command_for_junit_reads_keystores_without_a_jvm(folder, tmp_path, n
     ran = subprocess.run(command, env=environment, input=request, capture_output=True, text=True, check=True)
 
     assert "has certificates for 2 keys" in ran.stderr, ran.stdout
+
+
+def test_one_file_for_two_keys_with_its_label_is_noted(folder):
+    folder.list_keys(key("signer", EC, reference=1), key("signer", EC, reference=2))
+    shell("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out signer.key", folder.path)
+
+    assert plan_of([folder.path]).notes == (
+        "In the twin, different keys with one label all have the value of its file: 'signer'.",
+    )
+
+
+def test_public_keys_and_requests_in_der_are_left_out(folder):
+    folder.list_keys(key("data"))
+    shell("openssl req -newkey rsa:2048 -nodes -keyout ../k -subj /CN=k -outform DER -out request.der", folder.path)
+    shell("openssl pkey -in ../k -pubout -outform DER -out public.der", folder.path)
+
+    assert plan_of([folder.path]).notes == (
+        "In the twin, files and folders that are no outputs are left out: 'public.der', 'request.der'.",
+    )
+
+
+def test_missing_password_of_a_key_is_named_among_several_for_files(folder, monkeypatch):
+    options = "-storetype JKS -keystore own.jks -storepass of-the-file -keypass of-the-key"
+    shell(f"keytool -genkeypair -alias signer -keyalg EC -dname CN=signer {options}", folder.path)
+    monkeypatch.setenv("HSMBRIDGE_SOURCE_PASSWORD", "another\nof-the-file")
+
+    with pytest.raises(HsmError, match="does not open its key 'signer'") as refusal:
+        plan_of([folder.path])
+
+    assert "terminal" not in refusal.value.message

@@ -19,7 +19,7 @@ from bridge.cli.first_cluster import make_ready
 from bridge.engine import HsmError
 from bridge.testing.aws import AwsEndpoint
 from bridge.twin.plan import plan_of
-from twin.outputs import ENVIRONMENT, plan_from, save_files
+from twin.outputs import AES, EC, ENVIRONMENT, key, page, plan_from, save_files
 
 ACCOUNT = "444455556666"
 REGION = "eu-west-1"
@@ -275,3 +275,39 @@ def test_a_difference_is_said_once(tmp_path, content, note):
 def test_an_entry_without_its_identifier_is_refused(tmp_path, content, message):
     with pytest.raises(HsmError, match=message):
         plan_from(tmp_path, content)
+
+
+@pytest.mark.parametrize(
+    ("fields", "usage", "state", "note"),
+    [
+        ({"KeyState": None, "Enabled": False}, "ENCRYPT_DECRYPT", "Disabled", None),
+        ({"KeyState": None}, "ENCRYPT_DECRYPT", "Enabled", "are enabled if their output has no 'KeyState'"),
+        ({"KeySpec": "HMAC_256"}, "GENERATE_VERIFY_MAC", "Enabled", None),
+        ({"KeySpec": "RSA_2048", "EncryptionAlgorithms": ["RSAES_OAEP_SHA_1"]}, "ENCRYPT_DECRYPT", "Enabled", None),
+        ({"KeySpec": "ECC_NIST_P256"}, "SIGN_VERIFY", "Enabled", "sign if their output has no 'KeyUsage'"),
+    ],
+)
+def test_missing_field_follows_from_the_others_or_is_noted(tmp_path, fields, usage, state, note):
+    plan = plan_from(tmp_path, described(DATA, **fields))
+
+    assert plan.kms_keys[0].usage == usage
+    assert plan.kms_keys[0].state == state
+    assert [note in each for each in plan.notes] == ([True] if note else [])
+
+
+def test_two_outputs_that_disagree_are_noted(tmp_path):
+    plan = plan_from(tmp_path, described(DATA), described(DATA, KeyState="Disabled"))
+
+    assert plan.kms_keys[0].state == "Disabled"
+    assert "KMS keys that have changed between two outputs are as in the last one" in plan.notes[0]
+
+
+@pytest.mark.parametrize(("listed", "is_for_kms"), [(EC, False), (AES, True)])
+def test_file_goes_to_the_listed_key_if_it_fits_and_else_to_the_alias(tmp_path, listed, is_for_kms):
+    save_files(tmp_path, *PRODUCTION, page(key("signer", listed)))
+    shell("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out signer.key", tmp_path)
+
+    plan = plan_of([tmp_path])
+
+    assert any(each.given for each in plan.kms_keys) is is_for_kms
+    assert any(each.file for each in plan.keys) is not is_for_kms

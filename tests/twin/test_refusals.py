@@ -27,6 +27,9 @@ WITH_TIMES = "".join(f"2026-03-04T10:00:00Z {line}\n" for line in WHOLE.splitlin
         ([WHOLE.replace('"b",', '"b"')], '"key-type"', "This is not JSON: '\"' cannot stand here"),
         ([WHOLE.replace('"b",', '"b",\n--More--')], "--More", "pager"),
         ([WITH_TIMES], "2026", "something in front, such as a log's times"),
+        ([f"{WHOLE}\nhsm2m.medium\tFIPS\n"], "hsm2m", "lack their names"),
+        ([f'{WHOLE}\n[["cluster-abcdefghijk", "FIPS"]]'], "[[", "lack their names"),
+        ([json.dumps(CLUSTERS) + '\n# {\n#   "users": []\n# }'], '#   "users', "something in front"),
         ([json.dumps(WHOLE)], '"{', "`jq -r` takes it out"),
         (["CLUSTERS\tDEFAULT\n"], "CLUSTERS", "text format: .*--output json"),
         (["----\n|   DescribeClusters   |\n"], "|", "table: .*--output json"),
@@ -36,7 +39,8 @@ WITH_TIMES = "".join(f"2026-03-04T10:00:00Z {line}\n" for line in WHOLE.splitlin
         ([f"{WHOLE}\n$ aws cloudhsmv2 describe-clusters\n{yaml.safe_dump(CLUSTERS)}"], "Clusters:", "YAML"),
         ([repr(CLUSTERS)], "{'Clusters'", "Python prints"),
         (["Number of users found:2\n"], "Number", "client SDK 3"),
-        (["FIPS\n"], "FIPS", "jq has cut it down too far"),
+        (["FIPS\n"], "FIPS", "lack their names"),
+        (["alice\nbob\n"], "alice", "jq has cut it down too far"),
         (["\nAn error occurred (AccessDeniedException) when calling"], "An error", "failed.*AccessDeniedException"),
         ([{"error_code": 0, "data": {"hsms": []}}], "{", "has no users, keys or cluster"),
         ([{"error_code": 1, "data": "Incorrect credentials"}], '"data"', "failed.*Incorrect credentials"),
@@ -125,3 +129,12 @@ def test_a_folder_without_an_output_is_refused(tmp_path):
 
     with pytest.raises(HsmError, match="none of its files is an output"):
         plan_of([tmp_path])
+
+
+@pytest.mark.parametrize("encodings", [("utf-8", "utf-16-le"), ("utf-16", "utf-8")])
+def test_file_in_two_encodings_is_refused(tmp_path, encodings):
+    file = tmp_path / "production.json"
+    file.write_bytes(WHOLE.encode(encodings[0]) + json.dumps(CLUSTERS).encode(encodings[1]))
+
+    with pytest.raises(HsmError, match="a part of it is in UTF-16 and a part is not"):
+        plan_of([file])

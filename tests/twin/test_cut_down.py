@@ -1,0 +1,99 @@
+"""Outputs from which jq has taken fields are completed with a note. Beside the whole output they add nothing."""
+
+import json
+
+import pytest
+
+from bridge.engine import Role
+from bridge.engine.users import Actor
+from bridge.twin.plan import plan_of
+from twin.outputs import FIPS_CLUSTER, PUBLIC_EC, key, page, plan_from
+
+USERS = [
+    {"username": "admin", "role": "admin"},
+    {"username": "app_user", "role": "internal(APPLIANCE_USER)"},
+    {"username": "carol", "role": "admin"},
+]
+WHOLE_KEY = key("data", owner="bob", reference=1, extractable=False, check_value="0x010203")
+
+
+def only(entry: dict, *names: str) -> dict:
+    return {name: entry[name] for name in names}
+
+
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize(
+    ("whole", "part"),
+    [
+        (FIPS_CLUSTER, only(FIPS_CLUSTER, "ClusterId", "HsmType", "Mode")),
+        (FIPS_CLUSTER, only(FIPS_CLUSTER, "HsmType")),
+        (page(WHOLE_KEY), page(key("data", reference=1))),
+        (page(WHOLE_KEY), page(only(WHOLE_KEY, "attributes"))),
+        (USERS, [only(user, "username") for user in USERS]),
+    ],
+)
+def test_part_beside_the_whole_adds_nothing(tmp_path, whole, part, order):
+    clean = plan_from(tmp_path, whole)
+
+    both = plan_from(tmp_path, *[whole, part][::order])
+
+    assert both.production == clean.production
+    assert both.users == clean.users
+    assert [each.key for each in both.keys] == [each.key for each in clean.keys]
+    assert both.notes == clean.notes
+
+
+def test_key_without_a_reference_in_the_lists_of_two_users_is_one(tmp_path):
+    public = key("public", PUBLIC_EC, "bob", check_value="0x0a0b0c")
+
+    plan = plan_from(tmp_path, page(public, key("a", owner="bob")), page(public, key("b", owner="eve")))
+
+    assert [each.key.label for each in plan.keys] == ["public", "a", "b"]
+    assert plan.notes == ()
+
+
+def test_equal_keys_of_one_list_stay_apart(tmp_path):
+    twice = page(key("same"), key("same"))
+
+    plan = plan_from(tmp_path, twice, json.dumps(twice))
+
+    assert len(plan.keys) == 2
+    assert plan.notes == (
+        "In the twin, equal keys of several lists are one key, because they have no 'key-reference': 'same'.",
+    )
+
+
+def test_users_without_a_role_are_named(tmp_path):
+    plan = plan_from(tmp_path, [only(user, "username") for user in USERS])
+
+    assert plan.users == (Actor(Role.ADMIN, "admin"), Actor(Role.CRYPTO_USER, "carol"))
+    assert plan.notes == ("In the twin, users are crypto users if their entry has no 'role': 'carol'.",)
+
+
+def test_inconsistent_shares_are_left_out(tmp_path):
+    entry = key("data", owner="bob")
+    entry["key-info"]["shared-users"] = "inconsistent"
+
+    plan = plan_from(tmp_path, page(entry))
+
+    assert plan.keys[0].key.owner == "bob"
+    assert "keys whose 'shared-users' are inconsistent between the HSMs have none of them: 'data'" in plan.notes[0]
+
+
+def test_label_that_a_terminal_has_wrapped_is_joined(tmp_path):
+    text = json.dumps(page(key("wrapped here"), key("two\nlines")), indent=2).replace("wrapped h", "wrapped \r\nh")
+
+    plan = plan_from(tmp_path, text)
+
+    assert [each.key.label for each in plan.keys] == ["wrapped here", "two\nlines"]
+
+
+@pytest.mark.parametrize("name", ["README-twin.txt", "NOTES.txt", "how.org"])
+def test_notes_in_the_folder_are_not_read(tmp_path, name):
+    (tmp_path / "cluster.json").write_text(json.dumps(FIPS_CLUSTER))
+    (tmp_path / name).write_text("Mode: NON_FIPS\nusers: alice\n")
+    (tmp_path / "todo.txt").write_text("Error messages go to the operators.\n")
+
+    plan = plan_of([tmp_path])
+
+    assert plan.notes == (f"In the twin, files and folders that are no outputs are left out: {name!r}, 'todo.txt'.",)
