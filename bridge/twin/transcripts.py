@@ -29,10 +29,13 @@ _OUTPUT = re.compile(
 )
 """Matches what stands in front of a JSON object or list."""
 
-_NAMES = "Clusters|HsmType|KeyMetadata|Aliases|error_code|users|username|matched_keys|key-reference|attributes"
+_NAMES = (
+    "Clusters|HsmType|KeyMetadata|Aliases|AliasName|AWSAccountId"
+    "|error_code|users|username|matched_keys|key-reference|attributes|key-type"
+)
 
-_COMMAND = re.compile(rf"""[^"'{{]*[>$#%] (?!\s*"(?:{_NAMES})"\s*:)""")
-"""Matches a prompt, unless it is a sign in front of each line of an output."""
+_COMMAND = re.compile(rf"""[^"'{{]*(?:[>$#%]|\bjq) (?!\s*"(?:{_NAMES})"\s*:)""")
+"""Matches a prompt or a call of jq, unless the prompt is a sign in front of each line of an output."""
 
 _STRING = re.compile(r'"(?:[^"\\]++|\\.)*+"', re.DOTALL)
 _UNWRAPPED = re.compile(r'(?:[^"]++|"(?:[^"\\\n]++|\\.)*+")*+')

@@ -61,6 +61,7 @@ aws-cloudhsm > key list
 aws-cloudhsm > key list --verbose
 {pretty(KEYS)}
 aws-cloudhsm > quit
+\u276f cat keys.json | jq '.data | {{"matched_keys": .matched_keys}}' | pbcopy
 PS C:\\Users\\ops> exit
 Exiting session with sessionId: ops-0123.
 """
