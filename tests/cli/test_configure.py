@@ -78,7 +78,7 @@ def test_init_sets_mode_and_type(tmp_path, options, mode, hsm_type):
     ("options", "code", "message"),
     [
         ("--hsm-type hsm1.medium --mode non-fips", 1, "the type hsm1.medium does not exist in the mode non-fips"),
-        ("--hsm-type HSM1.MEDIUM", 2, "--hsm-type"),
+        ("--hsm-type hsm1.large", 2, "--hsm-type"),
         ("--mode FIPS-140", 2, "--mode"),
     ],
 )

@@ -42,7 +42,8 @@ def test_error_has_the_remedy_and_all_attempts(probe):
     with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as home:
         probe("set", "hsmbridge.home", home)
         assert probe.refuses("default").splitlines() == [
-            f"Run `{HSMBRIDGE} init --home {home}`: there is no HSM in {home} yet.",
+            f"Run `{HSMBRIDGE} init --home {home}`: there is no HSM in {home} yet. If your HSM is in a container, "
+            "log in to it instead: set the variables that `docker exec CONTAINER hsmbridge aws login` prints.",
             "No HSM can be reached. Tried:",
             "(1) an engine in this JVM: there is none, since Python did not start it",
             f"(2) the configuration file {home}/cloudhsm-jce.cfg: there is none",

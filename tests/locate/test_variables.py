@@ -77,7 +77,7 @@ def test_invalid_address_is_refused(probe, variables, address):
 
 def test_failure_names_the_setting_to_correct(probe, variables):
     other = Authority("another").certificate
-    assert f"name its CA in {DATA}" in refusal(run(NOWHERE, variables | {DATA: other}, "user", "list"))
+    assert f"another CA than the one in {DATA}" in refusal(run(NOWHERE, variables | {DATA: other}, "user", "list"))
     probe("set", "hsmbridge.tls.ca.data", other)
     assert "another CA than the one that is named: set -Dhsmbridge.tls.ca.data as " in probe.refuses("default")
     probe("set", "hsmbridge.endpoint", "1")

@@ -48,6 +48,8 @@ def test_the_log_explains_a_missing_hsm_and_a_broken_file(run_c, tmp_path):
     run_c("digests", *variables, code=1)
     log = tmp_path / "log"
     assert log.read_text().endswith(f" Run `hsmbridge init`: there is no HSM in {tmp_path} yet.\n")
+    run_c("digests", *variables, "HSMBRIDGE_ENDPOINT=localhost:2223", code=1)
+    assert "For a container, use the module of its client" in log.read_text()
     (tmp_path / "cloudhsm-pkcs11.cfg").write_text("{")
     run_c("digests", *variables, code=1)
     assert "cloudhsm-pkcs11.cfg cannot be read: it is not JSON" in log.read_text()

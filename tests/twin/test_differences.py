@@ -123,12 +123,12 @@ def with_info(**info):
             "users are not locked: 'bob'",
         ),
         (
-            [{"users": [{"username": "bob", "role": "admin", "cluster-coverage": "inconsistent"}]}],
+            [{"users": [{"username": "bob", "role": "crypto-user", "cluster-coverage": "inconsistent"}]}],
             0,
             "only some HSMs have are on all",
         ),
         (
-            [{"users": [{"username": "bob", "role": "admin", "password-age": 3}]}],
+            [{"users": [{"username": "bob", "role": "crypto-user", "password-age": 3}]}],
             0,
             "does not know are left out: 'password-age'",
         ),
