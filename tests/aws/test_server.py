@@ -27,6 +27,7 @@ from aws.customer import services_of_server
 from aws.kms import policy
 from aws.served import Served
 from bridge.aws import server, service_interface
+from bridge.aws.console.sessions import Sessions
 from bridge.aws.credentials_file import Profiles
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import MAX_BODY_BYTES
@@ -197,6 +198,8 @@ def test_users_region_is_the_default_region(tmp_path, monkeypatch, own, region):
         Profiles(records, credentials).begin()
     with services_of_server(tmp_path) as services:
         assert services["cloudhsmv2"].home_place.region == region
+    console = Sessions()
+    assert console.find(console.begin("key")).region == region
     config.write_text("")
     assert Session().get_config_variable("region") == region
     monkeypatch.setenv("AWS_REGION", "sa-east-1")
