@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -65,8 +66,12 @@ def test_stopped_container_must_be_started(terminal, form):
 
 
 @pytest.mark.parametrize("form", LOGINS)
-def test_new_container_needs_a_new_login(terminal, form, tmp_path):
-    with Container(tmp_path / "new", "--hsm-ports", str(terminal.port)):
+def test_new_container_needs_a_new_login(terminal, form):
+    # Below tmp_path, the path of the cluster's socket would be too long.
+    with (
+        tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder,
+        Container(Path(folder, "new"), "--hsm-ports", str(terminal.port)),
+    ):
         for door in DOORS:
             printed = terminal.failure(LOGINS[form], door)
 
