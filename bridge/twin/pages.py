@@ -90,7 +90,7 @@ def _keys_by_reference(entries: Sequence[Node], differences: Differences) -> lis
         if position is None:
             known.append(key)
         elif not known[position].covers(key):
-            if not key["attributes"].covers(known[position]["attributes"]):
+            if not key.covers(known[position]):
                 differences.add("keys that have changed between two lists are as in the last one", reference)
             known[position] = key
 

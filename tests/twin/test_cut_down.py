@@ -97,3 +97,14 @@ def test_notes_in_the_folder_are_not_read(tmp_path, name):
     plan = plan_of([tmp_path])
 
     assert plan.notes == (f"In the twin, files and folders that are no outputs are left out: {name!r}, 'todo.txt'.",)
+
+
+def test_owner_who_differs_between_two_lists_is_noted(tmp_path):
+    lists = [page(key("data", owner=owner, reference=1)) for owner in ("bob", "eve")]
+
+    plan = plan_from(tmp_path, *lists)
+
+    assert [each.key.owner for each in plan.keys] == ["eve"]
+    assert plan.notes == (
+        "In the twin, keys that have changed between two lists are as in the last one: '0x0000000000000001'.",
+    )
