@@ -63,8 +63,7 @@ def described_cluster(clusters: Sequence[Node], lists: Sequence[Node], differenc
         return None
 
     descriptions = [_description(node, differences) for node in clusters if node.get("State") != "DELETED"]
-    distinct = {_facts(each): each for each in descriptions}
-    found = [each for facts, each in distinct.items() if not any(_is_cut_down(facts, other) for other in distinct)]
+    found = _distinct(descriptions)
     if len(found) == 1:
         return found[0]
 
@@ -80,14 +79,34 @@ def described_cluster(clusters: Sequence[Node], lists: Sequence[Node], differenc
     )
 
 
+def _joined(first: Description, second: Description) -> Description | None:
+    """Return what two descriptions say together; None if they are of two clusters, or disagree."""
+    if not any(_facts(first)) or not any(_facts(second)):
+        return None
+    for one, other in zip(_facts(first), _facts(second), strict=True):
+        if None not in (one, other) and one != other:
+            return None
+
+    node = first.node if first.node.text("ClusterId") else second.node
+    hsms = second.hsms if first.hsms is None else first.hsms
+    return Description(node, first.hsm_type or second.hsm_type, first.mode or second.mode, hsms)
+
+
 def _facts(description: Description) -> tuple[object, ...]:
     return description.node.text("ClusterId") or None, description.hsm_type, description.mode, description.hsms
 
 
-def _is_cut_down(part: tuple[object, ...], whole: tuple[object, ...]) -> bool:
-    if part == whole or not any(part):
-        return False
-    return all(value in (other, None) for value, other in zip(part, whole, strict=True))
+def _distinct(descriptions: Sequence[Description]) -> list[Description]:
+    """Return one description for each cluster. jq may have left other fields of it in each file."""
+    found: list[Description] = []
+    for description in descriptions:
+        for position, earlier in enumerate(found):
+            if joined := _joined(earlier, description):
+                found[position] = joined
+                break
+        else:
+            found.append(description)
+    return found
 
 
 def _description(node: Node, differences: Differences) -> Description:

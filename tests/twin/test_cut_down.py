@@ -108,3 +108,14 @@ def test_owner_who_differs_between_two_lists_is_noted(tmp_path):
     assert plan.notes == (
         "In the twin, keys that have changed between two lists are as in the last one: '0x0000000000000001'.",
     )
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_parts_of_one_cluster_complete_each_other(tmp_path, order):
+    clean = plan_from(tmp_path, FIPS_CLUSTER)
+    parts = [only(FIPS_CLUSTER, "ClusterId", "HsmType"), only(FIPS_CLUSTER, "Mode", "Hsms")]
+
+    plan = plan_from(tmp_path, *parts[::order])
+
+    assert plan.production == clean.production
+    assert plan.notes == ()
