@@ -51,9 +51,12 @@ def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO]
             finally:
                 os._exit(status)
         to_caller.close()
-        if (first := from_server.read(1)) != _READY:
-            why = (first + from_server.read()).decode() or f"The daemon exited at its start; see {folder / LOG}."
-            raise HsmError(ReturnCode.FUNCTION_FAILED, why)
+        # Read to the end, so that the server shares no pipe with the caller afterwards.
+        report = from_server.read()
+
+    if report != _READY:
+        why = report.decode() or f"The daemon exited at its start; see {folder / LOG}."
+        raise HsmError(ReturnCode.FUNCTION_FAILED, why)
     return pid
 
 

@@ -1,7 +1,8 @@
-"""A server in the background reports why it could not start."""
+"""A server in the background reports that it is ready, or why it could not start."""
 
 import errno
 import os
+import time
 
 import pytest
 
@@ -27,3 +28,21 @@ def test_the_caller_gets_the_reason_of_a_failed_start(tmp_path, error, message):
     with pytest.raises(HsmError, match=message):
         run_in_background(tmp_path, run)
     assert "the daemon failed" in (tmp_path / "serve.log").read_text()
+
+
+def test_the_caller_waits_until_the_server_has_closed_the_pipe(tmp_path):
+    closing = tmp_path / "closing"
+
+    def run(ready, pipe) -> None:
+        # The copy stands for a server that loses the processor between its report and the close.
+        copy = os.dup(pipe.fileno())
+        ready()
+        time.sleep(0.2)
+        closing.touch()
+        os.close(copy)
+
+    pid = run_in_background(tmp_path, run)
+    has_waited = closing.exists()
+    os.waitpid(pid, 0)
+
+    assert has_waited

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from engine.keys import refused
 from needs import needs
-from server.daemon import until
+from server.daemon import open_files, until
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.server.client import RemoteSession, connect
@@ -126,6 +126,6 @@ def test_a_daemon_has_only_its_own_files_open(command):
     command.ask(f"{first.name} --busy")
     second = command.new_home("--hsms 2")
 
-    opened = [os.readlink(each) for each in Path(f"/proc/{daemon_of(second)}/fd").iterdir()]
+    opened = open_files(daemon_of(second))
 
     assert [path for path in opened if not path.startswith((str(second), "socket:", os.devnull))] == []
