@@ -53,6 +53,7 @@ class PlannedKey:
         node: its entry in the files.
         key: the key without handle and value. Its owner is empty if the entry names none.
         pair: equal for keys with the same value, which are the halves of a pair.
+        marks: the real key's modulus, point and check value, as far as the entry has them.
         has_defaults: whether the entry leaves out a flag that the key has.
         value: the secret, private or public key, if the files give it.
         file: the key file that gives the value.
@@ -62,6 +63,7 @@ class PlannedKey:
     node: Node
     key: HsmObject
     pair: object
+    marks: Attributes
     has_defaults: bool
     value: Key | None = field(default=None, repr=False)
     file: Path | None = None
@@ -76,10 +78,7 @@ def planned_keys(entries: Sequence[Node], differences: Differences) -> list[Plan
             keys += _keys_of(node, differences)
         except Uncopyable as reason:
             differences.add(f"keys are left out because {reason}", label_of(node["attributes"]))
-
-    # Nobody has the private half of a new value, whereas the real one verifies real signatures.
-    with_private_half = {each.pair for each in keys if each.key.object_class is PRIVATE}
-    return [replace(each, value=None) if each.pair in with_private_half else each for each in keys]
+    return keys
 
 
 def is_possible(key: HsmObject, mode: Mode, profile: Profile) -> bool:
@@ -130,7 +129,8 @@ def _keys_of(node: Node, differences: Differences) -> list[PlannedKey]:
     require_size(facts)
     owner, shared_with = _users(node, differences)
     quorum = _quorum(node, differences)
-    pair = _pair(node, given, facts, owner)
+    marks = {name: given[name] for name in _PAIR_MARKS if given.get(name)}
+    pair = _pair(node, classes, marks, facts)
 
     keys = []
     for object_class in classes:
@@ -148,7 +148,7 @@ def _keys_of(node: Node, differences: Differences) -> list[PlannedKey]:
             key = replace(key, shared_with=shared_with, quorum=quorum)
         has_defaults = any(name not in given for name in CHOSEN if name in attributes and RULES[name].kind is bool)
         value = listed_public_key(given) if classes == [PUBLIC] else None
-        keys.append(PlannedKey(node, key, pair, has_defaults, value))
+        keys.append(PlannedKey(node, key, pair, marks, has_defaults, value))
 
     if len(keys) == 1:
         _compare_flags(given, keys[0].key, differences)
@@ -216,15 +216,12 @@ def _quorum(node: Node, differences: Differences) -> KeyQuorum:
     return NO_QUORUM
 
 
-def _pair(node: Node, given: Attributes, facts: Attributes, owner: str) -> object:
-    """Return what the halves of a pair have in common: their public value, or else their owner and label."""
-    if given.get(Attribute.CLASS, SECRET) == SECRET:
+def _pair(node: Node, classes: Sequence[ObjectClass], marks: Attributes, facts: Attributes) -> object:
+    """Return the best mark of a pair's half with its type and size, or else something that no other entry has."""
+    is_half = classes in ([PUBLIC], [PRIVATE])
+    if not is_half or not marks:
         return id(node)
-
-    marks: list[object] = [given[name] for name in _PAIR_MARKS if given.get(name)]
-    if given.get(Attribute.LABEL):
-        marks.append((owner, given[Attribute.LABEL]))
-    return (marks[0], *facts.items()) if marks else id(node)
+    return next(iter(marks.values())), *facts.items()
 
 
 def _compare_flags(given: Attributes, key: HsmObject, differences: Differences) -> None:

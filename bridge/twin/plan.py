@@ -26,6 +26,7 @@ from bridge.twin.kms import KmsKey, planned_kms_keys
 from bridge.twin.material import entries_for, with_material, without_listed
 from bridge.twin.outputs import Outputs
 from bridge.twin.pages import listed_keys
+from bridge.twin.pairs import with_pairs
 from bridge.twin.users import planned_users
 
 _Member = TypeVar("_Member", bound=StrEnum)
@@ -109,7 +110,8 @@ def _keys(outputs: Outputs, differences: Differences) -> tuple[list[PlannedKey],
     A key file goes to a listed key that it fits, else to a KMS key. Without a list, the others become new keys.
     """
     given = given_keys(outputs.key_files, differences)
-    listed = planned_keys(listed_keys(outputs.pages, differences), differences)
+    entries = listed_keys(outputs.pages, differences)
+    listed = with_pairs(planned_keys(entries, differences), differences)
     kms_keys = planned_kms_keys(outputs.kms_keys, outputs.aliases, without_listed(listed, given), differences)
 
     for_kms = {key.given for key in kms_keys}

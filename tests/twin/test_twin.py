@@ -114,7 +114,9 @@ def test_missing_attributes_get_defaults(tmp_path):
     ]
     keys += [key("ed", {"key-type": "ec", "curve": "ed25519", "class": name}) for name in ("public-key", "private-key")]
     plan = plan_of(save_files(tmp_path, {"matched_keys": keys}))
-    assert (plan.user, plan.notes) == (None, ())
+    assert plan.user is None
+    assert len(plan.notes) == 1
+    assert "keys form pairs by their IDs or labels" in plan.notes[0]
     create(tmp_path / "home", plan, **QUICK)
     found = keys_of(tmp_path / "home", "alice")
     named = {each["attributes"]["label"]: each["attributes"] for each in found}

@@ -1,0 +1,84 @@
+"""Find the two halves of each key pair, also if a list has lost their modulus or point."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from bridge.engine import Attribute
+from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC
+from bridge.engine.key_material import size_name
+from bridge.twin.differences import Differences
+from bridge.twin.keys import PlannedKey
+from bridge.twin.values import public_exponent
+
+_Clue = Callable[[PlannedKey], object]
+"""Returns what the halves of a pair may have in common; None if the key's entry lacks it."""
+
+_NAME_OF_A_HALF = re.compile(r"[\W_]?(?:public|pub|private|priv|prv)[\W_]?", re.IGNORECASE)
+_NO_MARKS = "the lists lack their 'modulus', 'ec-point' and 'check-value'"
+
+
+def with_pairs(keys: Sequence[PlannedKey], differences: Differences) -> list[PlannedKey]:
+    """Return the keys, with one ``pair`` for the halves that belong together. Each guess is noted."""
+    privates = {each.pair: each for each in keys if each.key.object_class is PRIVATE}
+    publics = {each.pair: each for each in keys if each.key.object_class is PUBLIC}
+    joined = {pair: pair for pair in publics if pair in privates}
+    alone = {pair: each for pair, each in (privates | publics).items() if pair not in joined}
+
+    for clue in (_check_value, _identifier, _name):
+        for private, public in list(_matches(alone.values(), clue)):
+            joined[public.pair] = private.pair
+            del alone[private.pair]
+            del alone[public.pair]
+            if clue is not _check_value:
+                differences.add(f"keys form pairs by their IDs or labels, because {_NO_MARKS}", private.key.label)
+    _note_possible_pairs(list(alone.values()), differences)
+
+    # A public key without its private half keeps the listed value, which verifies real signatures.
+    return [replace(each, pair=joined[each.pair], value=None) if each.pair in joined else each for each in keys]
+
+
+def _check_value(half: PlannedKey) -> object:
+    return half.marks.get(Attribute.CHECK_VALUE)
+
+
+def _identifier(half: PlannedKey) -> object:
+    identifier = half.key.attributes.get(Attribute.ID)
+    return (half.key.owner, identifier) if identifier else None
+
+
+def _name(half: PlannedKey) -> object:
+    label = half.key.label
+    return (half.key.owner, _NAME_OF_A_HALF.sub("", label)) if label else None
+
+
+def _kind(half: PlannedKey) -> object:
+    attributes = half.key.attributes
+    return half.key.key_type, size_name(attributes), public_exponent(attributes)
+
+
+def _matches(halves: Iterable[PlannedKey], clue: _Clue) -> Iterator[tuple[PlannedKey, PlannedKey]]:
+    """Yield the private and public keys with equal clues. Several pairs with one clue match in their order."""
+    groups = defaultdict[object, list[PlannedKey]](list)
+    for half in halves:
+        if (shared := clue(half)) is not None:
+            groups[shared, _kind(half)].append(half)
+
+    for group in groups.values():
+        privates = [each for each in group if each.key.object_class is PRIVATE]
+        publics = [each for each in group if each.key.object_class is PUBLIC]
+        for private, public in zip(privates, publics, strict=False):
+            if all(public.marks.get(name, mark) == mark for name, mark in private.marks.items()):
+                yield private, public
+
+
+def _note_possible_pairs(halves: Sequence[PlannedKey], differences: Differences) -> None:
+    """Note the halves without marks whose other half may be in the lists."""
+    present = {(_kind(half), half.key.object_class) for half in halves}
+    for half in halves:
+        other_class = PUBLIC if half.key.object_class is PRIVATE else PRIVATE
+        if not half.marks and (_kind(half), other_class) in present:
+            differences.add(f"keys form no pair, because {_NO_MARKS}", half.key.label)
