@@ -19,6 +19,7 @@ _EXPECTED = (
     "a twin takes the JSON of `cloudhsm-cli user list`, `key list --verbose`, `aws cloudhsmv2 describe-clusters`, "
     "`aws kms describe-key` and `list-aliases`, and the key files of `hsmbridge import`"
 )
+_IF_OTHER = "Leave the file out if it is for something else"
 
 _DOCUMENT = re.compile(
     r"readme.*|(?:notes?|changelog|licen[cs]e|makefile)(?:\.txt)?"
@@ -123,8 +124,10 @@ class _Reader:
             place, message = self.outputs.failures[-1]
             return place.error(f"The command failed, so run it again: {message}")
         if self.outputs.others:
-            return self.outputs.others[0].error_at(f"This has no users, keys or cluster: {_EXPECTED}.")
-        return Place(file, text, 0).error(f"The file has no JSON object, or jq has cut it down too far: {_EXPECTED}.")
+            return self.outputs.others[0].error_at(f"This has no users, keys or cluster. {_IF_OTHER}: {_EXPECTED}.")
+        return Place(file, text, 0).error(
+            f"The file has no JSON object, or jq has cut it down too far. {_IF_OTHER}: {_EXPECTED}."
+        )
 
 
 def _text_of(file: Path, data: bytes) -> str | None:

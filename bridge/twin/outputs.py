@@ -123,7 +123,7 @@ class Collector:
         if name == "matched_keys":
             self.outputs.pages.append(node)
         elif name == "users":
-            self.outputs.users += node[name]
+            self.outputs.users += [self._take_out_keys(user) for user in node[name]]
         elif name == "Aliases":
             self.outputs.aliases += node[name]
             if node.get("NextToken") or node.get("NextMarker"):
@@ -133,7 +133,7 @@ class Collector:
                 )
         else:
             self.outputs.cluster_lists.append(node)
-            self.outputs.clusters += node[name]
+            self.outputs.clusters += [self._take_out_keys(cluster) for cluster in node[name]]
 
     def _add_entry(self, node: Node) -> bool:
         """Add an entry that stands outside its list, and return whether the object is one."""
@@ -142,18 +142,36 @@ class Collector:
         elif "attributes" in node or "key-reference" in node:
             self.outputs.pages.append(_page(node))
         elif "username" in node:
-            self.outputs.users.append(node)
+            self.outputs.users.append(self._take_out_keys(node))
         elif "AliasName" in node:
             self.outputs.aliases.append(node)
         elif len(node.keys() & _KMS_KEY_FIELDS) > 1:
             self.outputs.kms_keys.append(node)
         elif is_cluster(node):
-            self.outputs.clusters.append(node)
+            self.outputs.clusters.append(self._take_out_keys(node))
         else:
             return False
 
         self.outputs.count += 1
         return True
+
+    def _take_out_keys(self, entry: Node) -> Node:
+        """Add the keys that jq has put into the entry of a user or a cluster, and return the entry without them."""
+        rest = Node(entry.start)
+        for name, value in entry.items():
+            if _has_keys(value):
+                self.add(value)
+            else:
+                rest[name] = value
+        return rest
+
+
+def _has_keys(value: object) -> bool:
+    if isinstance(value, Node):
+        # One of a key's names alone may be a field that AWS has added to users or clusters.
+        is_key = "key-type" in value and "label" in value
+        return is_key or "matched_keys" in value or any(map(_has_keys, value.values()))
+    return isinstance(value, list) and any(map(_has_keys, value))
 
 
 def _is_answer(node: Node) -> bool:

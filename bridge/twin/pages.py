@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 
 from bridge.twin.differences import Differences
 from bridge.twin.nodes import INCONSISTENT, Node
@@ -36,6 +37,11 @@ class _Page:
         return not self.token and self.returned >= (self.total or 0)
 
     @property
+    def removed(self) -> int:
+        """The number of keys that jq has taken out."""
+        return max(self.returned - len(self.viewers), 0)
+
+    @cached_property
     def listers(self) -> set[str]:
         """The users who may have made this list; empty if that may be anybody."""
         named = [users for users in self.viewers.values() if users != {_ANYBODY}]
@@ -177,21 +183,35 @@ def _require_all_pages(pages: Sequence[_Page]) -> None:
     seen = Counter(user for users in viewers.values() for user in users)
     public = seen.pop(_ANYBODY, 0)
     lasts = [page for page in pages if not page.token]
+    filtered = [page for page in pages if page.removed and not page.is_whole]
 
     for page in pages:
         if page.is_whole:
             continue
         present = public + max((seen[user] for user in page.listers or seen), default=0)
-        if present < (page.total or 0):
+        if present + _removed_keys(page, filtered) < (page.total or 0):
             raise _missing_page(page, present)
-        if page.token and not any(_ends_list(last, page) for last in lasts):
+
+        # If jq has appended the other pages to the first, that still has its token.
+        has_all = len(page.viewers) == page.total
+        if page.token and not has_all and not any(_ends_list(last, page) for last in lasts):
             raise _missing_page(page, len(page.viewers))
+
+
+def _removed_keys(page: _Page, filtered: Sequence[_Page]) -> int:
+    """Return how many keys jq has taken out of the pages of a page's list. A page that stands twice counts once."""
+    by_token = {other.token: other.removed for other in filtered if _may_be_one_list(page, other)}
+    return sum(by_token.values())
+
+
+def _may_be_one_list(first: _Page, second: _Page) -> bool:
+    return not (first.listers and second.listers) or bool(first.listers & second.listers)
 
 
 def _ends_list(last: _Page, page: _Page) -> bool:
     """Return whether a page without a token can end another page's list, or repeats that list in one piece."""
     if not last.is_whole or last.total is None:
-        return not (last.listers and page.listers) or bool(last.listers & page.listers)
+        return _may_be_one_list(last, page)
 
     # All users see the public keys, so a page of them may be the beginning of anybody's list.
     is_same_user = len(page.listers) == 1 or last.node.start.file == page.node.start.file

@@ -42,6 +42,7 @@ _UNWRAPPED = re.compile(r'(?:[^"]++|"(?:[^"\\\n]++|\\.)*+")*+')
 """Matches JSON in which each string ends in its line."""
 
 _TYPE_OR_MODE = re.compile(r"hsm\w+\.medium|(?:NON_)?FIPS")
+_CLUSTER_VALUE = rf"{_TYPE_OR_MODE.pattern}|cluster-\w+|ACTIVE|\d+"
 _WITHOUT_NAMES = "These values of a cluster lack their names: run the command again with `--output json` and no query."
 
 _AS_JSON = "run the command again with `--output json`"
@@ -49,6 +50,7 @@ _OTHER_FORMATS = (
     (re.compile(rf"(?:- )?(?:{_NAMES}|Cluster|ClusterId|Mode|BackupPolicy):(?:\s|$)"), f"This is YAML: {_AS_JSON}."),
     (re.compile(r"(?:CLUSTERS|HSMS|KEYMETADATA|ALIASES)\s"), f"This is the AWS CLI's text format: {_AS_JSON}."),
     (re.compile(rf'(?:\S*\t)*"?(?:{_TYPE_OR_MODE.pattern})"?(?:\t|$)'), _WITHOUT_NAMES),
+    (re.compile(rf'(?=(?:"?(?:{_CLUSTER_VALUE})[\s",;/]*+)++$).*(?:\.medium|FIPS)'), _WITHOUT_NAMES),
     (re.compile(r"\|\s+(?:DescribeClusters|DescribeKey|ListAliases)\s"), f"This is the AWS CLI's table: {_AS_JSON}."),
     (re.compile(rf"\{{\s*'(?:{_NAMES})'"), "This is how Python prints an answer: save it with `json.dump`."),
     (

@@ -28,6 +28,7 @@ def planned_users(entries: Sequence[Node], keys: Sequence[PlannedKey], differenc
     with_role = {_name(node) for node in entries if node.text("role")}
     for node in entries:
         name = _name(node)
+        differences.add_unknown(node, _FIELDS)
         if name in with_role and not node.text("role"):
             continue
         role = _role(node, differences)
@@ -82,7 +83,6 @@ def _role(node: Node, differences: Differences) -> Role | None:
 def _compare_state(node: Node, differences: Differences) -> None:
     """Note what would keep a test from logging in as the user, or needs a key that only the user has."""
     name = node["username"]
-    differences.add_unknown(node, _FIELDS)
     if str(node.get("locked")).lower() in ("true", INCONSISTENT):
         differences.add("users are not locked", name)
     if node.get("mfa"):

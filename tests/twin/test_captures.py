@@ -6,6 +6,7 @@ import subprocess
 import pytest
 from needs import needs
 
+from bridge.engine import HsmError
 from bridge.engine.hsm_types_and_modes import Mode
 from bridge.twin.plan import Plan, plan_of
 from twin.outputs import EC, FIPS_CLUSTER, PUBLIC_EC, key, page, plan_from, save_files
@@ -107,6 +108,9 @@ def test_outputs_that_jq_has_cut_down_are_read(tmp_path, clean, of_clusters, of_
         "-s .[0]*.[1]*.[2]",
         "-s .[0]+.[1].data+.[2]",
         "-s .[0].Clusters[0]+(.[1]*.[2])",
+        "-s .[0].Clusters[0]+{users:.[1],keys:.[2].data.matched_keys}",
+        '-s [.[0],.[1],{username:"app",keys:.[2].data.matched_keys}]',
+        "-s .[1].data.users[1].keys=.[2]|.[:2]",
         "-s {cluster:.[0],users:.[1],keys:.[2]}",
         "-s {production:{cluster:.[0].Clusters[0],users:.[1].data.users,keys:.[2].data.matched_keys}}",
     ],
@@ -188,3 +192,19 @@ FIRST_PAGE = page(*PUBLIC, total_key_count=3, returned_key_count=2, next_token="
 )
 def test_pages_of_users_with_equally_many_keys_are_joined(tmp_path, contents, count):
     assert len(plan_from(tmp_path, *contents).keys) == count
+
+
+def test_pages_that_jq_has_appended_to_the_first_are_complete(tmp_path):
+    joined = page(*PUBLIC, BLUE, total_key_count=3, returned_key_count=2, next_token="2")
+
+    assert len(plan_from(tmp_path, joined).keys) == 3
+
+
+def test_pages_that_jq_has_filtered_are_complete_only_if_all_are_there(tmp_path):
+    first = page(BLUE, total_key_count=5, returned_key_count=2, next_token="2")
+    second = page(total_key_count=5, returned_key_count=2, next_token="4")
+    last = page(key("last", owner="blue", reference=9), total_key_count=5, returned_key_count=1)
+
+    assert len(plan_from(tmp_path, first, second, last).keys) == 2
+    with pytest.raises(HsmError, match="A page of this list is missing"):
+        plan_from(tmp_path, [first, first, first, last])

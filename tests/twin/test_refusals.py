@@ -39,6 +39,8 @@ WITH_TIMES = "".join(f"2026-03-04T10:00:00Z {line}\n" for line in WHOLE.splitlin
         ([f"{WHOLE}\n$ aws cloudhsmv2 describe-clusters\n{yaml.safe_dump(CLUSTERS)}"], "Clusters:", "YAML"),
         ([repr(CLUSTERS)], "{'Clusters'", "Python prints"),
         (["Number of users found:2\n"], "Number", "client SDK 3"),
+        ([f"{WHOLE}\nhsm2m.medium FIPS 2\n"], "hsm2m", "lack their names"),
+        ([f"{WHOLE}\ncluster-abcdefghijk,FIPS\n"], "cluster-", "lack their names"),
         (["FIPS\n"], "FIPS", "lack their names"),
         (["alice\nbob\n"], "alice", "jq has cut it down too far"),
         (["\nAn error occurred (AccessDeniedException) when calling"], "An error", "failed.*AccessDeniedException"),
@@ -114,6 +116,7 @@ def test_init_refuses_a_file_before_it_asks_for_passwords(tmp_path, name, messag
         ("cluster.txt", b"Clusters:\n- Mode: FIPS\n", "YAML"),
         ("keys.txt", b'{"label": "schl\xfcssel"}', "save it as UTF-8"),
         ("cluster.json", b"see the wiki\n", "no JSON object"),
+        ("compose.yaml", b"services:\n", "Leave the file out if it is for something else"),
     ],
 )
 def test_a_folder_s_file_that_was_meant_as_an_output_is_not_skipped(tmp_path, name, content, message):
