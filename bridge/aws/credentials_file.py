@@ -14,7 +14,7 @@ from botocore.configloader import load_config
 from botocore.exceptions import BotoCoreError
 
 from bridge.aws.errors import AwsError
-from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities, twin_place
+from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities, region_variable, twin_place
 from bridge.aws.resource_database import Place, Records
 from bridge.aws.service_models import is_region
 from bridge.store.errors import translate_errors
@@ -96,21 +96,14 @@ class Profiles:
 def first_place(records: Records) -> Place:
     """Return the account of the first user, and the region that clients use unless they name one.
 
-    A twin's region replaces that of the user's configuration. Variables override both, as they do in the clients.
+    A twin's region replaces that of the user's variables and configuration, because its keys and cluster are there.
     """
-    place = twin_place(records)
-    if place is None:
-        return Place(FIRST_ACCOUNT, usual_region())
-    return place._replace(region=usual_region()) if _region_variable() else place
-
-
-def _region_variable() -> str | None:
-    return os.environ.get("AWS_REGION") or os.environ.get("AWS_DEFAULT_REGION")
+    return twin_place(records) or Place(FIRST_ACCOUNT, usual_region())
 
 
 def usual_region() -> str:
     """Return the region that the user's own variables and configuration select."""
-    region = _region_variable()
+    region = region_variable()
     config = os.environ.get("AWS_CONFIG_FILE") or "~/.aws/config"
     try:
         region = region or load_config(config)["profiles"]["default"]["region"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import os
 import re
 import secrets
 import time
@@ -40,6 +41,11 @@ def twin_place(records: Records) -> Place | None:
     """Return the account and region that a twin's KMS keys have made the first ones; None if none has."""
     record = records.get(*_FIRST_PLACE)
     return None if record is None else Place(record["account"], record["region"])
+
+
+def region_variable() -> str | None:
+    """Return the region of the environment, which AWS's clients prefer to that of a profile."""
+    return os.environ.get("AWS_REGION") or os.environ.get("AWS_DEFAULT_REGION")
 
 
 def set_first_place(records: Records, place: Place) -> None:

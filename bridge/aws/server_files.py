@@ -59,9 +59,16 @@ def read_server_info(folder: Path, command: str = "aws", timeout: float = 0) -> 
         time.sleep(_POLL_SECONDS)
 
     message = f"No server runs in {folder}: `hsmbridge {command}` starts one."
-    if command == "aws" and not os.environ.get("HSMBRIDGE_CONTAINER"):
-        message += " If yours is in a container, run this there, with `docker exec CONTAINER` in front."
+    if command == "aws":
+        message += container_hint()
     raise HsmError(ReturnCode.FUNCTION_FAILED, message)
+
+
+def container_hint() -> str:
+    """Return a sentence to append to a message about a missing server; empty inside the container."""
+    if os.environ.get("HSMBRIDGE_CONTAINER"):
+        return ""
+    return " If yours is in a container, run this there, with `docker exec CONTAINER` in front."
 
 
 @cache  # once for each command

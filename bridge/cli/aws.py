@@ -15,8 +15,9 @@ from click.core import ParameterSource
 
 from bridge.aws.addition_reporting import ANY_PRINCIPAL, allows_any_principal
 from bridge.aws.clock import Clock
+from bridge.aws.identities import region_variable, twin_place
 from bridge.aws.published_address import published_address, published_url
-from bridge.aws.server_files import ServerInfo, aws_folder, read_server_info
+from bridge.aws.server_files import ServerInfo, aws_folder, container_hint, read_server_info
 from bridge.aws.service_names import SERVICES
 from bridge.cli.aws_control import control
 from bridge.cli.aws_identities import aws_records, identities
@@ -223,12 +224,28 @@ def _print_variables(info: ServerInfo, services: Sequence[str], *, logged: bool 
     # Programs may still find the pod's web identity, and only an access key overrides it.
     with_key = WEB_IDENTITY in os.environ and not logged
     click.echo("\n".join(for_this_machine(info, services, with_key=with_key)))
+    _warn_of_other_region()
     if sys.stderr.isatty():  # keep the link out of logs
         click.echo(f"The console is at {_new_link(info)}", err=True)
     if with_key:
         click.echo(
             "hsmbridge: The variables include the access key, to override the web identity of this "
             "environment. Use AWS's other services in another terminal.",
+            err=True,
+        )
+
+
+def _warn_of_other_region() -> None:
+    region = region_variable()
+    if not region:
+        return
+
+    with aws_records() as records:
+        twin = twin_place(records)
+    if twin and twin.region != region:
+        click.echo(
+            f"hsmbridge: The twin is in {twin.region}, but your variables select {printable(region)}. "
+            "Run `unset AWS_REGION AWS_DEFAULT_REGION`.",
             err=True,
         )
 
@@ -284,7 +301,7 @@ def _wait_for_server(seconds: float) -> ServerInfo:
     if seconds > _SILENT_SECONDS:
         with suppress(HsmError):
             return read_server_info(folder, timeout=_SILENT_SECONDS)
-        click.echo(f"hsmbridge: Waiting for the server of {printable(folder)} to start.", err=True)
+        click.echo(f"hsmbridge: Waiting for the server of {printable(folder)} to start.{container_hint()}", err=True)
         seconds -= _SILENT_SECONDS
     return read_server_info(folder, timeout=seconds)
 

@@ -13,6 +13,9 @@ from bridge.twin.differences import Differences
 from bridge.twin.key_files import GivenKey
 from bridge.twin.nodes import Node
 
+SERVICE_ALIAS = "alias/aws/"
+"""Begins the alias of an AWS managed key; the name of its service follows."""
+
 _IDENTIFIER = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
 _ARN = re.compile(r"arn:aws[a-z-]*:kms:(?P<region>[a-z0-9-]+):(?P<account>[0-9]{12}):(?:key|alias)/(?P<name>.+)")
 _ALIAS = re.compile(r"alias/[a-zA-Z0-9/_-]{1,250}")
@@ -114,10 +117,17 @@ def planned_kms_keys(
         for arn in _related(node):
             keys.setdefault(arn, replace(key, arn=arn, is_only_related=True))
 
-    for arn, names in _aliases_by_key(aliases, differences).items():
+    places = {(arn.account, arn.region) for arn, key in keys.items() if not key.is_only_related}
+    for arn, names in _aliases_by_key(aliases, places, differences).items():
         if arn not in keys:
             differences.add("KMS keys are symmetric if no output of `describe-key` has them", names[0])
         keys[arn] = replace(keys.get(arn, KmsKey(arn)), aliases=tuple(names))
+
+    for node in described:
+        key = keys[_arn_of(node)]
+        if node.get("KeyManager") == "AWS" and not any(name.startswith(SERVICE_ALIAS) for name in key.aliases):
+            difference = "AWS managed keys are customer managed if no output of `list-aliases` has them"
+            differences.add(difference, key.arn.identifier)
 
     return _with_files(_with_one_primary(list(keys.values())), given)
 
@@ -150,15 +160,15 @@ def _parse_arn(node: Node, field: str, command: str) -> re.Match[str]:
     return arn
 
 
-def _key_arn(node: Node, arn: re.Match[str], identifier: str) -> KeyArn:
+def _key_arn(node: Node, account: str, region: str, identifier: str) -> KeyArn:
     if not _IDENTIFIER.fullmatch(identifier):
         raise node.error_at(f"{identifier!r} is not the identifier of a KMS key, which is a UUID, or begins with mrk-.")
-    return KeyArn(arn["account"], arn["region"], identifier)
+    return KeyArn(account, region, identifier)
 
 
 def _arn_of(node: Node) -> KeyArn:
     arn = _parse_arn(node, "Arn", "describe-key")
-    return _key_arn(node, arn, arn["name"])
+    return _key_arn(node, arn["account"], arn["region"], arn["name"])
 
 
 def _related(node: Node) -> list[KeyArn]:
@@ -217,20 +227,22 @@ def _implied_usage(node: Node, spec: str, differences: Differences) -> str:
     return "SIGN_VERIFY"
 
 
-def _aliases_by_key(aliases: Sequence[Node], differences: Differences) -> dict[KeyArn, list[str]]:
+def _aliases_by_key(
+    aliases: Sequence[Node], places: set[tuple[str, str]], differences: Differences
+) -> dict[KeyArn, list[str]]:
     """Group aliases by their keys. AWS lists those of its services even before they have a key."""
     targets: dict[tuple[str, str, str], KeyArn] = {}
     for node in aliases:
         differences.add_unknown(node, _ALIAS_FIELDS)
         name = node.text("AliasName")
-        if name.startswith("alias/aws/") and not node.text("TargetKeyId"):
+        if name.startswith(SERVICE_ALIAS) and not node.text("TargetKeyId"):
             continue
 
-        arn = _parse_arn(node, "AliasArn", "list-aliases")
+        account, region = _place_of_alias(node, places, differences)
         if not _ALIAS.fullmatch(name):
             raise node.error_at(f"{name!r} is not an alias: alias/, then letters, digits and /_-.", "AliasName")
         if node.text("TargetKeyId"):
-            targets[arn["account"], arn["region"], name] = _key_arn(node, arn, node["TargetKeyId"])
+            targets[account, region, name] = _key_arn(node, account, region, node["TargetKeyId"])
         else:
             differences.add("aliases without a 'TargetKeyId' are left out", name)
 
@@ -238,6 +250,17 @@ def _aliases_by_key(aliases: Sequence[Node], differences: Differences) -> dict[K
     for (_, _, name), target in targets.items():
         names[target].append(name)
     return names
+
+
+def _place_of_alias(node: Node, places: set[tuple[str, str]], differences: Differences) -> tuple[str, str]:
+    """Return an alias's account and region. ``places`` are those of the described keys."""
+    if not node.text("AliasArn") and len(places) == 1:
+        difference = "aliases without an 'AliasArn' are in the account and region of the KMS keys"
+        differences.add(difference, node.text("AliasName"))
+        return next(iter(places))
+
+    arn = _parse_arn(node, "AliasArn", "list-aliases")
+    return arn["account"], arn["region"]
 
 
 def _with_one_primary(keys: Sequence[KmsKey]) -> list[KmsKey]:

@@ -188,9 +188,9 @@ def test_a_key_file_of_another_spec_is_refused_and_leaves_nothing(tmp_path, comm
 
 
 @contextmanager
-def served(home: Path, *options):
+def served(home: Path, *options, region: str = ""):
     """Yield a client of KMS with the variables that `hsmbridge aws login` prints."""
-    environment = ENVIRONMENT | {"AWS_REGION": "", "AWS_DEFAULT_REGION": ""}
+    environment = ENVIRONMENT | {"AWS_REGION": region, "AWS_DEFAULT_REGION": ""}
     try:
         started = process(home, environment, "aws", *options)
         assert started.returncode == 0, started.stderr
@@ -213,6 +213,19 @@ def test_the_first_user_of_a_container_finds_the_keys(tmp_path):
     save_files(folder, described(str(uuid.uuid4())))
     with pytest.raises(HsmError, match="was created with --twin of content"):
         make_ready(tmp_path / "home", [str(folder)])
+
+
+def test_a_region_from_an_earlier_login_does_not_hide_the_keys(tmp_path):
+    (file,) = save_files(tmp_path, list(PRODUCTION))
+
+    with served(tmp_path / "home", "--ready", "--twin", file, region="us-east-1") as kms:
+        found = kms.describe_key(KeyId="alias/data")["KeyMetadata"]
+        elsewhere = process(tmp_path / "home", {"AWS_REGION": "us-east-1"}, "aws")
+        there = process(tmp_path / "home", {"AWS_REGION": REGION}, "aws")
+
+    assert found["Arn"] == arn(f"key/{DATA}")
+    assert f"The twin is in {REGION}, but your variables select us-east-1." in elsewhere.stderr
+    assert there.stderr == ""
 
 
 def test_the_server_of_a_home_from_init_has_the_keys(tmp_path):
@@ -252,6 +265,8 @@ def test_a_spec_that_hsmbridge_lacks_is_left_out(tmp_path):
         (described(DATA, Origin="AWS_CLOUDHSM", CustomKeyStoreId="cks-1"), "outside any custom key store"),
         (described(DATA, KeyState="Unavailable"), "in the state Unavailable are Disabled"),
         (described(DATA, Origin="EXTERNAL", ValidTo=1.8e9), "does not expire"),
+        (described(DATA, KeyManager="AWS"), "customer managed if no output of `list-aliases` has them"),
+        ([described(DATA), {"AliasName": "alias/a", "TargetKeyId": DATA}], "region of the KMS keys: 'alias/a'"),
         (described(DATA, FieldOfNextYear=1), "left out: 'FieldOfNextYear'"),
         ([described(DATA), aliases(data=DATA) | {"NextToken": "x"}], "later pages are missing"),
     ],

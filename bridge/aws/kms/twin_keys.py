@@ -24,12 +24,10 @@ from bridge.engine import Attribute
 from bridge.engine.key_material import Key, describe
 from bridge.engine.mechanisms import mechanism
 from bridge.twin.differences import Differences
-from bridge.twin.kms import KmsKey, main_place
+from bridge.twin.kms import SERVICE_ALIAS, KmsKey, main_place
 from bridge.twin.material import kind_name
 from bridge.twin.summary import log_line
 from bridge.twin.values import new_value
-
-_SERVICE_ALIAS = "alias/aws/"
 
 
 def require_fitting_files(keys: Sequence[KmsKey]) -> None:
@@ -183,9 +181,9 @@ def _record(records: Records, now: float, key: KmsKey, differences: Differences)
     if key.state == "PendingDeletion":
         record["DeletionDate"] = now + DEFAULT_DELETION_DAYS * DAY
     for name in aliases:
-        if name.startswith(_SERVICE_ALIAS):
+        if name.startswith(SERVICE_ALIAS):
             record["KeyManager"] = "AWS"
-            record["_policy"] = service_policy(place, name.removeprefix(_SERVICE_ALIAS))
+            record["_policy"] = service_policy(place, name.removeprefix(SERVICE_ALIAS))
             record["_rotation"] = new_rotation(now)
     return record
 
