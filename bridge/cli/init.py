@@ -62,12 +62,14 @@ def init(**options: Any) -> None:
     click.echo(f"{headline}, with the admin 'admin' and the crypto user {created.user.lower()!r}.")
     _show_twin(created)
     first_key = FIRST_KEY + (_PASSWORD_OPTIONS if os.environ.get(_KEYSTORE_PASSWORD) else "")
+    # A twin has keys already, perhaps with the alias of the first one.
+    steps = ["hsmbridge keys"] if created.plan.keys else [first_key, "hsmbridge keys"]
     if created.login is None:
         click.echo("Keep the passwords: without them its keys are lost.")
-        _show_next(sealed, *export_home, first_key, "hsmbridge keys")
+        _show_next(sealed, *export_home, *steps)
         return
     click.echo(f"The login is in {printable(created.login)}, which only you can read; use it in any new terminal.")
-    _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", first_key)
+    _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", steps[0])
 
 
 def _show_twin(created: NewHome) -> None:

@@ -31,6 +31,7 @@ from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3
 
+_OF_CONTAINER = "For a container, run `docker exec CONTAINER hsmbridge report --check`."
 _REPORT = "HSMBRIDGE_REPORT"
 
 _PASSING = {"fails": ("passes", "may-fail"), "may-fail": ("passes",)}
@@ -157,7 +158,11 @@ def _home_uses(*, clear: bool) -> Counter[Use]:
         record_older_daemons(folders_of(home))
         for folder in folders_of(home) if clear else ():
             clear_uses(folder)
-    return collect(home)
+
+    uses = collect(home)
+    if setting(ENDPOINT) and not uses and not clear:
+        click.echo(f"hsmbridge: This is the report of {printable(home)}. {_OF_CONTAINER}", err=True)
+    return uses
 
 
 def _reported_home() -> Path:
@@ -170,7 +175,8 @@ def _reported_home() -> Path:
         home = hsm_home()
 
     with translate_errors(home):
-        if clusters_in(home) or (home / SERVICE).is_dir():
+        # A command that has looked for a server in vain leaves the server's folder empty.
+        if clusters_in(home) or any((home / SERVICE).glob("*")):
             return home
         if not has_hsm(home):
             raise _nothing_to_report(home)
@@ -188,8 +194,7 @@ def _nothing_to_report(home: Path) -> HsmError:
             f"For tests with temporary HSMs, set {_REPORT}=FILE for them, and run `hsmbridge report --check FILE`."
         )
 
-    of_container = "For a container, run `docker exec CONTAINER hsmbridge report --check`."
-    remedies = [of_container, of_tests] if setting(ENDPOINT) else [of_tests, of_container]
+    remedies = [_OF_CONTAINER, of_tests] if setting(ENDPOINT) else [of_tests, _OF_CONTAINER]
     return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"There is no HSM in {home}, and so no report. {' '.join(remedies)}")
 
 

@@ -122,3 +122,19 @@ def test_command_for_the_server_belongs_into_the_container(tmp_path, command):
     result = run(tmp_path, {"HSMBRIDGE_ENDPOINT": "localhost:2223"}, "aws", *command.split())
 
     assert "run this there, with `docker exec CONTAINER` in front." in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("command", "variables"),
+    [
+        ("login --timeout 0", {}),
+        ("--status", {}),
+        ("fault kms encrypt ThrottlingException", {"HSMBRIDGE_ENDPOINT": "localhost:2223"}),
+    ],
+)
+def test_forgotten_docker_exec_does_not_change_the_remedy_of_report(tmp_path, command, variables):
+    run(tmp_path, variables, "aws", *command.split())
+
+    result = run(tmp_path, variables, "report", "--check")
+
+    assert "docker exec CONTAINER hsmbridge report --check" in result.stderr

@@ -232,3 +232,12 @@ def test_long_work_without_a_terminal_is_logged(tmp_path, monkeypatch, caplog):
         create(tmp_path / "home", plan_from(tmp_path, page(key("a"), key("b"))), **QUICK)
 
     assert caplog.messages == ["hsmbridge twin: Making keys: 1 of 2.", "hsmbridge twin: Making keys: 2 of 2."]
+
+
+def test_the_next_step_lists_a_twin_s_keys_instead_of_making_one(tmp_path):
+    (file,) = save_files(tmp_path, page(key("signer", owner="app")))
+
+    made = run(tmp_path / "home", ENVIRONMENT, "init", "--twin", file)
+
+    assert made.stdout.endswith("  hsmbridge keys\n")
+    assert "-genkeypair" not in made.stdout
