@@ -78,7 +78,8 @@ def _show_twin(created: NewHome) -> None:
         return
 
     if plan.users or plan.keys:
-        kind = "keys" if any(each.file for each in plan.keys) else "new keys"
+        noun = "key" if len(plan.keys) == 1 else "keys"
+        kind = noun if any(each.file for each in plan.keys) else f"new {noun}"
         click.echo(f"It is a twin with {len(plan.keys):,} {kind}. All users of a role have the same password.")
     else:
         click.echo("It is a twin, whose files have no users and keys for the cluster.")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -38,6 +39,7 @@ class Outputs:
     Attributes:
         cluster_lists: each answer of ``describe-clusters``, also one without a cluster.
         pages: each answer of ``key list``. A key that stands alone has a page of its own.
+        holders: the user into whose entry jq has put a key, by the ``id`` of the key's entry.
         key_files: the files with keys or certificates, which are not read yet.
         failures: the messages of commands that have failed.
         others: the outputs of commands that a twin has no use for.
@@ -48,6 +50,7 @@ class Outputs:
     cluster_lists: list[Node] = field(default_factory=list)
     users: list[Node] = field(default_factory=list)
     pages: list[Node] = field(default_factory=list)
+    holders: dict[int, Node] = field(default_factory=dict)
     kms_keys: list[Node] = field(default_factory=list)
     aliases: list[Node] = field(default_factory=list)
     key_files: list[Path] = field(default_factory=list)
@@ -158,12 +161,29 @@ class Collector:
     def _take_out_keys(self, entry: Node) -> Node:
         """Add the keys that jq has put into the entry of a user or a cluster, and return the entry without them."""
         rest = Node(entry.start)
+        first_page = len(self.outputs.pages)
         for name, value in entry.items():
             if _has_keys(value):
                 self.add(value)
             else:
                 rest[name] = value
+
+        if "username" in rest:
+            for page in self.outputs.pages[first_page:]:
+                self.outputs.holders.update((id(key), rest) for key in page["matched_keys"])
         return rest
+
+
+def give_owners(keys: Iterable[Node], outputs: Outputs, differences: Differences) -> None:
+    """Give keys without 'key-info' to the users in whose entries they stood.
+
+    Remove repeated keys first: afterwards, one key in the entries of two users would look like two.
+    """
+    for key in keys:
+        user = outputs.holders.get(id(key))
+        if user is not None and key.get("key-info") is None:
+            key["key-info"] = _wrapped(key, "key-owners", [user])
+            differences.add("keys without 'key-info' belong to the first user under whom they stand", user["username"])
 
 
 def _has_keys(value: object) -> bool:

@@ -28,12 +28,12 @@ def with_pairs(keys: Sequence[PlannedKey], differences: Differences) -> list[Pla
     joined = {pair: pair for pair in publics if pair in privates}
     alone = {pair: each for pair, each in (privates | publics).items() if pair not in joined}
 
-    for clue in (_check_value, _identifier, _name):
-        for private, public in list(_matches(alone.values(), clue)):
+    for clues in _CLUES:
+        for private, public in list(_matches(alone.values(), clues)):
             joined[public.pair] = private.pair
             del alone[private.pair]
             del alone[public.pair]
-            if clue is not _check_value:
+            if _check_value not in clues:
                 differences.add(f"keys form pairs by their IDs or labels, because {_NO_MARKS}", private.key.label)
     _note_possible_pairs(list(alone.values()), differences)
 
@@ -50,9 +50,26 @@ def _identifier(half: PlannedKey) -> object:
     return (half.key.owner, identifier) if identifier else None
 
 
+def _label(half: PlannedKey) -> object:
+    label = half.key.label
+    return (half.key.owner, label) if label else None
+
+
 def _name(half: PlannedKey) -> object:
+    """Return the owner, and the label without words such as "public"."""
     label = half.key.label
     return (half.key.owner, _NAME_OF_A_HALF.sub("", label)) if label else None
+
+
+_CLUES: Sequence[Sequence[_Clue]] = (
+    (_check_value,),
+    (_identifier, _label),
+    (_identifier, _name),
+    (_label,),
+    (_name,),
+    (_identifier,),
+)
+"""What must agree in each round, the surest first. Programs often give all their keys one ID."""
 
 
 def _kind(half: PlannedKey) -> object:
@@ -60,11 +77,12 @@ def _kind(half: PlannedKey) -> object:
     return half.key.key_type, size_name(attributes), public_exponent(attributes)
 
 
-def _matches(halves: Iterable[PlannedKey], clue: _Clue) -> Iterator[tuple[PlannedKey, PlannedKey]]:
+def _matches(halves: Iterable[PlannedKey], clues: Sequence[_Clue]) -> Iterator[tuple[PlannedKey, PlannedKey]]:
     """Yield the private and public keys with equal clues. Several pairs with one clue match in their order."""
     groups = defaultdict[object, list[PlannedKey]](list)
     for half in halves:
-        if (shared := clue(half)) is not None:
+        shared = tuple(clue(half) for clue in clues)
+        if None not in shared:
             groups[shared, _kind(half)].append(half)
 
     for group in groups.values():

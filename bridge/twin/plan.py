@@ -24,7 +24,7 @@ from bridge.twin.key_files import given_keys
 from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys
 from bridge.twin.kms import KmsKey, planned_kms_keys
 from bridge.twin.material import entries_for, with_material, without_listed
-from bridge.twin.outputs import Outputs
+from bridge.twin.outputs import Outputs, give_owners
 from bridge.twin.pages import listed_keys
 from bridge.twin.pairs import with_pairs
 from bridge.twin.users import planned_users
@@ -111,6 +111,7 @@ def _keys(outputs: Outputs, differences: Differences) -> tuple[list[PlannedKey],
     """
     given = given_keys(outputs.key_files, differences)
     entries = listed_keys(outputs.pages, differences)
+    give_owners(entries, outputs, differences)
     listed = with_pairs(planned_keys(entries, differences), differences)
     kms_keys = planned_kms_keys(outputs.kms_keys, outputs.aliases, without_listed(listed, given), differences)
 

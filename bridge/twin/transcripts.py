@@ -48,6 +48,7 @@ _WITHOUT_NAMES = "These values of a cluster lack their names: run the command ag
 _AS_JSON = "run the command again with `--output json`"
 _OTHER_FORMATS = (
     (re.compile(rf"(?:- )?(?:{_NAMES}|Cluster|ClusterId|Mode|BackupPolicy):(?:\s|$)"), f"This is YAML: {_AS_JSON}."),
+    (re.compile(rf"(?:(?:- )+|(?:- )*\w+: )(?:{_TYPE_OR_MODE.pattern})$"), f"This is YAML: {_AS_JSON}."),
     (re.compile(r"(?:CLUSTERS|HSMS|KEYMETADATA|ALIASES)\s"), f"This is the AWS CLI's text format: {_AS_JSON}."),
     (re.compile(rf'(?:\S*\t)*"?(?:{_TYPE_OR_MODE.pattern})"?(?:\t|$)'), _WITHOUT_NAMES),
     (re.compile(rf'(?=(?:"?(?:{_CLUSTER_VALUE})[\s",;/]*+)++$).*(?:\.medium|FIPS)'), _WITHOUT_NAMES),

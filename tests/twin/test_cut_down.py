@@ -119,3 +119,22 @@ def test_parts_of_one_cluster_complete_each_other(tmp_path, order):
 
     assert plan.production == clean.production
     assert plan.notes == ()
+
+
+def test_keys_in_the_entry_of_a_user_are_that_user_s_unless_they_name_an_owner(tmp_path):
+    of_bob = {"username": "bob", "keys": [key("a")["attributes"]]}
+    of_eve = {"username": "eve", "keys": [key("b"), key("shared", owner="bob")]}
+
+    plan = plan_from(tmp_path, [of_bob, of_eve])
+
+    assert {each.key.label: each.key.owner for each in plan.keys} == {"a": "bob", "b": "eve", "shared": "bob"}
+
+
+def test_key_in_the_entries_of_two_users_is_one(tmp_path):
+    public = key("public", PUBLIC_EC, check_value="0x0a0b0c")
+    users = [{"username": name, "role": "crypto-user", "keys": [public]} for name in ("bob", "eve")]
+
+    plan = plan_from(tmp_path, users)
+
+    assert [each.key.owner for each in plan.keys] == ["bob"]
+    assert "belong to the first user under whom they stand: 'bob'" in plan.notes[0]

@@ -69,3 +69,13 @@ def test_halves_that_nothing_joins_are_named(tmp_path):
 
     assert plan.keys[0].pair != plan.keys[1].pair
     assert plan.notes == (f"In the twin, keys form no pair, {WHY}: 'signer', 'verifier'.",)
+
+
+@pytest.mark.parametrize(("other", "more"), [("old", {"id": "0x01"}), ("private-api", {})])
+def test_equal_label_counts_more_than_an_equal_id_or_a_similar_label(tmp_path, other, more):
+    halves = [(other, PRIVATE_EC), ("public-api", PRIVATE_EC), ("public-api", PUBLIC_EC)]
+
+    alone, private, public = plan_from(tmp_path, page(*(key(*half, **more) for half in halves))).keys
+
+    assert public.pair == private.pair
+    assert public.pair != alone.pair

@@ -37,6 +37,8 @@ WITH_TIMES = "".join(f"2026-03-04T10:00:00Z {line}\n" for line in WHOLE.splitlin
         ([yaml.safe_dump([CLUSTERS])], "- Clusters:", "YAML"),
         ([yaml.safe_dump(page(key("a")))], "matched_keys:", "YAML"),
         ([f"{WHOLE}\n$ aws cloudhsmv2 describe-clusters\n{yaml.safe_dump(CLUSTERS)}"], "Clusters:", "YAML"),
+        ([f"{WHOLE}\nmode: FIPS\n"], "mode:", "YAML"),
+        ([f"{WHOLE}\n- - hsm2m.medium\n  - FIPS\n"], "- - hsm2m", "YAML"),
         ([repr(CLUSTERS)], "{'Clusters'", "Python prints"),
         (["Number of users found:2\n"], "Number", "client SDK 3"),
         ([f"{WHOLE}\nhsm2m.medium FIPS 2\n"], "hsm2m", "lack their names"),
