@@ -261,7 +261,7 @@ def _show_status(context: click.Context, folder: Path) -> None:
     from bridge.aws.faults import Faults
 
     if not home_lock.is_served(folder):
-        click.echo("No server runs: `hsmbridge aws` starts one.")
+        click.echo(f"No server runs: `hsmbridge aws` starts one.{container_hint()}")
         context.exit(NOT_RUNNING)
     info = read_server_info(folder)
     click.echo(f"AWS's interfaces are at {info['url']} (pid {info['pid']}), since {info['started']}.")

@@ -8,7 +8,7 @@ from typing import Any
 import click
 
 from bridge.cli.help import environment
-from bridge.cli.hsm_selection import hsm_home, hsm_options
+from bridge.cli.hsm_selection import hsm_home, hsm_options, warn_of_other_endpoint
 from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.login_sessions import open_cluster
 from bridge.cli.option_helpers import Decorator
@@ -52,6 +52,7 @@ def fault(**options: Any) -> dict[str, object]:
       hsmbridge fault --clear
     """
     arguments = _fault_arguments(**options)
+    warn_of_other_endpoint("fault OPTIONS")
     with open_cluster(hsm_home()) as cluster:
         if options["clear"] or arguments.keys() - {"hsm"}:
             order(cluster, **arguments)

@@ -17,6 +17,7 @@ import click
 from bridge.cli.help import environment
 from bridge.cli.option_helpers import Decorator, options
 from bridge.client.tree import Component
+from bridge.quoting import printable
 from bridge.text import absolute_path, path_setting, setting
 
 HOME = "HSMBRIDGE_HOME"
@@ -198,4 +199,27 @@ def require_local_hsm() -> None:
         raise click.UsageError(
             f"{click.get_current_context().info_name} works with HSMs in a folder on this machine, and not through the "
             f"daemon that {ENDPOINT} names: give --home or --cluster-id."
+        )
+
+
+def warn_of_other_endpoint(command: str) -> None:
+    """Warn that a command works on the local home, although the variables send programs to another HSM."""
+    from bridge.server.home_lock import is_served
+    from bridge.store import default_home
+    from bridge.store.errors import translate_errors
+    from bridge.store.home_layout import SERVICE
+
+    endpoint = setting(ENDPOINT)
+    if not endpoint or endpoint.startswith("unix:") or has_home_option() or named_cluster():
+        return
+
+    # `aws login` sets the variable for this home's own server too.
+    home = default_home()
+    with translate_errors(home):
+        has_server = is_served(home / SERVICE)
+    if not has_server:
+        click.echo(
+            f"hsmbridge: This command works on {printable(home)}, whatever {ENDPOINT} names. "
+            f"For a container, run `docker exec CONTAINER hsmbridge {command}`.",
+            err=True,
         )

@@ -9,7 +9,14 @@ from pathlib import Path
 import click
 
 from bridge.cli.help import environment
-from bridge.cli.hsm_selection import ENDPOINT, hsm_home, hsm_options, named_cluster
+from bridge.cli.hsm_selection import (
+    ENDPOINT,
+    has_home_option,
+    hsm_home,
+    hsm_options,
+    named_cluster,
+    warn_of_other_endpoint,
+)
 from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.engine.additions.table import DOORS
 from bridge.engine.errors import HsmError, ReturnCode
@@ -26,7 +33,7 @@ from bridge.store import default_home, require_home
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import CLUSTERS, SERVICE, clusters_in, has_hsm
 from bridge.store.retired_uses import retired_clusters
-from bridge.store.use_counts import clear_uses
+from bridge.store.use_counts import clear_uses, has_room_for_uses
 from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3
@@ -158,11 +165,28 @@ def _home_uses(*, clear: bool) -> Counter[Use]:
         record_older_daemons(folders_of(home))
         for folder in folders_of(home) if clear else ():
             clear_uses(folder)
+        is_recording = not home.is_dir() or has_room_for_uses(home)
 
-    uses = collect(home)
-    if setting(ENDPOINT) and not uses and not clear:
-        click.echo(f"hsmbridge: This is the report of {printable(home)}. {_OF_CONTAINER}", err=True)
-    return uses
+    command = "report --clear" if clear else "report --check"
+    warn_of_other_endpoint(command)
+    _warn_of_report_file(home, command)
+    if not is_recording:
+        click.echo(
+            f"hsmbridge: The disk of {printable(home)} is nearly full, so the report may lack uses. "
+            "Make room, and run the tests again.",
+            err=True,
+        )
+    return collect(home)
+
+
+def _warn_of_report_file(home: Path, command: str) -> None:
+    file = path_setting(_REPORT)
+    if file and not has_home_option() and not named_cluster():
+        click.echo(
+            f"hsmbridge: This is the report of {printable(home)}. "
+            f"For the tests that wrote {_REPORT}, run `hsmbridge {command} {for_shell(file)}`.",
+            err=True,
+        )
 
 
 def _reported_home() -> Path:

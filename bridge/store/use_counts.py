@@ -204,6 +204,11 @@ def take_uses(home: Path) -> Counter[Use]:
     return found
 
 
+def has_room_for_uses(home: Path) -> bool:
+    """Return whether a home's disk has room for the counters of another process. Raises OSError."""
+    return has_spare_room(home, _SIZE)
+
+
 def clear_uses(home: Path) -> None:
     """Set all counts to zero, as :func:`take_uses` does."""
     take_uses(home)

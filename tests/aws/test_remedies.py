@@ -138,3 +138,25 @@ def test_forgotten_docker_exec_does_not_change_the_remedy_of_report(tmp_path, co
     result = run(tmp_path, variables, "report", "--check")
 
     assert "docker exec CONTAINER hsmbridge report --check" in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("command", "variables", "remedy"),
+    [
+        ("report --check", {"HSMBRIDGE_ENDPOINT": "localhost:2223"}, "docker exec CONTAINER hsmbridge report --check"),
+        ("report --clear", {"HSMBRIDGE_ENDPOINT": "localhost:2223"}, "docker exec CONTAINER hsmbridge report --clear"),
+        ("fault --busy", {"HSMBRIDGE_ENDPOINT": "localhost:2223"}, "docker exec CONTAINER hsmbridge fault"),
+        ("report --check", {"HSMBRIDGE_REPORT": "/r/hsm.json"}, "hsmbridge report --check /r/hsm.json"),
+    ],
+)
+def test_local_hsm_does_not_silently_stand_in_for_that_of_the_tests(tmp_path, command, variables, remedy):
+    login = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_USER": "alice", "HSM_PASSWORD": "a-password"}
+    run(tmp_path, login, "init")
+    used = run(tmp_path, login, "key", "generate-symmetric", "aes", "--label=data", "--key-length-bytes=32")
+    assert used.exit_code == 0
+
+    by_default = run(tmp_path, variables, *command.split())
+    chosen = run(tmp_path, variables, *command.split(), "--home", tmp_path)
+
+    assert remedy in by_default.stderr
+    assert chosen.stderr == ""
