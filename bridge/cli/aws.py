@@ -35,6 +35,7 @@ from bridge.server import home_lock, stop_and_wait
 from bridge.spellings import member_of
 from bridge.store import default_home
 from bridge.store.home_layout import SERVICE
+from bridge.store.private_files import tentative_folders
 from bridge.store.unseen_changes import let_time_pass
 from bridge.store.use_counts import Uses
 from bridge.text import absolute_path, strip_bom_and_newline
@@ -181,20 +182,16 @@ def aws(
 
 def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:
     """Create the first cluster, unless a server runs. An error leaves no new folder behind."""
-    new = [each for each in (home / SERVICE, home) if not each.exists()]
-    if home_lock.is_served(folder := aws_folder(home)):
-        return
-    try:
+    with tentative_folders(home / SERVICE):
+        folder = aws_folder(home)
+        if home_lock.is_served(folder):
+            return
+
         # Other commands wait for this lock. Take it before the import, which takes longer than their start.
         with InterProcessLock(folder):
             from bridge.cli.first_cluster import make_ready
 
             make_ready(home, strict=as_aws is not Strictness.OFF, **shape)
-    except HsmError:
-        with suppress(OSError):
-            for each in new:
-                each.rmdir()
-        raise
 
 
 def _require_options(info: ServerInfo, wanted: Strictness, any_principal: bool) -> ServerInfo:

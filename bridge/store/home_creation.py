@@ -11,6 +11,7 @@ from pathlib import Path
 from types import MappingProxyType
 
 from bridge.engine.cluster_membership import HANDLES_PER_HSM, Membership
+from bridge.engine.errors import HsmError
 from bridge.engine.hsm import Hsm
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.storage_interface import Encoded, Masker
@@ -22,7 +23,7 @@ from bridge.store.home_opening import open_hsm, open_storage
 from bridge.store.logged_in_users import HomePresence
 from bridge.store.masked_object_format import MaskingKey
 from bridge.store.passphrase import KEY_BYTES
-from bridge.store.private_files import draft_folder, sync, write_new
+from bridge.store.private_files import draft_folder, sync, tentative_folders, write_new
 from bridge.store.record_encryption import Sealer
 from bridge.store.record_format import CLUSTER_NAME, SERIAL_NAME
 from bridge.store.rollback_detection import Ledger
@@ -120,13 +121,20 @@ def _new_home(
 def staged_home(home: Path) -> Iterator[Path]:
     """Yield a temporary path at which the block creates a home; move it to ``home`` unless the block raises."""
     require_no_home(home)
-    with translate_errors(home):
+    with translate_errors(home), tentative_folders(home):
         home = home.resolve()
         home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with draft_folder(home) as draft:
             # Not the draft itself, which is locked: a cluster locks its folder too.
-            yield draft / "home"
-            _move_home(draft / "home", home)
+            staged = draft / "home"
+            try:
+                yield staged
+            except HsmError as error:
+                if str(staged) not in error.message:
+                    raise
+                # The user has never seen the temporary path.
+                raise HsmError(error.code, error.message.replace(str(staged), str(home))) from None
+            _move_home(staged, home)
             draft.rmdir()
 
 

@@ -51,6 +51,19 @@ def make_folder(path: Path) -> None:
             folder.mkdir(mode=0o700, exist_ok=True)
 
 
+@contextmanager
+def tentative_folders(path: Path) -> Iterator[None]:
+    """If the block raises, remove a folder and its parents, as far as they are new and empty."""
+    new = [each for each in (path, *path.parents) if not os.path.lexists(each)]
+    try:
+        yield
+    except BaseException:
+        for folder in new:
+            with suppress(OSError):  # it is in use, or was never made
+                folder.rmdir()
+        raise
+
+
 def is_device(path: Path) -> bool:
     """Return whether a path is a device, a pipe or the like, which cannot be replaced."""
     return os.path.abspath(path).startswith(("/dev/std", "/dev/fd/", "/proc/")) or (

@@ -85,6 +85,17 @@ def test_home_that_does_not_fit_is_not_created(disk, home):
         assert list(disk.iterdir()) == []
 
 
+@pytest.mark.parametrize("disk", ["100k"], indirect=True)
+def test_twin_that_does_not_fit_names_its_home_and_leaves_nothing(disk, tmp_path):
+    (file := tmp_path / "users.json").write_text('{"username": "alice", "role": "crypto-user"}')
+    login = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_USER": "alice", "HSM_PASSWORD": "a-password"}
+
+    result = run(disk / "new/home", login, "init", "--twin", file)
+
+    assert f"The disk that holds the home {disk}/new/home is full" in result.stderr
+    assert list(disk.iterdir()) == []
+
+
 def test_wrong_passwords_are_counted_in_memory_while_the_disk_is_full(disk):
     hsm = open_home(new_home(disk / "home"))
     fill(disk)

@@ -143,3 +143,14 @@ def test_file_in_two_encodings_is_refused(tmp_path, encodings):
 
     with pytest.raises(HsmError, match="a part of it is in UTF-16 and a part is not"):
         plan_of([file])
+
+
+@pytest.mark.parametrize("command", [["init"], ["aws", "--ready"]])
+def test_a_refused_twin_leaves_no_parent_of_its_home(tmp_path, command):
+    (file,) = save_files(tmp_path, WHOLE[:-10])
+    (tmp_path / "mine").mkdir()
+
+    refused = run(tmp_path / "mine/new/home", {}, *command, "--twin", file)
+
+    assert file.name in refused.stderr
+    assert list((tmp_path / "mine").iterdir()) == []
