@@ -204,22 +204,27 @@ def require_local_hsm() -> None:
 
 def warn_of_other_endpoint(command: str) -> None:
     """Warn that a command works on the local home, although the variables send programs to another HSM."""
-    from bridge.server.home_lock import is_served
     from bridge.store import default_home
-    from bridge.store.errors import translate_errors
-    from bridge.store.home_layout import SERVICE
 
     endpoint = setting(ENDPOINT)
     if not endpoint or endpoint.startswith("unix:") or has_home_option() or named_cluster():
         return
 
-    # `aws login` sets the variable for this home's own server too.
     home = default_home()
-    with translate_errors(home):
-        has_server = is_served(home / SERVICE)
-    if not has_server:
+    if not _has_own_endpoint(home):
         click.echo(
             f"hsmbridge: This command works on {printable(home)}, whatever {ENDPOINT} names. "
             f"For a container, run `docker exec CONTAINER hsmbridge {command}`.",
             err=True,
         )
+
+
+def _has_own_endpoint(home: Path) -> bool:
+    """Return whether `hsmbridge aws` or `serve --listen` runs for a home, so that the variable may name that."""
+    from bridge.server.home_lock import is_served
+    from bridge.server.status import read_status
+    from bridge.store.errors import translate_errors
+    from bridge.store.home_layout import SERVICE
+
+    with translate_errors(home):
+        return is_served(home / SERVICE) or bool(read_status(home).facts.get("listen"))

@@ -6,7 +6,8 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from cli.command import clean_environment, run
+from cli.command import clean_environment, process, run
+from server.daemon import short_home
 
 from aws.container import Container
 from bridge.jvm import jar_path, jdk
@@ -160,3 +161,16 @@ def test_local_hsm_does_not_silently_stand_in_for_that_of_the_tests(tmp_path, co
 
     assert remedy in by_default.stderr
     assert chosen.stderr == ""
+
+
+@pytest.mark.parametrize(("option", "warns"), [("--listen=0", False), ("--on-demand", True)])
+def test_no_warning_if_the_endpoint_may_be_the_home_s_own_daemon(pristine_home, option, warns):
+    with short_home(pristine_home) as home:
+        run(home, {}, "certs", "create")
+        assert process(home, {}, "serve", option).returncode == 0
+        try:
+            result = run(home, {"HSMBRIDGE_ENDPOINT": "localhost:2223"}, "report")
+        finally:
+            process(home, {}, "serve", "--stop")
+
+    assert ("docker exec" in result.stderr) is warns
