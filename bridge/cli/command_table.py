@@ -54,10 +54,17 @@ VERBS = {
     "demo": ("demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
 }
 
-_OTHER_WORDS = {
+_SERVERS = ("aws", "serve")
+_SERVER_WORDS = {
     "start": "Use `hsmbridge serve` for the HSM's daemon, or `hsmbridge aws` for AWS's API and console.",
     "stop": "Use `hsmbridge serve --stop` for the HSM's daemon, or `hsmbridge aws --stop` for AWS's API and console.",
     "restart": "Stop it with `hsmbridge serve --stop` or `hsmbridge aws --stop`, and run that command without --stop.",
+    "status": "Use `hsmbridge status` for the HSM's daemon, or `hsmbridge aws --status` for AWS's API and console.",
+}
+"""What people expect after the name of a server."""
+
+_OTHER_WORDS = {
+    **{word: remedy for word, remedy in _SERVER_WORDS.items() if word not in VERBS},
     "console": "Use `hsmbridge aws console`.",
     "list": "Use `hsmbridge keys` or `hsmbridge user list`.",
     "users": "Use `hsmbridge user list`.",
@@ -99,6 +106,8 @@ class Verbs(HelpGroup):
     ) -> tuple[str | None, click.Command | None, list[str]]:
         if self._verbs is VERBS and args[0] in _OTHER_WORDS:
             raise click.UsageError(f"No such command {args[0]!r}. {_OTHER_WORDS[args[0]]}", ctx)
+        if self._verbs is VERBS and args[0] in _SERVERS and args[1:] and args[1] in _SERVER_WORDS:
+            raise click.UsageError(f"No such command '{args[0]} {args[1]}'. {_SERVER_WORDS[args[1]]}", ctx)
         if not args[0].startswith("-") and args[0] not in self._verbs:
             raise click.exceptions.NoSuchCommand(args[0], possibilities=self._verbs, ctx=ctx)
         return super().resolve_command(ctx, args)

@@ -174,3 +174,19 @@ def test_no_warning_if_the_endpoint_may_be_the_home_s_own_daemon(pristine_home, 
             process(home, {}, "serve", "--stop")
 
     assert ("docker exec" in result.stderr) is warns
+
+
+@pytest.mark.parametrize(
+    ("command", "remedy"),
+    [
+        ("aws start", "`hsmbridge aws`"),
+        ("aws stop", "`hsmbridge aws --stop`"),
+        ("aws status", "`hsmbridge aws --status`"),
+        ("serve stop", "`hsmbridge serve --stop`"),
+    ],
+)
+def test_verb_of_other_servers_gets_the_command_that_works(tmp_path, command, remedy):
+    result = run(tmp_path, {}, *command.split())
+
+    assert result.exit_code == 2
+    assert remedy in result.stderr
