@@ -15,7 +15,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.identities import FIRST_ACCOUNT, PROVIDER, ROLE, Identities
 from bridge.aws.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
 from bridge.aws.resource_database import Records
-from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder, read_server_info
+from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder, container_hint, read_server_info
 from bridge.cli.file_io import read
 from bridge.cli.help import CommandGroup
 from bridge.cli.hsm_selection import home_command
@@ -41,8 +41,7 @@ def aws_records() -> Iterator[Records]:
     if setting("HSMBRIDGE_ENDPOINT") and not is_served(folder):
         click.echo(
             f"hsmbridge: This is for the server of {printable(folder)}, which does not run, and not for the one that "
-            "HSMBRIDGE_ENDPOINT names. "
-            "If that is in a container, run this there, with `docker exec CONTAINER` in front.",
+            f"HSMBRIDGE_ENDPOINT names.{container_hint()}",
             err=True,
         )
 

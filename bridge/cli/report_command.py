@@ -38,7 +38,6 @@ from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3
 
-_OF_CONTAINER = "For a container, run `docker exec CONTAINER hsmbridge report --check`."
 _REPORT = "HSMBRIDGE_REPORT"
 
 _PASSING = {"fails": ("passes", "may-fail"), "may-fail": ("passes",)}
@@ -218,7 +217,8 @@ def _nothing_to_report(home: Path) -> HsmError:
             f"For tests with temporary HSMs, set {_REPORT}=FILE for them, and run `hsmbridge report --check FILE`."
         )
 
-    remedies = [_OF_CONTAINER, of_tests] if setting(ENDPOINT) else [of_tests, _OF_CONTAINER]
+    of_container = "For a container, run `docker exec CONTAINER hsmbridge report --check`."
+    remedies = [of_container, of_tests] if setting(ENDPOINT) else [of_tests, of_container]
     return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"There is no HSM in {home}, and so no report. {' '.join(remedies)}")
 
 

@@ -37,6 +37,7 @@ def with_pairs(keys: Sequence[PlannedKey], differences: Differences) -> list[Pla
                 differences.add(f"keys form pairs by their IDs or labels, because {_NO_MARKS}", private.key.label)
     _note_possible_pairs(list(alone.values()), differences)
 
+    # A pair gets a new value, because nobody has the private half of the listed one.
     # A public key without its private half keeps the listed value, which verifies real signatures.
     return [replace(each, pair=joined[each.pair], value=None) if each.pair in joined else each for each in keys]
 
@@ -55,7 +56,7 @@ def _label(half: PlannedKey) -> object:
     return (half.key.owner, label) if label else None
 
 
-def _name(half: PlannedKey) -> object:
+def _label_stem(half: PlannedKey) -> object:
     """Return the owner, and the label without words such as "public"."""
     label = half.key.label
     return (half.key.owner, _NAME_OF_A_HALF.sub("", label)) if label else None
@@ -64,9 +65,9 @@ def _name(half: PlannedKey) -> object:
 _CLUES: Sequence[Sequence[_Clue]] = (
     (_check_value,),
     (_identifier, _label),
-    (_identifier, _name),
+    (_identifier, _label_stem),
     (_label,),
-    (_name,),
+    (_label_stem,),
     (_identifier,),
 )
 """What must agree in each round, the surest first. Programs often give all their keys one ID."""

@@ -43,15 +43,22 @@ _UNWRAPPED = re.compile(r'(?:[^"]++|"(?:[^"\\\n]++|\\.)*+")*+')
 
 _TYPE_OR_MODE = re.compile(r"hsm\w+\.medium|(?:NON_)?FIPS")
 _CLUSTER_VALUE = rf"{_TYPE_OR_MODE.pattern}|cluster-\w+|ACTIVE|\d+"
+_ONLY_CLUSTER_VALUES = rf'(?:"?(?:{_CLUSTER_VALUE})[\s",;/]*+)++$'
+_CLUSTER_ROW = re.compile(rf"(?={_ONLY_CLUSTER_VALUES}).*(?:\.medium|FIPS)")
+"""Matches a line such as ``hsm2m.medium FIPS 2``, but no sentence that mentions a type or mode."""
+
+_YAML_TYPE_OR_MODE = re.compile(rf"(?:(?:- )+|(?:- )*\w+: )(?:{_TYPE_OR_MODE.pattern})$")
+"""Matches a line such as ``- FIPS`` or ``mode: FIPS``."""
+
 _WITHOUT_NAMES = "These values of a cluster lack their names: run the command again with `--output json` and no query."
 
 _AS_JSON = "run the command again with `--output json`"
 _OTHER_FORMATS = (
     (re.compile(rf"(?:- )?(?:{_NAMES}|Cluster|ClusterId|Mode|BackupPolicy):(?:\s|$)"), f"This is YAML: {_AS_JSON}."),
-    (re.compile(rf"(?:(?:- )+|(?:- )*\w+: )(?:{_TYPE_OR_MODE.pattern})$"), f"This is YAML: {_AS_JSON}."),
+    (_YAML_TYPE_OR_MODE, f"This is YAML: {_AS_JSON}."),
     (re.compile(r"(?:CLUSTERS|HSMS|KEYMETADATA|ALIASES)\s"), f"This is the AWS CLI's text format: {_AS_JSON}."),
     (re.compile(rf'(?:\S*\t)*"?(?:{_TYPE_OR_MODE.pattern})"?(?:\t|$)'), _WITHOUT_NAMES),
-    (re.compile(rf'(?=(?:"?(?:{_CLUSTER_VALUE})[\s",;/]*+)++$).*(?:\.medium|FIPS)'), _WITHOUT_NAMES),
+    (_CLUSTER_ROW, _WITHOUT_NAMES),
     (re.compile(r"\|\s+(?:DescribeClusters|DescribeKey|ListAliases)\s"), f"This is the AWS CLI's table: {_AS_JSON}."),
     (re.compile(rf"\{{\s*'(?:{_NAMES})'"), "This is how Python prints an answer: save it with `json.dump`."),
     (
