@@ -14,7 +14,8 @@ from jdk_choice import tests_for_other_jdks
 from shortcuts import take_shortcuts
 from transport import Transport, choose, over_socket
 
-from bridge.engine import Hsm, Role, Session, SessionRules, passwords, users
+from bridge.engine import Hsm, Role, Session, SessionRules
+from bridge.engine.model import passwords, users
 from bridge.store import create_home, open_home, sqlite_connections
 
 pytest_plugins = ["needs_plugin"]

@@ -4,7 +4,7 @@ import gc
 
 from short_lived import QUICK_KEYSTORES, QUICK_START
 
-from bridge.engine import passwords
+from bridge.engine.model import passwords
 from bridge.jvm import host
 from bridge.store import passphrase
 

@@ -13,8 +13,8 @@ import pytest
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from engine.keys import openssl, public_info, software_rsa
-from engine.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
+from engine.keys.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
+from engine.samples import openssl, public_info, software_rsa
 from needs import needs
 
 from bridge import pem

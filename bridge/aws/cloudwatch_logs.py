@@ -23,8 +23,9 @@ from bridge.aws.errors import AwsError
 from bridge.aws.pagination import next_token, offset_of
 from bridge.aws.resource_database import Place, Record, Records
 from bridge.aws.service_interface import Call, Resource, Service
-from bridge.engine import HsmError, audit_records
-from bridge.engine.audit_text import format_record
+from bridge.engine import HsmError
+from bridge.engine.model import audit
+from bridge.engine.model.audit_text import format_record
 from bridge.store.audit_log_reader import AuditReader
 
 PREFIX = "/aws/cloudhsm/"  # of log group names
@@ -256,7 +257,7 @@ def _page(items: Sequence[Any], params: Mapping[str, Any]) -> tuple[Sequence[Any
     return items[start:end], next_token("nextToken", end, len(items))
 
 
-def _event(record: audit_records.Record) -> Record:
+def _event(record: audit.Record) -> Record:
     moment = record.event.time // 1000
     return {"timestamp": moment, "message": format_record(record), "ingestionTime": moment}
 
@@ -301,7 +302,7 @@ def _filter_positions(params: Mapping[str, Any]) -> tuple[bool, dict[str, int]]:
     return not token.startswith("b;"), {name: int(place) for name, place in positions}
 
 
-def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[tuple[str, int, audit_records.Record]]:
+def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[tuple[str, int, audit.Record]]:
     """Yield the stream's name, the position and the record for each position. The range may descend."""
     for start in range(0, len(available), _READ_BATCH):
         part = available[start : start + _READ_BATCH]

@@ -15,7 +15,7 @@ from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.resource_database import Place, Records, connect
 from bridge.engine import HsmError
-from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.model.profiles import HsmType
 from bridge.server.home_lock import is_served
 from bridge.server.metrics import FILE as COUNTERS
 from bridge.server.metrics import Scalar, read, read_tally

@@ -30,7 +30,7 @@ from bridge.ca.alternative_names import subject_names
 from bridge.ca.certificates import Issuer, new_key, private_pem
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.private_key_parsing import load_key_file
+from bridge.engine.keys.private_keys import load_key_file
 from bridge.pem import blocks, certificates
 from bridge.store.certificate_files import CA, REVOKED, SERVER, SERVER_KEY
 from bridge.store.private_files import draft_folder, replace_file, require_private, sync, write_new

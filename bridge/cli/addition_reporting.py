@@ -14,7 +14,7 @@ from bridge.cli.option_additions import additions_of_options
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Session
 from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import strictness_from_env, use_addition
 from bridge.store.home_layout import home_strictness, require_home
 from bridge.store.use_counts import Uses

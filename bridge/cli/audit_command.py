@@ -16,8 +16,8 @@ from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.cli.key_and_user_json import brief_user, reference
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster.identifiers import devices, select_hsm
-from bridge.engine.audit_records import Record
-from bridge.engine.audit_text import event_time, format_record, response_name
+from bridge.engine.model.audit import Record
+from bridge.engine.model.audit_text import event_time, format_record, response_name
 from bridge.quoting import printable
 from bridge.store import read_audit, verify_audit
 

@@ -29,7 +29,7 @@ from bridge.cli.prompts import ask_passphrase
 from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.settings import Settings
+from bridge.engine.model.settings import Settings
 from bridge.locate.config_check import Entry
 from bridge.locate.default_hsm import c_config_path, config_path, default_hsm
 from bridge.store import default_home, require_home

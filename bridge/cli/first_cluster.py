@@ -22,10 +22,10 @@ from bridge.cli.aws_login_variables import FIRST_CLUSTER
 from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.key_material import encode
+from bridge.engine.keys.material import encode
 from bridge.engine.limits import MIN_KEY_COPIES
-from bridge.engine.passwords import require_password
-from bridge.engine.users import FIRST_ADMIN, require_name
+from bridge.engine.model.passwords import require_password
+from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.quoting import printable
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import LOGIN

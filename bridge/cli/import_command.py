@@ -25,13 +25,13 @@ from bridge.cli.option_helpers import file_option
 from bridge.cli.progress import progress_line
 from bridge.contract.protocol_frames import MAX_ENTRIES
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
-from bridge.engine.attribute_templates import check_label
-from bridge.engine.attributes import Attributes
-from bridge.engine.hsm_types_and_modes import PROFILES
-from bridge.engine.key_import_checks import import_value
-from bridge.engine.key_material import describe as value_attributes
-from bridge.engine.new_keys import require_kind
-from bridge.engine.objects import describe
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.import_checks import import_value
+from bridge.engine.keys.material import describe as value_attributes
+from bridge.engine.model.objects import describe
+from bridge.engine.model.profiles import PROFILES
+from bridge.engine.model.templates import check_label
+from bridge.engine.operations.new_keys import require_kind
 from bridge.importing import diagnosis
 from bridge.importing.certificates import by_subject, chain_from
 from bridge.importing.entries import Progress, Source, SourceKey, is_placeholder, public_key_of, unique_names

@@ -13,8 +13,8 @@ from bridge.cli.hsm_selection import ENDPOINT, HOME, has_home_option, home_optio
 from bridge.cli.jdk_tools import FIRST_KEY
 from bridge.cli.new_home import NEW_HOME, NewHome, make_home, new_home_options
 from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
-from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
+from bridge.engine.model.profiles import Mode
 from bridge.quoting import for_shell, printable
 from bridge.store import default_home
 from bridge.twin.summary import summary

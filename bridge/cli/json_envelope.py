@@ -13,8 +13,8 @@ import click
 from bridge.cli.help import Command
 from bridge.cli.hsm_selection import tree_cli
 from bridge.cli.option_helpers import VariadicOption, repeat_variadic_options
-from bridge.engine.cli_attribute_formats import with_cli_names
 from bridge.engine.errors import HsmError
+from bridge.engine.notations import with_cli_names
 from bridge.typing_override import override
 
 _REFUSALS = {"bridge.jvm.jdk": "NoJdk", "bridge.aws.errors": "AwsError"}

@@ -8,9 +8,9 @@ from typing import Any
 import click
 
 from bridge.engine import Attribute, KeyInfo, Session
-from bridge.engine.attributes import Template, Value
-from bridge.engine.cli_attribute_formats import FIELDS, attributes_json
-from bridge.engine.users import Actor, UserInfo
+from bridge.engine.keys.attributes import Template, Value
+from bridge.engine.model.users import Actor, UserInfo
+from bridge.engine.notations import FIELDS, attributes_json
 from bridge.text import hex_bytes
 
 _INCONSISTENT = "inconsistent"

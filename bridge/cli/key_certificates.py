@@ -26,10 +26,10 @@ from bridge.cli.login_sessions import login_session
 from bridge.cli.mechanisms.signing import RAW, SIGNINGS
 from bridge.cli.option_helpers import file_option, host_option, options
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode, Session
-from bridge.engine.key_material import PublicKey
+from bridge.engine.keys.material import PublicKey
+from bridge.engine.keys.parameter_sets import PARAMETER_SETS
 from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
-from bridge.engine.objects import describe
-from bridge.engine.post_quantum_parameter_sets import PARAMETER_SETS
+from bridge.engine.model.objects import describe
 from bridge.importing.certificates import Certificate
 from bridge.importing.entries import Source, SourceKey
 from bridge.quoting import for_shell, printable

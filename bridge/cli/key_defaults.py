@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bridge.engine import Attribute, KeyType, ObjectClass
-from bridge.engine.attribute_defaults_and_rules import RULES
-from bridge.engine.attributes import Attributes, Value
+from bridge.engine.keys.attribute_rules import RULES
+from bridge.engine.keys.attributes import Attributes, Value
 
 _TRUE = (Attribute.TOKEN, Attribute.PRIVATE, Attribute.EXTRACTABLE, Attribute.DESTROYABLE, Attribute.MODIFIABLE)
 _FALSE = (

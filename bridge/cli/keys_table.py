@@ -10,9 +10,9 @@ from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.cli.key_and_user_json import key_json, reference
 from bridge.cli.login_sessions import login_session
 from bridge.engine import Attribute, KeyInfo
-from bridge.engine.cli_attribute_formats import FIELDS, attributes_json
-from bridge.engine.key_material import size_name
-from bridge.engine.key_search import describe_keys
+from bridge.engine.keys.material import size_name
+from bridge.engine.notations import FIELDS, attributes_json
+from bridge.engine.operations.search import describe_keys
 from bridge.quoting import printable
 
 _HEADINGS = ("KEY", "LABEL", "CLASS", "TYPE", "SIZE", "ATTRIBUTES")

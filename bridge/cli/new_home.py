@@ -19,10 +19,10 @@ from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.engine.strict_mode import NO_TALLY, Strictness, strictness_from_env, use_addition
-from bridge.engine.users import FIRST_ADMIN, require_name
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.errors import translate_errors

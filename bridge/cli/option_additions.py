@@ -9,7 +9,7 @@ import click
 from click.core import ParameterSource
 
 from bridge.engine import Attribute, KeyType
-from bridge.engine.cli_attribute_formats import with_cli_names
+from bridge.engine.notations import with_cli_names
 from bridge.store.use_counts import Use
 
 _ATTRIBUTE_OPTIONS = ("attributes", "public_attributes", "private_attributes")

@@ -20,8 +20,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 from bridge.cli.file_io import base64_text
 from bridge.cli.key_and_user_json import reference
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode
-from bridge.engine.attributes import number
-from bridge.engine.objects import describe
+from bridge.engine.keys.attributes import number
+from bridge.engine.model.objects import describe
 from bridge.pem import REFERENCE_MARK, Block
 
 _UTF8_STRING, _VISIBLE_STRING = 12, 26

@@ -14,7 +14,7 @@ from pathlib import Path
 from bridge.cli.file_io import base64_text, read, write
 from bridge.cli.key_and_user_json import reference
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.quorum import Approval, Service, Signature
+from bridge.engine.model.quorum import Approval, Service, Signature
 from bridge.text import base64_bytes, json_value
 
 _VERSION = "2.0"

@@ -25,7 +25,7 @@ class Target:
         file: the configuration file that names it.
         identifier: its name in that file. No daemon gets it: only the addresses decide.
         min_hsms: see :class:`bridge.engine.SessionRules`.
-        switches: the fields of :class:`bridge.engine.settings.ClientSwitches` that are on.
+        switches: the fields of :class:`bridge.engine.model.settings.ClientSwitches` that are on.
     """
 
     component: Component

@@ -11,7 +11,7 @@ from bridge.cluster.cluster import Cluster
 from bridge.cluster.hsm_lifecycle import next_number
 from bridge.cluster.identifiers import new_identifier
 from bridge.cluster.key_sync import synchronise
-from bridge.engine.cluster_membership import Membership
+from bridge.engine.state.membership import Membership
 from bridge.store.backup_file_format import Backup, Progress, with_progress
 from bridge.store.certificate_files import IDENTITY
 from bridge.store.errors import translate_errors

@@ -7,7 +7,7 @@ from dataclasses import replace
 from bridge.cluster.hsm_group import HsmGroup
 from bridge.cluster.session import ClusterSession
 from bridge.engine import Session, SessionRules
-from bridge.engine.session_state import SessionState
+from bridge.engine.state.session import SessionState
 from bridge.store.home_layout import home_strictness
 
 

@@ -11,7 +11,7 @@ from bridge.cluster.cluster import Cluster
 from bridge.cluster.faults_and_rate_limits import operations_since_order
 from bridge.cluster.key_sync import replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
-from bridge.engine.cluster_membership import ALL, NO_FAULTS, Faults, Power
+from bridge.engine.state.membership import ALL, NO_FAULTS, Faults, Power
 
 KINDS = (
     *(ALL, "login", "find", "generate", "import", "derive", "destroy"),

@@ -11,11 +11,11 @@ from typing import Any, NamedTuple
 
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import Hsm, HsmError, KeyType, ReturnCode, Session
-from bridge.engine.cluster_membership import ALL, HANDLES_PER_HSM, Faults
-from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.mechanisms import mechanism
-from bridge.engine.operation_flags import marks_of
-from bridge.engine.session_state import SessionState
+from bridge.engine.model.profiles import HsmType
+from bridge.engine.operations.marks import marks_of
+from bridge.engine.state.membership import ALL, HANDLES_PER_HSM, Faults
+from bridge.engine.state.session import SessionState
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import OWNER_ONLY
 

@@ -13,14 +13,14 @@ from pathlib import Path
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import apply_changes, have_same_keys, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
-from bridge.engine.checkpoint_stack import SessionCheckpoints
-from bridge.engine.cluster_peers import Peers
-from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.habits import Programs
-from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
-from bridge.engine.objects import HsmObject
-from bridge.engine.settings import Settings
-from bridge.engine.storage_interface import Record
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.profiles import PROFILES, HsmType, Profile
+from bridge.engine.model.settings import Settings
+from bridge.engine.state.checkpoints import SessionCheckpoints
+from bridge.engine.state.peers import Peers
+from bridge.engine.state.storage import Record
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
 from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.home_layout import options_for_hsm

@@ -13,8 +13,8 @@ from bridge.cluster.cluster import Cluster
 from bridge.cluster.identifiers import new_identifier, select_hsm, with_identifier
 from bridge.cluster.key_sync import delete_objects, replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
-from bridge.engine.cluster_membership import Membership, Power
 from bridge.engine.limits import MAX_HSMS
+from bridge.engine.state.membership import Membership, Power
 from bridge.store.home_summary import Device, device
 from bridge.store.hsm_folders import HSMS, add_hsm, remove_files
 

@@ -10,8 +10,8 @@ from ipaddress import IPv4Address
 from pathlib import Path
 from typing import TypeVar
 
-from bridge.engine.cluster_membership import Membership, Power
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.state.membership import Membership, Power
 from bridge.store.home_layout import CLUSTERS
 from bridge.store.home_summary import Device, device
 from bridge.store.hsm_folders import hsm_folders

@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import try_lock
 from bridge.typing_override import override

@@ -10,11 +10,11 @@ from collections.abc import Set as AbstractSet
 from contextlib import contextmanager, suppress
 
 from bridge.engine import Hsm, HsmError
-from bridge.engine.audit_records import Event, Opcode
-from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.quorum import Token
-from bridge.engine.storage_interface import Record
-from bridge.engine.users import Role
+from bridge.engine.model.audit import Event, Opcode
+from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.quorum import Token
+from bridge.engine.model.users import Role
+from bridge.engine.state.storage import Record
 
 
 def apply_changes(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:

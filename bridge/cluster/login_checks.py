@@ -7,8 +7,8 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
-from bridge.engine.passwords import password_is_right
-from bridge.engine.users import FIRST_ADMIN
+from bridge.engine.model.passwords import password_is_right
+from bridge.engine.model.users import FIRST_ADMIN
 from bridge.quoting import for_shell
 from bridge.store import open_home
 from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, IDENTITY

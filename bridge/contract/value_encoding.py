@@ -11,8 +11,8 @@ from types import NoneType, UnionType
 from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
 
 from bridge.engine import Attribute
-from bridge.engine.attribute_defaults_and_rules import parse
-from bridge.engine.attributes import Value
+from bridge.engine.keys.attribute_rules import parse
+from bridge.engine.keys.attributes import Value
 
 _Record = TypeVar("_Record")
 

@@ -14,7 +14,7 @@ from enum import StrEnum
 from typing import TypeVar
 from weakref import WeakSet
 
-from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.strict_mode import withdraw
 from bridge.typing_override import override
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bridge.engine.audit_records import Event, Opcode
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.hsm_state import State
-from bridge.engine.hsm_types_and_modes import HsmType, Mode, mode_of
+from bridge.engine.model.audit import Event, Opcode
+from bridge.engine.model.profiles import HsmType, Mode, mode_of
+from bridge.engine.model.settings import Settings
+from bridge.engine.model.users import FIRST_ADMIN, Actor, Role, User, new_user, user_without_login
+from bridge.engine.operations.context import Context, SessionRules
 from bridge.engine.session import Session
-from bridge.engine.session_context import Context, SessionRules
-from bridge.engine.session_state import SessionState
-from bridge.engine.settings import Settings
-from bridge.engine.storage_interface import Encoded, Record
-from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, new_user, user_without_login
+from bridge.engine.state.hsm import State
+from bridge.engine.state.session import SessionState
+from bridge.engine.state.storage import Encoded, Record
 
 _APPLIANCE_USER = Role.APPLIANCE_USER, "app_user"
 _CREATION_OPCODES = {Role.CRYPTO_USER: Opcode.CREATE_USER, Role.APPLIANCE_USER: Opcode.CREATE_APPLIANCE_USER}

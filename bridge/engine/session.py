@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-from bridge.engine.certificate_storage import Certificates
-from bridge.engine.clone_replication import Masking
-from bridge.engine.crypto_operations import Crypto
-from bridge.engine.key_changes import KeyChanges
-from bridge.engine.key_deletion import KeyDeletion
-from bridge.engine.key_generation import KeyGeneration
-from bridge.engine.key_import import KeyImport
-from bridge.engine.key_search import KeySearch
-from bridge.engine.key_sharing import KeySharing
-from bridge.engine.login_logout import Login
-from bridge.engine.program_requests import ProgramRequests
-from bridge.engine.quorum.values_and_tokens import QuorumManagement
-from bridge.engine.settings_management import SettingsManagement
-from bridge.engine.user_management import UserManagement
-from bridge.engine.wrap_derive_export import Wrapping
+from bridge.engine.operations.certificates import Certificates
+from bridge.engine.operations.changes import KeyChanges
+from bridge.engine.operations.crypto import Crypto
+from bridge.engine.operations.deletion import KeyDeletion
+from bridge.engine.operations.generation import KeyGeneration
+from bridge.engine.operations.importing import KeyImport
+from bridge.engine.operations.login import Login
+from bridge.engine.operations.masking import Masking
+from bridge.engine.operations.program_requests import ProgramRequests
+from bridge.engine.operations.quorum import QuorumManagement
+from bridge.engine.operations.search import KeySearch
+from bridge.engine.operations.settings import SettingsManagement
+from bridge.engine.operations.sharing import KeySharing
+from bridge.engine.operations.users import UserManagement
+from bridge.engine.operations.wrapping import Wrapping
 
 
 class Session(

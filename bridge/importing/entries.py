@@ -11,8 +11,8 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.engine import Attribute, KeyType
-from bridge.engine.attributes import Attributes
-from bridge.engine.private_key_parsing import load_private_key
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.private_keys import load_private_key
 from bridge.importing.certificates import Certificate, by_subject, chain_from, parse_certificate
 
 Progress = Callable[[str, int, int], None]  # task, finished items, total

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, length_of, parts, to_der
 from bridge.engine import Attribute
-from bridge.engine.private_key_parsing import UnusableKey, load_private_key
+from bridge.engine.keys.private_keys import UnusableKey, load_private_key
 from bridge.importing import diagnosis, entries, openssh_and_dotnet, pbe
 from bridge.importing.certificates import parse_certificate
 from bridge.importing.entries import LooseCertificate, Source, SourceKey, Unreadable

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from contextlib import suppress
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
-from bridge.engine.attribute_defaults_and_rules import RULES
-from bridge.engine.attributes import Attributes, Value
-from bridge.engine.curves import ED25519_PARAMS
+from bridge.engine.keys.attribute_rules import RULES
+from bridge.engine.keys.attributes import Attributes, Value
+from bridge.engine.keys.curves import ED25519_PARAMS
 
 A = Attribute
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from hashlib import sha1
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.objects import Certificate
+from bridge.engine.model.objects import Certificate
 from bridge.pkcs11.attributes import long_bytes, parse_long
 
 CLASS = 1  # CKO_CERTIFICATE

@@ -6,10 +6,10 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
-from bridge.engine.attributes import Attributes, number
+from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.mechanisms.gcm import GCM_TAG_BITS, IV_BYTES
-from bridge.engine.parameters import Gcm, Iv, Parameter
+from bridge.engine.mechanisms.parameters import Gcm, Iv, Parameter
 from bridge.pkcs11.mechanisms import Row
 
 M = MechanismType

@@ -12,7 +12,7 @@ from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
 from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.operation_flags import operation
+from bridge.engine.operations.marks import operation
 from bridge.pkcs11.ciphers import Ciphering, with_gcm_iv
 from bridge.pkcs11.program_state import (
     KEY_CODES,

@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.attributes import KEY_TYPES, Attributes, Template, Value, number
-from bridge.engine.attributes import template as nested_template
-from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.habits import Request
+from bridge.engine.keys.attributes import KEY_TYPES, Attributes, Template, Value, number
+from bridge.engine.keys.attributes import template as nested_template
+from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.mechanisms import mechanism as engine_mechanism
 from bridge.engine.mechanisms.gcm import IV_BYTES
-from bridge.engine.parameters import CounterKdf, Ecdh, Gcm
+from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Gcm
 from bridge.pkcs11.attribute_tables import Call, Finding, findings_in, kind_of
 from bridge.pkcs11.attributes import RECOVER, engine_template, with_defaults
 from bridge.pkcs11.program_state import KEY_CODES, Calls, map_codes

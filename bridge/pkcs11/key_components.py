@@ -8,10 +8,10 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from bridge.der import OCTET_STRING
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode
-from bridge.engine.attributes import Value
-from bridge.engine.curves import curve_of
-from bridge.engine.key_material import PrivateKey, PublicKey, encode
-from bridge.engine.private_key_parsing import rsa_key
+from bridge.engine.keys.attributes import Value
+from bridge.engine.keys.curves import curve_of
+from bridge.engine.keys.material import PrivateKey, PublicKey, encode
+from bridge.engine.keys.private_keys import rsa_key
 from bridge.pkcs11.attributes import RSA_SECRETS, engine_template, parse_long
 
 A = Attribute

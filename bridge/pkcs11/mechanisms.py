@@ -9,10 +9,21 @@ from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, limits
-from bridge.engine.attributes import Attributes, number
-from bridge.engine.key_material import encode
+from bridge.engine.keys.attributes import Attributes, number
+from bridge.engine.keys.material import encode
 from bridge.engine.mechanisms.parameter_hashes import hash_of
-from bridge.engine.parameters import CounterKdf, Ecdh, Eddsa, Gcm, Iv, LabelledKdf, Oaep, Parameter, Pss, RsaAesKeyWrap
+from bridge.engine.mechanisms.parameters import (
+    CounterKdf,
+    Ecdh,
+    Eddsa,
+    Gcm,
+    Iv,
+    LabelledKdf,
+    Oaep,
+    Parameter,
+    Pss,
+    RsaAesKeyWrap,
+)
 from bridge.pkcs11.attributes import long_bytes, parse_long
 from bridge.pkcs11.key_components import parse_point
 

@@ -8,11 +8,11 @@ from contextlib import suppress
 
 from bridge.cluster.faults_and_rate_limits import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
-from bridge.engine.attributes import Attributes, number
 from bridge.engine.habits import Request
+from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.limits import CERTIFICATE_RATES
-from bridge.engine.objects import Certificate
-from bridge.engine.operation_flags import operation
+from bridge.engine.model.objects import Certificate
+from bridge.engine.operations.marks import operation
 from bridge.pkcs11 import certificates
 from bridge.pkcs11.attribute_tables import Call, findings_in, is_readable, kind_of
 from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute

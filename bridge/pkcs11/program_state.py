@@ -10,11 +10,11 @@ from pathlib import Path
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.attributes import Attributes
 from bridge.engine.habits import Request
+from bridge.engine.keys.attributes import Attributes
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
-from bridge.engine.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
-from bridge.engine.settings import ClientSwitches
+from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
+from bridge.engine.model.settings import ClientSwitches
 from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import mechanisms
 from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template

@@ -10,7 +10,7 @@ from contextlib import suppress
 from bridge.engine import Attribute, HsmError, ReturnCode, Role
 from bridge.engine.habits import Request
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
-from bridge.engine.operation_flags import operation
+from bridge.engine.operations.marks import operation
 from bridge.pkcs11.attributes import long_bytes
 from bridge.pkcs11.crypto_operations import Operations
 from bridge.pkcs11.mechanisms import find_mechanism

@@ -10,8 +10,8 @@ from typing import Any
 
 from bridge.engine.additions.rows import Effect, Evidence
 from bridge.engine.additions.table import ADDITIONS, DEPRECATED, FORBIDDEN, needs_hsm2m, needs_non_fips
-from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
+from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import AVAILABILITY_CHECK
 from bridge.production.acceptance import TOO_FEW_HSMS, split_reason
 from bridge.production.settled_uses import settled_uses

@@ -10,8 +10,8 @@ from bridge.cluster.faults_and_rate_limits import RATES
 from bridge.engine import KeyType
 from bridge.engine.additions.rows import Evidence
 from bridge.engine.additions.sources import guide
-from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MAX_HSMS
+from bridge.engine.model.profiles import HsmType
 from bridge.store.use_counts import Use
 
 SOURCE = guide("performance")

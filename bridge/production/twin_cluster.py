@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine.additions.table import FORBIDDEN, needs_hsm2m, needs_non_fips
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store.private_files import replace_file
 from bridge.store.use_counts import Use
 

@@ -18,9 +18,9 @@ from bridge.contract.protocol_frames import MAX_FRAME, VERSION
 from bridge.contract.remedies import for_component
 from bridge.contract.request_dispatch import RULES, Interface, RequestContext, session_rules
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.cluster_membership import HANDLES_PER_HSM
 from bridge.engine.limits import MAX_CLIENTS, MAX_DATA_BYTES
-from bridge.engine.session_state import SessionState
+from bridge.engine.state.membership import HANDLES_PER_HSM
+from bridge.engine.state.session import SessionState
 from bridge.engine.strict_mode import Strictness
 from bridge.locate.rules import rule_list
 from bridge.server.metrics import Counters, Tally

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from bridge.cluster.identifiers import devices
 from bridge.engine import HsmError
-from bridge.engine.cluster_membership import Power
+from bridge.engine.state.membership import Power
 from bridge.locate.rules import RULES
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.certificate_files import CERTIFICATE, IDENTITY

@@ -6,7 +6,7 @@ import os
 import socket
 import struct
 
-from bridge.engine.connection_permissions import Door
+from bridge.engine.operations.doors import Door
 
 _CERTIFICATE = b"certificate "
 _USER = b"uid "

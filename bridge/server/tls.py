@@ -21,7 +21,7 @@ from cryptography.exceptions import InvalidSignature
 
 from bridge.contract.protocol_frames import MalformedFrame
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.settings import TrustAnchor
+from bridge.engine.model.settings import TrustAnchor
 from bridge.server.peer_identity import ANONYMOUS, identity_of_certificate
 from bridge.store.certificate_files import CA, CERTIFICATE, KEY, REVOKED, SERVER, SERVER_KEY
 from bridge.store.private_files import require_private

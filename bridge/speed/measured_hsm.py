@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
-from bridge.engine.attributes import Attributes
+from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
 from bridge.server.stop_and_wait import stop
 from bridge.store import create_home, open_home

@@ -9,7 +9,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple, cast
 
 from bridge.engine import Attribute, MechanismType, Session
-from bridge.engine.parameters import Gcm, Iv
+from bridge.engine.mechanisms.parameters import Gcm, Iv
 from bridge.speed.contenders import ENGINE_PREFIX, Contender, calls_per_second
 from bridge.speed.measured_hsm import P256
 from bridge.speed.measurement import Effort, Progress, warm_up

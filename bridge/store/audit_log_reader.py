@@ -10,8 +10,8 @@ from pathlib import Path
 from sqlite3 import Connection
 from typing import Any
 
-from bridge.engine.audit_records import Record
 from bridge.engine.errors import HsmError
+from bridge.engine.model.audit import Record
 from bridge.store.audit_log_writer import FIRST_LINK, AuditLog, decode_record, wrong_record_error
 from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.home_layout import Passphrase, require_home

@@ -17,9 +17,9 @@ from pathlib import Path
 from sqlite3 import Connection
 from typing import Any, NamedTuple
 
-from bridge.engine.audit_records import Event, Opcode, Record
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.users import Actor, Role
+from bridge.engine.model.audit import Event, Opcode, Record
+from bridge.engine.model.users import Actor, Role
 from bridge.store.errors import tampering_error
 from bridge.store.record_encryption import SealBroken, Sealer
 

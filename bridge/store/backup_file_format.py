@@ -14,10 +14,10 @@ from pathlib import Path, PurePosixPath
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from bridge.engine.cluster_membership import Membership
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.settings import Settings
-from bridge.engine.storage_interface import Encoded, Masker
+from bridge.engine.model.settings import Settings
+from bridge.engine.state.membership import Membership
+from bridge.engine.state.storage import Encoded, Masker
 from bridge.store.certificate_files import IDENTITY
 from bridge.store.home_layout import CERTIFICATES
 from bridge.store.masked_object_format import MaskingKey

@@ -10,11 +10,11 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 from types import MappingProxyType
 
-from bridge.engine.cluster_membership import HANDLES_PER_HSM, Membership
 from bridge.engine.errors import HsmError
 from bridge.engine.hsm import Hsm
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
-from bridge.engine.storage_interface import Encoded, Masker
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.state.membership import HANDLES_PER_HSM, Membership
+from bridge.engine.state.storage import Encoded, Masker
 from bridge.store import master_key
 from bridge.store.connection_pool import Database
 from bridge.store.errors import translate_errors

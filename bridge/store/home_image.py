@@ -14,10 +14,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine.cluster_membership import Membership
-from bridge.engine.passwords import PasswordHash
-from bridge.engine.storage_interface import Encoded, Masker
-from bridge.engine.users import Role, User
+from bridge.engine.model.passwords import PasswordHash
+from bridge.engine.model.users import Role, User
+from bridge.engine.state.membership import Membership
+from bridge.engine.state.storage import Encoded, Masker
 from bridge.store.connection_pool import Database
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import MASTER_KEY

@@ -11,8 +11,8 @@ from weakref import finalize
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm import Hsm
-from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
-from bridge.engine.session_state import Presence
+from bridge.engine.model.profiles import PROFILES, HsmType, Profile
+from bridge.engine.state.session import Presence
 from bridge.store import master_key
 from bridge.store.change_counter import in_use
 from bridge.store.connection_pool import Database

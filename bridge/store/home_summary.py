@@ -8,10 +8,10 @@ from pathlib import Path
 from sqlite3 import Connection
 from typing import NamedTuple
 
-from bridge.engine.cluster_membership import Membership
-from bridge.engine.hsm_types_and_modes import PROFILES
-from bridge.engine.settings import Settings
-from bridge.engine.users import Role
+from bridge.engine.model.profiles import PROFILES
+from bridge.engine.model.settings import Settings
+from bridge.engine.model.users import Role
+from bridge.engine.state.membership import Membership
 from bridge.store import record_format
 from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.home_layout import require_home

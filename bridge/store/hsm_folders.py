@@ -7,8 +7,8 @@ import shutil
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from bridge.engine.cluster_membership import Membership
-from bridge.engine.storage_interface import Encoded, Masker
+from bridge.engine.state.membership import Membership
+from bridge.engine.state.storage import Encoded, Masker
 from bridge.store.errors import translate_errors
 from bridge.store.home_creation import write_copy
 from bridge.store.private_files import OWNER_ONLY, draft_folder, sync

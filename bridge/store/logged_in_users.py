@@ -14,9 +14,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
-from bridge.engine.session_state import Presence
-from bridge.engine.users import Actor, Role
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
+from bridge.engine.model.users import Actor, Role
+from bridge.engine.state.session import Presence
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import is_alone, open_shared
 from bridge.store.sqlite_connections import DATABASE, is_read_only

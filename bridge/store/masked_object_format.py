@@ -16,9 +16,9 @@ from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.objects import HsmObject
-from bridge.engine.storage_interface import Masker
-from bridge.engine.users import User
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.users import User
+from bridge.engine.state.storage import Masker
 from bridge.store.record_encryption import Sealer
 from bridge.store.record_format import decode_object, decode_user, encode_object, encode_user
 from bridge.typing_override import override

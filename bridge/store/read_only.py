@@ -9,9 +9,9 @@ from contextlib import AbstractContextManager, suppress
 from pathlib import Path
 from typing import TypeVar
 
-from bridge.engine.audit_records import Event
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.storage_interface import Changes, Encoded, Storage, Transaction
+from bridge.engine.model.audit import Event
+from bridge.engine.state.storage import Changes, Encoded, Storage, Transaction
 from bridge.store.connection_pool import Database
 from bridge.store.errors import translate_errors
 from bridge.store.record_encryption import Sealer

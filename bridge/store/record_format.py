@@ -12,17 +12,17 @@ from enum import StrEnum
 from functools import lru_cache
 from typing import Any
 
-from bridge.engine.attribute_defaults_and_rules import RULES
-from bridge.engine.attributes import Attribute, Value
-from bridge.engine.checkpoint_stack import CheckpointStack, Level
-from bridge.engine.cluster_membership import Faults, Membership, Power
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
-from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.passwords import PasswordHash
-from bridge.engine.quorum import NO_QUORUM, KeyQuorum, Service, Timeouts, Token
-from bridge.engine.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
-from bridge.engine.storage_interface import Record
-from bridge.engine.users import Role, User
+from bridge.engine.keys.attribute_rules import RULES
+from bridge.engine.keys.attributes import Attribute, Value
+from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.passwords import PasswordHash
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum, Service, Timeouts, Token
+from bridge.engine.model.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
+from bridge.engine.model.users import Role, User
+from bridge.engine.state.checkpoints import CheckpointStack, Level
+from bridge.engine.state.membership import Faults, Membership, Power
+from bridge.engine.state.storage import Record
 from bridge.store.passphrase import from_base64, to_base64
 
 _RECORDS: Mapping[str, type[QuorumValues] | type[Timeouts]] = {"quorum_values": QuorumValues, "timeouts": Timeouts}

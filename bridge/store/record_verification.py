@@ -8,9 +8,9 @@ from sqlite3 import Connection
 from typing import Any
 
 from bridge.engine.lazy_property import lazy_property
-from bridge.engine.objects import HsmObject
-from bridge.engine.storage_interface import Changes, Encoded, StoredKey
-from bridge.engine.users import Role
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.users import Role
+from bridge.engine.state.storage import Changes, Encoded, StoredKey
 from bridge.store import record_format
 from bridge.store.audit_log_writer import AUDIT_NAME, head_version
 from bridge.store.errors import tampering_error

@@ -11,10 +11,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine.checkpoint_stack import CheckpointStack
-from bridge.engine.cluster_membership import Membership
-from bridge.engine.storage_interface import Record
-from bridge.engine.users import Role
+from bridge.engine.model.users import Role
+from bridge.engine.state.checkpoints import CheckpointStack
+from bridge.engine.state.membership import Membership
+from bridge.engine.state.storage import Record
 from bridge.store.home_opening import open_storage
 from bridge.store.record_format import CHECKPOINTS_NAME, MEMBERSHIP_NAME
 from bridge.store.record_verification import NEVER_HERE, Row

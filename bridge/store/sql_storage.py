@@ -1,4 +1,4 @@
-"""The engine's :class:`bridge.engine.storage_interface.Storage` in SQLite, with sealed records."""
+"""The engine's :class:`bridge.engine.state.storage.Storage` in SQLite, with sealed records."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from sqlite3 import Connection
 
-from bridge.engine.audit_records import Event
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
-from bridge.engine.storage_interface import Changes, Encoded, Record, Storage, Transaction
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
+from bridge.engine.model.audit import Event
+from bridge.engine.state.storage import Changes, Encoded, Record, Storage, Transaction
 from bridge.store.audit_log_writer import AUDIT_NAME, AuditLog
 from bridge.store.change_counter import REMOVAL_CHECK_SECONDS, ChangeCounter
 from bridge.store.connection_pool import Database

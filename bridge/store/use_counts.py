@@ -21,7 +21,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.strict_mode import NO_TALLY, Tally
 from bridge.store.accepted_rows import is_accepted
 from bridge.store.free_space import has_spare_room

@@ -12,8 +12,8 @@ from typing import NamedTuple
 from bridge.cluster.faults_and_rate_limits import COUNT_FILES
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.checkpoint_stack import CheckpointStack, Level
-from bridge.engine.cluster_membership import Membership, Power
+from bridge.engine.state.checkpoints import CheckpointStack, Level
+from bridge.engine.state.membership import Membership, Power
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import AS_AWS

@@ -12,9 +12,9 @@ from typing import NamedTuple
 
 from bridge.cluster.identifiers import new_identifier, with_identifier
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.cluster_membership import Membership
 from bridge.engine.limits import MIN_KEY_COPIES
-from bridge.engine.passwords import hash_password
+from bridge.engine.model.passwords import hash_password
+from bridge.engine.state.membership import Membership
 from bridge.engine.strict_mode import Strictness, strictness_from_env, strictness_of
 from bridge.store.home_image import HomeImage
 from bridge.store.home_layout import set_strictness

@@ -6,11 +6,11 @@ import json
 from contextlib import suppress
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass
-from bridge.engine.attribute_defaults_and_rules import PUBLIC, RULES, Origin
-from bridge.engine.attribute_templates import Provenance, complete
-from bridge.engine.attributes import Attributes, Template, Value, number
-from bridge.engine.cli_attribute_formats import FIELDS
-from bridge.engine.curves import ED25519_PARAMS
+from bridge.engine.keys.attribute_rules import PUBLIC, RULES, Origin
+from bridge.engine.keys.attributes import Attributes, Template, Value, number
+from bridge.engine.keys.curves import ED25519_PARAMS
+from bridge.engine.model.templates import Provenance, complete
+from bridge.engine.notations import FIELDS
 from bridge.twin.differences import Differences
 from bridge.twin.nodes import INCONSISTENT, Node
 

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, encode_identifier, encode_value
 from bridge.engine import Attribute
-from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MAX_CERTIFICATE_FIELD_BYTES, MAX_CERTIFICATES
-from bridge.engine.objects import Certificate
+from bridge.engine.model.objects import Certificate
+from bridge.engine.model.profiles import HsmType
 from bridge.importing import certificates
 from bridge.twin.differences import Differences
 from bridge.twin.keys import PlannedKey

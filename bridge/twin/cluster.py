@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
 from bridge.spellings import member_of, plain
 from bridge.twin.differences import Differences
 from bridge.twin.nodes import Node

@@ -10,13 +10,13 @@ from typing import Any
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.audit_records import Event, Opcode
 from bridge.engine.hsm import Hsm
-from bridge.engine.hsm_types_and_modes import PROFILES
-from bridge.engine.new_keys import require_room
-from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.passwords import PasswordHasher
-from bridge.engine.users import FIRST_ADMIN, Actor, User, new_user
+from bridge.engine.model.audit import Event, Opcode
+from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.passwords import PasswordHasher
+from bridge.engine.model.profiles import PROFILES
+from bridge.engine.model.users import FIRST_ADMIN, Actor, User, new_user
+from bridge.engine.operations.new_keys import require_room
 from bridge.production.twin_cluster import write_production
 from bridge.store.backup_file_format import Progress
 from bridge.store.errors import translate_errors

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from bridge.engine import HsmError, KeyType, ReturnCode
-from bridge.engine.key_import_checks import import_value
-from bridge.engine.key_material import Key
+from bridge.engine.keys.import_checks import import_value
+from bridge.engine.keys.material import Key
 from bridge.importing.certificates import Certificate, by_subject, chain_from
 from bridge.importing.entries import Source, SourceKey, is_placeholder, public_key_of
 from bridge.importing.passwords import KEY_PASSWORD, SOURCE_PASSWORD, Passwords, passwords_in

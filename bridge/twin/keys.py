@@ -9,16 +9,16 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass
-from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC, RULES, SECRET
-from bridge.engine.attributes import Attributes, key_type_of
-from bridge.engine.cli_attribute_formats import with_cli_names
-from bridge.engine.curves import ED25519_PARAMS
-from bridge.engine.hsm_types_and_modes import Mode, Profile
-from bridge.engine.key_material import Key, PrivateKey, describe, encode
+from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC, RULES, SECRET
+from bridge.engine.keys.attributes import Attributes, key_type_of
+from bridge.engine.keys.curves import ED25519_PARAMS
+from bridge.engine.keys.material import Key, PrivateKey, describe, encode
 from bridge.engine.limits import DES3_KEY_BYTES, MAX_QUORUM
-from bridge.engine.new_keys import require_kind
-from bridge.engine.objects import HsmObject
-from bridge.engine.quorum import NO_QUORUM, KeyQuorum
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.profiles import Mode, Profile
+from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
+from bridge.engine.notations import with_cli_names
+from bridge.engine.operations.new_keys import require_kind
 from bridge.engine.thread_limits import processor_count
 from bridge.importing.certificates import Certificate
 from bridge.twin.attributes import CHOSEN, Uncopyable, complete_attributes, label_of, read_attributes

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from bridge.engine.key_material import encode
+from bridge.engine.keys.material import encode
 from bridge.twin.differences import Differences
 from bridge.twin.key_files import GivenKey
 from bridge.twin.nodes import Node

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bridge.engine import Attribute, KeyType
-from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC
-from bridge.engine.attributes import Attributes, key_type_of
-from bridge.engine.cli_attribute_formats import FIELDS
-from bridge.engine.key_material import describe, encode, size_name
+from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC
+from bridge.engine.keys.attributes import Attributes, key_type_of
+from bridge.engine.keys.material import describe, encode, size_name
+from bridge.engine.notations import FIELDS
 from bridge.twin.differences import Differences
 from bridge.twin.key_files import GivenKey
 from bridge.twin.keys import PlannedKey

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from bridge.engine import Attribute
-from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC
-from bridge.engine.key_material import size_name
+from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC
+from bridge.engine.keys.material import size_name
 from bridge.twin.differences import Differences
 from bridge.twin.keys import PlannedKey
 from bridge.twin.values import public_exponent

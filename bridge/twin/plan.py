@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import TypeVar
 
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Mode, mode_of
 from bridge.engine.limits import MAX_HSMS
-from bridge.engine.objects import Certificate
-from bridge.engine.users import Actor
+from bridge.engine.model.objects import Certificate
+from bridge.engine.model.profiles import PROFILES, HsmType, Mode, mode_of
+from bridge.engine.model.users import Actor
 from bridge.production.twin_cluster import Production
 from bridge.spellings import member_of
 from bridge.twin.certificates import stored_certificates

@@ -7,8 +7,8 @@ import textwrap
 from collections import Counter
 
 from bridge.engine import Role
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
-from bridge.engine.users import FIRST_ADMIN
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.users import FIRST_ADMIN
 from bridge.twin.certificates import KEYSTORE
 from bridge.twin.plan import Plan
 

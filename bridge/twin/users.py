@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bridge.engine import Role
-from bridge.engine.users import FIRST_ADMIN, Actor, require_name
+from bridge.engine.model.users import FIRST_ADMIN, Actor, require_name
 from bridge.spellings import member_of
 from bridge.twin.differences import Differences
 from bridge.twin.keys import PlannedKey

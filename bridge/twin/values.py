@@ -10,12 +10,12 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 
 from bridge.der import octets
 from bridge.engine import Attribute, HsmError, KeyType
-from bridge.engine.attributes import Attributes, key_type_of, number
-from bridge.engine.cli_attribute_formats import with_cli_names
-from bridge.engine.curves import curve_of
-from bridge.engine.key_material import Key, PublicKey
+from bridge.engine.keys.attributes import Attributes, key_type_of, number
+from bridge.engine.keys.curves import curve_of
+from bridge.engine.keys.material import Key, PublicKey
 from bridge.engine.limits import MAX_DATA_BYTES, MAX_RSA_BITS, MAX_RSA_EXPONENT_BITS
 from bridge.engine.mechanisms import MECHANISMS
+from bridge.engine.notations import with_cli_names
 from bridge.twin.attributes import Uncopyable
 
 _GENERATORS = {kind: row for row in MECHANISMS.values() if row.check for kind in row.key_types}

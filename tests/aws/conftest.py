@@ -8,7 +8,7 @@ from unittest.mock import patch
 
 import pytest
 from cli.command import run
-from engine.keys import software_rsa
+from engine.samples import software_rsa
 
 from aws.account import Account
 from aws.container import Container

@@ -30,7 +30,7 @@ from bridge.aws.server import Options, create_services
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cluster import Cluster
 from bridge.engine import Role, Session
-from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.model.profiles import HsmType
 from bridge.store import Passphrase
 
 _BEGIN, _END = datetime(2020, 1, 1, tzinfo=UTC), datetime(2060, 1, 1, tzinfo=UTC)

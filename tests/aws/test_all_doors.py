@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 from server.daemon import until
 from server.door import make_certificate
 
@@ -15,8 +15,8 @@ from aws.place import Place, served_cluster
 from aws.visitor import logged_in, text
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.connection_permissions import Door
-from bridge.engine.settings import MtlsEnforcement
+from bridge.engine.model.settings import MtlsEnforcement
+from bridge.engine.operations.doors import Door
 from bridge.server.client import connect
 
 DISCONNECTED = "its mutual TLS enforcement is `cluster`"

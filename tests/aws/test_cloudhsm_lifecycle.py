@@ -10,7 +10,7 @@ import pytest
 from botocore.exceptions import ClientError
 from conftest import log_in
 from cryptography import x509
-from engine.keys import new_aes, new_pair, refused
+from engine.samples import new_aes, new_pair, refused
 from store.tampering import DIGEST
 
 from aws.account import DAY, REGION
@@ -21,8 +21,8 @@ from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.resource_database import Place, Records
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role
-from bridge.engine.hsm_types_and_modes import HsmType
-from bridge.engine.session_context import SessionRules
+from bridge.engine.model.profiles import HsmType
+from bridge.engine.operations.context import SessionRules
 
 INVALID = "CloudHsmInvalidRequestException"
 

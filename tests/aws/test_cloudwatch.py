@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import new_aes
+from engine.samples import new_aes
 from server.daemon import running, until
 
 from aws.customer import Customer

@@ -17,7 +17,7 @@ from aws.account import DAY, code_of
 from aws.customer import Customer
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role
-from bridge.engine.audit_text import format_record
+from bridge.engine.model.audit_text import format_record
 from bridge.store import read_audit
 from bridge.store.sqlite_connections import DATABASE
 

@@ -10,7 +10,7 @@ from html import unescape
 
 import pytest
 from engine.approvers import key_of, pem, signed
-from engine.keys import new_aes
+from engine.samples import new_aes
 from httpx2 import Response
 from markupsafe import escape
 

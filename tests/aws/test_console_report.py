@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from cli.command import run
 from conftest import PASSWORDS
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from aws.account import ACCOUNT, REGION
 from aws.customer import Customer, add_alice, session_in

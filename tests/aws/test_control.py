@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from cli.command import ADMIN, ALICE, clean_environment
-from engine.keys import new_aes
+from engine.samples import new_aes
 from server.daemon import until
 
 from aws.container import Container

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.hashes import SHA256, SHA384, SHA512, HashAl
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from aws.kms import new_key, refused
-from bridge.engine.key_material import encode
+from bridge.engine.keys.material import encode
 
 MESSAGE = b"to be signed"
 HASHES: dict[str, HashAlgorithm] = {"256": SHA256(), "384": SHA384(), "512": SHA512()}

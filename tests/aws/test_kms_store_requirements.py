@@ -13,7 +13,7 @@ from aws.kms import refused
 from aws.strict import recording, refused_if
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
-from bridge.engine.settings import MtlsEnforcement
+from bridge.engine.model.settings import MtlsEnforcement
 from bridge.engine.strict_mode import Strictness
 
 OFF, ON, LIMITS = Strictness

@@ -6,7 +6,7 @@ from contextlib import closing, contextmanager
 from typing import Any
 
 import pytest
-from engine.keys import refused as hsm_refuses
+from engine.samples import refused as hsm_refuses
 
 from aws.account import DAY
 from aws.customer import Authority, Customer, services_of_server
@@ -16,7 +16,7 @@ from bridge.aws.kms.backing_hsms import BackingHsm
 from bridge.aws.kms.ciphertexts import context_aad, decode_ciphertext
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
-from bridge.engine.parameters import Gcm
+from bridge.engine.mechanisms.parameters import Gcm
 
 
 @pytest.fixture(scope="module")

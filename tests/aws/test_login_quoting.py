@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 from needs import needs
 
 from bridge.cli.aws_login_variables import FORMATS, Login

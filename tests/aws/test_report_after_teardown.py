@@ -7,7 +7,7 @@ from cli.command import answer, run
 
 from aws.customer import Customer
 from bridge.aws.cloudhsm import Homes
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
 from bridge.production.report import Use, collect
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.retired_uses import KEPT_APART

@@ -11,7 +11,7 @@ from botocore.config import Config
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
-from engine.keys import software_rsa
+from engine.samples import software_rsa
 
 from aws.customer import Customer
 from aws.kms import NOTHING, policy, refused

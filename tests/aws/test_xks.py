@@ -16,7 +16,7 @@ from bridge.aws.request_signatures import HttpRequest
 from bridge.aws.xks.operations import ExternalKeys, Sealed, encode_aad
 from bridge.aws.xks.request_handling import Proxy
 from bridge.engine import HsmError, ReturnCode, Session
-from bridge.engine.attributes import Attribute
+from bridge.engine.keys.attributes import Attribute
 from bridge.engine.mechanisms import MechanismType
 
 KMS = Credentials("MUBSXM6K3KMXHN6RRCXI", "FYtE5EFA5FT0mCc3DrGUe2sti527BitkQ0Zr9MO9fvE=")

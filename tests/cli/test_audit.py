@@ -11,13 +11,13 @@ from typing import Any
 import forking
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import new_aes, new_pair
+from engine.samples import new_aes, new_pair
 from store.tampering import execute
 
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.audit_records import Event, Opcode, Record
-from bridge.engine.audit_text import format_record
-from bridge.engine.users import Actor
+from bridge.engine.model.audit import Event, Opcode, Record
+from bridge.engine.model.audit_text import format_record
+from bridge.engine.model.users import Actor
 from bridge.store import create_home
 from cli.command import ADMIN, ALICE, answer, clean_environment, refusal, run
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from conftest import log_in
-from engine.keys import new_aes, refused
+from engine.samples import new_aes, refused
 
 from bridge.cluster import Cluster
 from bridge.engine import ReturnCode, Session

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.engine.settings import Settings
+from bridge.engine.model.settings import Settings
 from cli.command import ADMIN, ALICE, answer, refusal, run
 
 SWITCHES = {

@@ -3,7 +3,7 @@
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from engine.keys import private_info
+from engine.samples import private_info
 
 from bridge.engine import Attribute
 from cli.command import Cli

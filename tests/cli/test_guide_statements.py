@@ -6,7 +6,7 @@ import pytest
 from conftest import PASSWORDS
 
 from bridge.engine import Attribute
-from bridge.engine.hsm_types_and_modes import Mode
+from bridge.engine.model.profiles import Mode
 from bridge.store import create_home
 from cli.command import ALICE, Cli
 

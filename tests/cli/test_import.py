@@ -25,7 +25,7 @@ from cryptography.hazmat.primitives.serialization import (
 )
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
 from cryptography.x509 import CertificateBuilder, Name
-from engine.keys import software_rsa
+from engine.samples import software_rsa
 from needs import needs
 
 from bridge.der import items

@@ -1,7 +1,7 @@
 """``key delete`` and ``key set-attribute``; test_tutorials has their usual use, and sharing."""
 
 import pytest
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from bridge.engine import Attribute
 from cli.command import BOB

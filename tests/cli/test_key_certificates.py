@@ -9,8 +9,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 
 from bridge.engine import Attribute, MechanismType, Session
-from bridge.engine.attributes import Attributes
-from bridge.engine.curves import curve_named
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.curves import curve_named
 from cli.command import ALICE, BOB, clean_environment, run
 from cli.openssl import openssl
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from engine.keys import new_aes, new_pair, software_rsa
+from engine.samples import new_aes, new_pair, software_rsa
 
 from bridge.engine import Attribute, MechanismType, Session
 from cli.command import BOB, Cli

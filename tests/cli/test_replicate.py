@@ -12,7 +12,7 @@ from conftest import PASSWORDS
 from server.daemon import Daemon, serving, short_home
 
 from bridge.cluster import Cluster
-from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.model.profiles import HsmType
 from bridge.production.report import Use, collect
 from bridge.store import create_home, read_audit
 from cli.command import ADMIN, ALICE, Cli

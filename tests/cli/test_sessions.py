@@ -2,7 +2,7 @@
 
 import pytest
 from conftest import PASSWORDS, set_old_password
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from bridge.engine import Session
 from cli.command import ADMIN, ALICE, BOB, answer, refusal, run

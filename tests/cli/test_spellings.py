@@ -7,7 +7,7 @@ import pytest
 from aws.served import Served
 
 from bridge.cli.command_table import _OTHER_WORDS
-from bridge.engine.hsm_types_and_modes import Mode
+from bridge.engine.model.profiles import Mode
 from bridge.store import open_home
 from cli.command import ADMIN, ALICE, answer, run
 

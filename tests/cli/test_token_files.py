@@ -11,7 +11,7 @@ import pytest
 
 from bridge.cli.token_files import read_approval, read_mfa, read_registration, write_mfa, write_token
 from bridge.engine import HsmError, Role
-from bridge.engine.quorum import Approval, Service, Signature
+from bridge.engine.model.quorum import Approval, Service, Signature
 
 DATA = bytes(range(80))
 ENCODED = base64.b64encode(DATA).decode()

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from cli.command import Cli
 from conftest import log_in
-from engine.keys import new_pair, refused
+from engine.samples import new_pair, refused
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType, ReturnCode, Session, SessionRules

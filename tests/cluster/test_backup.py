@@ -19,15 +19,15 @@ import forking
 import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from engine.keys import new_aes, new_pair, refused
+from engine.samples import new_aes, new_pair, refused
 from store.tampering import DIGEST, execute
 
 from bridge.ca.authority import Authority
 from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
-from bridge.engine.cluster_membership import HANDLES_PER_HSM
-from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.quorum import Service
+from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.quorum import Service
+from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.store.backup_file_format import Backup, seal, unseal
 from bridge.store.home_layout import CERTIFICATES
 from bridge.store.master_key import needs_passphrase

@@ -16,7 +16,7 @@ from short_lived import compile_java_once
 from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading
 
 from bridge.cluster import Cluster, hsm_lifecycle
-from bridge.engine.cluster_membership import Power
+from bridge.engine.state.membership import Power
 
 THREADS, HSMS = 8, 3
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))

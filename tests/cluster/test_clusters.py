@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.keys import code_of, new_aes, refused
+from engine.samples import code_of, new_aes, refused
 from server.daemon import until
 
 from bridge.cluster import Cluster, Clusters, home_of

@@ -10,14 +10,14 @@ from unittest.mock import Mock
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import new_aes, new_pair, refused
+from engine.samples import new_aes, new_pair, refused
 
 from bridge.cluster import Cluster, fault_settings, hsm_group, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import apply_changes, synchronise
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.objects import Certificate
-from bridge.engine.storage_interface import Record
+from bridge.engine.model.objects import Certificate
+from bridge.engine.state.storage import Record
 
 
 class Killed(BaseException):

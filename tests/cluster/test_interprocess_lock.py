@@ -4,7 +4,7 @@ import threading
 from collections.abc import Callable
 
 from conftest import log_in
-from engine.keys import refused
+from engine.samples import refused
 from store.tampering import guess_password
 
 from bridge.cluster import hsm_lifecycle, interprocess_lock

@@ -11,14 +11,14 @@ from unittest.mock import Mock
 import pytest
 from conftest import PASSWORDS, log_in
 from engine.approvers import approval, approvers
-from engine.keys import new_aes, refused
+from engine.samples import new_aes, refused
 from store.tampering import guess_password
 
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.quorum import Service
-from bridge.engine.session_state import SessionState
+from bridge.engine.model.quorum import Service
+from bridge.engine.state.session import SessionState
 from bridge.store import HomePresence
 from bridge.store.connection_pool import _DATABASES
 from bridge.store.hsm_folders import hsm_folders

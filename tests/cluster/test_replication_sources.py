@@ -6,7 +6,7 @@ from contextlib import closing, contextmanager
 import pytest
 from aws.customer import Authority
 from conftest import PASSWORDS
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session, SessionRules

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 from cli.command import Cli
 from conftest import log_in
-from engine.keys import new_pair, refused
+from engine.samples import new_pair, refused
 
 from bridge.cluster import Cluster
 from bridge.cluster.faults_and_rate_limits import RATES
 from bridge.engine import KeyType, MechanismType, ReturnCode, Session, SessionRules
-from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import Strictness
 
 RATE = 10

@@ -16,8 +16,8 @@ from server.shell import Refused, Shell, shell
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role, Session
-from bridge.engine.parameters import encode
-from bridge.engine.quorum import Approval, Service
+from bridge.engine.mechanisms.parameters import encode
+from bridge.engine.model.quorum import Approval, Service
 from bridge.jvm import find_jdk
 from bridge.pkcs11 import build
 

@@ -9,18 +9,18 @@ from typing import Any, NamedTuple
 import pytest
 from conftest import PASSWORDS
 from engine.approvers import approval, register
-from engine.keys import P256, new_aes, new_pair, refused
+from engine.samples import P256, new_aes, new_pair, refused
 from server.shell import SOURCES
 from short_lived import compile_java_once
 
 from bridge.cli.fault_command import fault, parse_fault_options
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
-from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.limits import MAX_FAILED_LOGINS
-from bridge.engine.parameters import Iv
-from bridge.engine.quorum import KeyQuorum, Service
-from bridge.engine.settings import MtlsEnforcement
+from bridge.engine.mechanisms.parameters import Iv
+from bridge.engine.model.profiles import Mode
+from bridge.engine.model.quorum import KeyQuorum, Service
+from bridge.engine.model.settings import MtlsEnforcement
 from bridge.store import create_home
 from bridge.store.audit_log_reader import AuditReader
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors

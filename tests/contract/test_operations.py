@@ -8,16 +8,16 @@ from typing import Any
 
 import msgpack
 import pytest
-from engine.keys import new_aes, refused
+from engine.samples import new_aes, refused
 
 from bridge.cluster.session import ClusterSession
 from bridge.contract.operation_table import codec_of, operations_of
 from bridge.contract.request_dispatch import RequestContext, execute, method_of
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
-from bridge.engine.attributes import Attributes
 from bridge.engine.forwarding import ForwardingSession, forward
-from bridge.engine.operation_flags import marks_of, operation
-from bridge.engine.quorum import KeyQuorum
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.model.quorum import KeyQuorum
+from bridge.engine.operations.marks import marks_of, operation
 from bridge.server import client
 
 

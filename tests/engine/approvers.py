@@ -11,9 +11,9 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.engine import Hsm, Role, Session
-from bridge.engine.quorum import Approval, Service, Signature
-from bridge.engine.users import UserInfo
-from engine.keys import openssl, private_info
+from bridge.engine.model.quorum import Approval, Service, Signature
+from bridge.engine.model.users import UserInfo
+from engine.samples import openssl, private_info
 
 PASSWORD = b"approver-password"
 

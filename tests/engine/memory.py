@@ -10,18 +10,18 @@ from contextlib import contextmanager
 from typing import NamedTuple, Self
 
 from bridge.engine import Hsm
-from bridge.engine.audit_records import Event
-from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.quorum import Token
-from bridge.engine.session_state import Presence
-from bridge.engine.settings import Settings
-from bridge.engine.storage_interface import Changes, Record, Storage, Transaction
-from bridge.engine.users import Actor, Role, User
+from bridge.engine.model.audit import Event
+from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.quorum import Token
+from bridge.engine.model.settings import Settings
+from bridge.engine.model.users import Actor, Role, User
+from bridge.engine.state.session import Presence
+from bridge.engine.state.storage import Changes, Record, Storage, Transaction
 from bridge.store.masked_object_format import MaskingKey
 
 
 class MemoryKey(NamedTuple):
-    """A token key in memory; see :class:`bridge.engine.storage_interface.StoredKey`."""
+    """A token key in memory; see :class:`bridge.engine.state.storage.StoredKey`."""
 
     key: HsmObject
     label_and_class: tuple[str, int]

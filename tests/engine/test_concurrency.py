@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.engine.thread_limits import processor_count, semaphore
-from engine.keys import new_pair
+from engine.samples import new_pair
 
 
 def rsa(session: Session, bits: int) -> tuple[int, int]:

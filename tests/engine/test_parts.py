@@ -3,7 +3,7 @@
 from collections import Counter
 
 from bridge.engine import Session
-from bridge.engine.session_context import Part
+from bridge.engine.operations.context import Part
 
 
 def test_a_session_is_its_parts_and_no_part_overrides_another():

@@ -5,19 +5,11 @@ from functools import partial
 import pytest
 from conftest import PASSWORDS, log_in
 
-from bridge.engine import (
-    Attribute,
-    HsmError,
-    MechanismType,
-    ReturnCode,
-    Role,
-    SessionRules,
-    key_changes,
-    key_search,
-    login_logout,
-)
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.limits import MAX_DATA_BYTES
-from engine.keys import P256, code_of, new_aes, new_pair, refused, run_after
+from bridge.engine.operations import changes, search
+from bridge.engine.operations import login as login_logout
+from engine.samples import P256, code_of, new_aes, new_pair, refused, run_after
 
 ECDSA = MechanismType.ECDSA
 
@@ -46,7 +38,7 @@ def test_labels_are_returned_sorted_and_in_pages(session, bob, monkeypatch):
     assert session.labels("") == ["a", "pair", "twice", "\U0001f511"]
     assert session.labels("\U0001f511") == []
     assert session.public_labels("pair") == ["public"]
-    monkeypatch.setattr(key_search, "_MAX_LABEL_BYTES", 6)
+    monkeypatch.setattr(search, "_MAX_LABEL_BYTES", 6)
     assert [session.labels(""), session.labels("pair")] == [["a", "pair"], ["twice"]]
 
 
@@ -137,7 +129,7 @@ def test_key_is_not_added_if_the_login_ends_meanwhile(hsm, session, monkeypatch,
 
 def test_session_key_does_not_become_a_token_key_of_a_deleted_user(admin, bob, monkeypatch):
     handle = new_aes(bob)
-    run_after(monkeypatch, key_changes, "change", bob.logout, partial(admin.delete_user, Role.CRYPTO_USER, "bob"))
+    run_after(monkeypatch, changes, "change", bob.logout, partial(admin.delete_user, Role.CRYPTO_USER, "bob"))
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         bob.set_attributes(handle, {Attribute.TOKEN: True})
     assert admin.find({}) == []

@@ -15,7 +15,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.limits import MAX_FAILED_LOGINS
-from bridge.engine.quorum import Approval, KeyQuorum, Service
+from bridge.engine.model.quorum import Approval, KeyQuorum, Service
 from bridge.store import open_home
 from engine.approvers import approval, key_of, register
 

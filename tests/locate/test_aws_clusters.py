@@ -6,7 +6,7 @@ from dataclasses import replace
 from cli.command import answer, run
 
 from bridge.cluster import Cluster
-from bridge.engine.settings import MtlsEnforcement
+from bridge.engine.model.settings import MtlsEnforcement
 
 LOGIN_EXCEPTION = "javax.security.auth.login.LoginException"
 

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 from cli.command import ALICE
-from engine import odd_encodings
+from engine.keys import odd_encodings
 from jdk_choice import jdks
 
-from bridge.engine.private_key_parsing import load_key_file
+from bridge.engine.keys.private_keys import load_key_file
 from locate.conftest import IO_EXCEPTION
 from locate.tls_server import Server
 

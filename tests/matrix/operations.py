@@ -2,8 +2,8 @@
 
 from collections.abc import Callable
 
-from engine.keys import ZERO_PAD
-from engine.operations import USAGE, Use, may_have, new_key, parameter_of, perform
+from engine.calls import USAGE, Use, may_have, new_key, parameter_of, perform
+from engine.samples import ZERO_PAD
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Session
 from matrix.table import ALL_USES, Case, Kind, Operation, State

@@ -3,8 +3,8 @@
 from functools import partial
 
 import pytest
-from engine.keys import code_of, new_aes
-from engine.operations import valid_input
+from engine.calls import valid_input
+from engine.samples import code_of, new_aes
 
 from matrix.operations import make_key, perform_case, undo_change, use_of
 from matrix.table import ALL_USES, CHANGES, STATES, Kind, Operation, State, Who, cases, expected

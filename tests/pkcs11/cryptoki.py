@@ -12,7 +12,7 @@ from ctypes import addressof, c_size_t, create_string_buffer
 from pathlib import Path
 
 from bridge.engine import HsmError, MechanismType, ReturnCode
-from bridge.engine.parameters import Ecdh, Gcm, Iv, Oaep, Parameter, Pss
+from bridge.engine.mechanisms.parameters import Ecdh, Gcm, Iv, Oaep, Parameter, Pss
 
 Template = Mapping[int, object]
 

@@ -10,14 +10,14 @@ import pytest
 from cli import command
 from cli.command import answer, run
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap, aes_key_wrap_with_padding
-from engine.keys import P256, refused
+from engine.samples import P256, refused
 from facts.fact import HERE
 from server.daemon import changed_settings, running
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.additions.table import ADDITIONS, DOORS
-from bridge.engine.curves import ED25519_PARAMS
-from bridge.engine.parameters import Gcm
+from bridge.engine.keys.curves import ED25519_PARAMS
+from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.production.report import report_of

@@ -8,7 +8,7 @@ from ctypes import c_size_t
 import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
-from engine.keys import refused, software_rsa
+from engine.samples import refused, software_rsa
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.pkcs11 import build

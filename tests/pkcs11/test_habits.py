@@ -1,7 +1,7 @@
 """The habits of C programs, and programs that look like them."""
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 from server.daemon import running
 
 from bridge.engine import Attribute, MechanismType, ReturnCode

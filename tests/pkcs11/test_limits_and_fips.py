@@ -6,13 +6,13 @@ from contextlib import closing
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import P256, new_aes, refused
+from engine.samples import P256, new_aes, refused
 
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import ReturnCode, Session
-from bridge.engine.curves import ED25519_PARAMS
-from bridge.engine.hsm_types_and_modes import Mode
+from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.limits import MAX_DATA_BYTES
+from bridge.engine.model.profiles import Mode
 from bridge.pkcs11.attributes import long_bytes
 from bridge.pkcs11.token_info_and_login import Application
 from bridge.store import create_home, open_home

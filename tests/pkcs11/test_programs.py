@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from cli.command import answer, run
 from conftest import log_in
-from engine.keys import new_pair, refused
+from engine.samples import new_pair, refused
 from server.daemon import admin_session, changed_settings, sockets
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role

@@ -10,11 +10,11 @@ from typing import NamedTuple
 import pytest
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from engine.keys import P256, refused
+from engine.samples import P256, refused
 from server.daemon import Daemon, changed_settings, serving, short_home
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.parameters import Gcm, Iv, Parameter
+from bridge.engine.mechanisms.parameters import Gcm, Iv, Parameter
 from bridge.store.audit_log_reader import AuditReader
 from pkcs11.conftest import Module
 from pkcs11.cryptoki import Program

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from cli import command
-from engine.keys import refused
+from engine.samples import refused
 from needs import needs, other_group
 
 from bridge.engine import Attribute, MechanismType, ReturnCode

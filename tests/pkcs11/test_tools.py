@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from cli import command
 from conftest import PASSWORDS, log_in
-from engine.keys import new_pair
+from engine.samples import new_pair
 from needs import needs
 from server.daemon import admin_session, until
 

@@ -13,13 +13,13 @@ import forking
 import pytest
 from cli.command import answer, refusal, run
 from conftest import log_in
-from engine.keys import new_aes, new_pair
+from engine.samples import new_aes, new_pair
 from store.tampering import new_home
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
 from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import Use, collect, report_of
 from bridge.production.report_formats import VERDICTS, lines

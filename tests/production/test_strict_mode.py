@@ -13,7 +13,7 @@ from cli.command import ALICE, answer, refusal, run
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
-from engine.keys import P256, import_both, new_aes, new_pair, private_info, public_info, refused, software_rsa
+from engine.samples import P256, import_both, new_aes, new_pair, private_info, public_info, refused, software_rsa
 from server.daemon import running
 from server.door import listening
 from store.tampering import new_home
@@ -22,13 +22,13 @@ from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.additions.rows import Effect, Evidence
 from bridge.engine.additions.table import ADDITIONS, DEPRECATED
-from bridge.engine.connection_permissions import Door
-from bridge.engine.hsm_types_and_modes import HsmType
-from bridge.engine.key_usage_checks import _NOT_IN_FIPS
+from bridge.engine.keys.parameter_sets import BY_NUMBER
 from bridge.engine.mechanisms import MECHANISMS
-from bridge.engine.objects import Certificate
-from bridge.engine.parameters import Ecdh
-from bridge.engine.post_quantum_parameter_sets import BY_NUMBER
+from bridge.engine.mechanisms.parameters import Ecdh
+from bridge.engine.model.objects import Certificate
+from bridge.engine.model.profiles import HsmType
+from bridge.engine.operations.doors import Door
+from bridge.engine.operations.usage import _NOT_IN_FIPS
 from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
 from bridge.production.report import collect, report_of
 from bridge.server.client import connect

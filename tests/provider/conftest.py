@@ -11,16 +11,16 @@ from typing import Any
 import pytest
 from cli.command import run
 from conftest import PASSWORDS
-from engine.keys import software_rsa
+from engine.samples import software_rsa
 from server.daemon import Daemon, serving, short_home
 from short_lived import QUICK_KEYSTORES, QUICK_START, compile_java_once
 from transport import over_socket
 
 from bridge.cluster import VARIABLE
 from bridge.engine import Attribute, Hsm, Role, Session
-from bridge.engine.attributes import ObjectClass
-from bridge.engine.hsm_types_and_modes import Mode
-from bridge.engine.users import new_user
+from bridge.engine.keys.attributes import ObjectClass
+from bridge.engine.model.profiles import Mode
+from bridge.engine.model.users import new_user
 from bridge.jvm import start
 from bridge.jvm.host import start_jvm
 from bridge.store import create_home, open_home

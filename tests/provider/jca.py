@@ -8,7 +8,7 @@ from typing import Any
 import jpype
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
-from engine.keys import private_info, public_info
+from engine.samples import private_info, public_info
 
 HSM = "CloudHSM"
 EXCEPTIONS = "com.amazonaws.cloudhsm.jce.jni.exception"

@@ -9,7 +9,7 @@ import pytest
 from cryptography.hazmat.primitives import keywrap
 from cryptography.hazmat.primitives.asymmetric import ec, mldsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from engine.keys import private_info, public_info, software_rsa
+from engine.samples import private_info, public_info, software_rsa
 
 from bridge.cli.config_editor import ConfigEditor
 from bridge.cluster.session import ClusterSession

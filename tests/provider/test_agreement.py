@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
-from engine.keys import private_info, public_info
+from engine.samples import private_info, public_info
 from wycheproof.own.signatures import HASHES
 
 from provider.jca import (

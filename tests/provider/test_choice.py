@@ -4,7 +4,7 @@ import base64
 
 import pytest
 from conftest import log_in
-from engine.keys import private_info, software_rsa
+from engine.samples import private_info, software_rsa
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
 

@@ -57,7 +57,7 @@ def test_data_shorter_than_a_tag_is_a_bad_tag(length):
 
 @pytest.mark.in_process("the engine's limit is raised above the client's")
 def test_overflowing_data_is_never_encrypted_in_part(monkeypatch):
-    monkeypatch.setattr("bridge.engine.parameters.Gcm.max_length", 1 << 24)
+    monkeypatch.setattr("bridge.engine.mechanisms.parameters.Gcm.max_length", 1 << 24)
     one = cipher(GCM, ENCRYPT, secret(KEY))
     assert len(bytes(one.doFinal(bytes(1 << 19)))) == (1 << 19) + 16
     with refused(BLOCK_SIZE, "cut it into parts"):

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import rsa
-from engine.keys import software_rsa
+from engine.samples import software_rsa
 from hypothesis import given
 from hypothesis import strategies as st
 

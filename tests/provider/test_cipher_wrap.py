@@ -8,7 +8,7 @@ from cryptography.hazmat.primitives import keywrap
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, rsa
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.serialization import load_der_private_key
-from engine.keys import private_info, public_info, software_rsa
+from engine.samples import private_info, public_info, software_rsa
 
 from bridge.engine import Attribute
 from provider.ciphers import (

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import load_der_private_key
-from engine.keys import public_info
+from engine.samples import public_info
 
 from provider.ciphers import export_by_wrap
 from provider.conftest import PASSWORD, Account, Jvm

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from engine.keys import software_rsa
+from engine.samples import software_rsa
 
 from provider.ciphers import ENCRYPT, SECRET_KEY, UNWRAP, WRAP, cipher, encrypt, secret
 from provider.conftest import FIPS, load_store, new_provider

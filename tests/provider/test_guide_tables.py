@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
-from engine.keys import private_info, public_info, software_rsa
+from engine.samples import private_info, public_info, software_rsa
 
 from provider.ciphers import HASHES
 from provider.conftest import Account, Jvm

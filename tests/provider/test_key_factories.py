@@ -7,8 +7,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from engine.keys import private_info, public_info, software_rsa
-from engine.odd_encodings import certificate, odd_keys
+from engine.keys.odd_encodings import certificate, odd_keys
+from engine.samples import private_info, public_info, software_rsa
 
 from provider.jca import (
     DATA,

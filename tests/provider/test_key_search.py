@@ -4,7 +4,7 @@ from typing import Any
 
 import jpype
 import pytest
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from provider.conftest import Account, new_provider
 from provider.jca import EXCEPTIONS, HSM, INVALID_SPEC, KEYSTORE_ERROR, generate, instance, java, new_helper, refused

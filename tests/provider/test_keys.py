@@ -4,7 +4,7 @@ import re
 from typing import Any
 
 import pytest
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from provider.certificates import chain_for
 from provider.jca import (

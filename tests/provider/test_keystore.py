@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 from cli import command
-from engine.keys import new_aes, new_pair
+from engine.samples import new_aes, new_pair
 
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
-from bridge.engine.attributes import ObjectClass
+from bridge.engine.keys.attributes import ObjectClass
 from provider.certificates import authority, chain_for, java_certificate
 from provider.conftest import PASSWORD, Account
 from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, public_key, refused, sign

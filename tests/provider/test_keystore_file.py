@@ -2,7 +2,7 @@
 
 import pytest
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, NoEncryption, pkcs12
-from engine.keys import private_info, public_info, software_rsa
+from engine.samples import private_info, public_info, software_rsa
 
 from bridge.engine import Attribute
 from provider.certificates import authority, chain_for, java_certificate

@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from engine.keys import new_pair
+from engine.samples import new_pair
 
 from provider.certificates import authority, chain_for, java_certificate
 from provider.conftest import STORE_PASSWORD, Account, write

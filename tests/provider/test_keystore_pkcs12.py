@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import load_der_private_key
-from engine.keys import public_info
+from engine.samples import public_info
 from examples.projects import libraries
 from needs import needs
 

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from bridge.engine import Role
-from bridge.engine.users import new_user
+from bridge.engine.model.users import new_user
 from provider.conftest import PASSWORD, Jvm, load_store, new_provider
 from provider.jca import (
     DATA,

@@ -18,12 +18,12 @@ import pytest
 from cli.approving import write_keys
 from conftest import log_in
 from engine.approvers import approvers, key_of, signed
-from engine.keys import P256
+from engine.samples import P256
 
 from bridge import text
 from bridge.engine import Attribute, MechanismType, Role
-from bridge.engine.attributes import Attributes
-from bridge.engine.quorum import KeyQuorum
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.model.quorum import KeyQuorum
 from provider.conftest import Account, Jvm
 from provider.jca import (
     DATA,

@@ -8,7 +8,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, padding
 from cryptography.hazmat.primitives.serialization import Encoding
-from engine.keys import public_info, software_rsa
+from engine.samples import public_info, software_rsa
 
 from provider.jca import HSM, INVALID_KEY, SIGNATURE_ERROR, instance, java, refused
 

@@ -12,7 +12,7 @@ from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
-from engine.keys import P256, Template, software_rsa
+from engine.samples import P256, Template, software_rsa
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
 from server.daemon import short_home

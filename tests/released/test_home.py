@@ -15,11 +15,11 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
-from bridge.engine.quorum import Approval, Service, Signature
+from bridge.engine.model.quorum import Approval, Service, Signature
 from bridge.store import open_home, read_audit, verify_audit
 
 DIGEST = hashlib.sha256(b"hsmbridge").digest()

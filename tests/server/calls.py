@@ -3,7 +3,7 @@
 import struct
 from collections.abc import Mapping
 
-from engine.keys import P256
+from engine.samples import P256
 
 from bridge.engine import KeyType, MechanismType, ObjectClass
 from server.peer import Peer

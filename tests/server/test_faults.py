@@ -3,7 +3,7 @@
 from contextlib import closing
 
 from conftest import PASSWORDS
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order

@@ -9,7 +9,7 @@ from contextlib import closing
 from pathlib import Path
 
 from cli.command import ALICE, process
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.engine import ReturnCode
 from bridge.server.client import connect

@@ -10,7 +10,7 @@ from contextlib import closing, contextmanager
 import msgpack
 import pytest
 from conftest import PASSWORDS
-from engine.keys import refused
+from engine.samples import refused
 from needs import needs
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
-from engine.keys import refused
-from engine.test_mtls import authority
+from engine.operations.test_mtls import authority
+from engine.samples import refused
 
 from bridge import __version__
 from bridge.contract.request_dispatch import METHODS

@@ -9,7 +9,7 @@ from itertools import starmap
 from pathlib import Path
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.engine.errors import ReturnCode
 from bridge.server.metrics import BOUNDS, BUCKETS, Counters, Scalar, read, write_tallies

@@ -12,7 +12,7 @@ from subprocess import CompletedProcess
 import pytest
 from cli.command import process
 from click.testing import CliRunner
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.cli import cli
 from bridge.engine import ReturnCode

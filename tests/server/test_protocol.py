@@ -8,7 +8,7 @@ from contextlib import ExitStack, suppress
 
 import msgpack
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.engine import HsmError, ReturnCode
 from server.calls import AES, IV, PAIR, M

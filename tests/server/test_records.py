@@ -4,14 +4,14 @@ import dataclasses
 
 import msgpack
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.contract.value_encoding import InvalidValue, from_wire, to_wire
 from bridge.engine import Attribute, KeyInfo, KeyType, ReturnCode, Role
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
-from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature, Timeouts, TokenInfo
-from bridge.engine.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
-from bridge.engine.users import UserInfo
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.quorum import Approval, KeyQuorum, Service, Signature, Timeouts, TokenInfo
+from bridge.engine.model.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
+from bridge.engine.model.users import UserInfo
 
 TEMPLATE = ((Attribute.TOKEN, True), (Attribute.SIGN, False))
 VALUES = [

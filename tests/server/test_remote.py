@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import P256
+from engine.samples import P256
 
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, Role, Session
-from bridge.engine.attributes import Attributes
 from bridge.engine.habits import Request
-from bridge.engine.objects import Certificate
-from bridge.engine.parameters import Hkdf, Iv
-from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature
-from bridge.engine.settings import MtlsEnforcement
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.mechanisms.parameters import Hkdf, Iv
+from bridge.engine.model.objects import Certificate
+from bridge.engine.model.quorum import Approval, KeyQuorum, Service, Signature
+from bridge.engine.model.settings import MtlsEnforcement
 from bridge.server.client import RemoteSession, connect
 from bridge.store import open_home
 from server.daemon import Daemon

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from cli.command import clean_environment
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.engine import ReturnCode
 from bridge.server.stop_and_wait import stop

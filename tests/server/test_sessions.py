@@ -7,7 +7,7 @@ from contextlib import ExitStack, contextmanager, suppress
 import pytest
 from conftest import PASSWORDS
 from engine.approvers import key_of, pem, signed
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.engine import HsmError, ReturnCode, Role
 from server.calls import AES, CLEAR, M

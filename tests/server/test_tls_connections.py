@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.engine import ReturnCode, Role
-from bridge.engine.settings import MtlsEnforcement
+from bridge.engine.model.settings import MtlsEnforcement
 from bridge.server.client import connect
 from server.calls import AES, PAIR, M
 from server.daemon import admin_session

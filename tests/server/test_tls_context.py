@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 from cryptography.x509.oid import ExtendedKeyUsageOID
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.ca.authority import Authority
 from bridge.contract.protocol_frames import MalformedFrame
 from bridge.engine import ReturnCode
-from bridge.engine.settings import TrustAnchor
+from bridge.engine.model.settings import TrustAnchor
 from bridge.server.peer_identity import peer_name
 from bridge.server.tls import handshake, server_context, wrap_socket
 from server.door import NOW, context_in, context_of, make_certificate

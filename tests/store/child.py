@@ -14,7 +14,7 @@ from itertools import count
 from pathlib import Path
 
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, Role
-from bridge.engine.curves import curve_named
+from bridge.engine.keys.curves import curve_named
 from bridge.store import open_home
 from bridge.store.change_counter import ChangeCounter
 

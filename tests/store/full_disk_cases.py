@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from cli.command import ALICE, process, run
 from conftest import PASSWORDS, log_in
-from engine.keys import code_of, new_aes, refused
+from engine.samples import code_of, new_aes, refused
 
 from bridge.cluster import Cluster, backup_and_restore
 from bridge.engine import Attribute, ReturnCode, Role

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import new_aes, refused
+from engine.samples import new_aes, refused
 
 from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules

@@ -3,11 +3,11 @@
 from hypothesis import strategies as st
 
 from bridge.engine import Attribute, KeyType, ObjectClass, Role, User
-from bridge.engine.attribute_defaults_and_rules import RULES, SECRET_VALUES
-from bridge.engine.attributes import Value
-from bridge.engine.objects import HsmObject
-from bridge.engine.passwords import PasswordHash
-from bridge.engine.quorum import KeyQuorum
+from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES
+from bridge.engine.keys.attributes import Value
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.passwords import PasswordHash
+from bridge.engine.model.quorum import KeyQuorum
 
 TEXT = st.text(st.characters(codec="utf-8"), max_size=127)
 OF_KIND: dict[type, st.SearchStrategy[Value]] = {

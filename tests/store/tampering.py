@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from conftest import PASSWORDS, log_in
-from engine.keys import code_of, new_aes, new_pair, refused
+from engine.samples import code_of, new_aes, new_pair, refused
 
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
 from bridge.store import create_home, open_home

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.keys import new_aes, refused
+from engine.samples import new_aes, refused
 
 from bridge.engine import ReturnCode, Session
-from bridge.engine.audit_records import Opcode
+from bridge.engine.model.audit import Opcode
 from bridge.store import read_audit, verify_audit
 from store.processes import processes
 from store.tampering import WRONG_VALUES, assert_home_is_refused, execute, flip_bit, opened, tampered

@@ -7,7 +7,7 @@ from unittest.mock import patch
 import forking
 import pytest
 from conftest import log_in
-from engine.keys import in_threads, new_aes, refused
+from engine.samples import in_threads, new_aes, refused
 
 from bridge.engine import Attribute, HsmError, ReturnCode
 from bridge.store.change_counter import ChangeCounter

@@ -8,12 +8,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bridge.engine import Attribute, ObjectClass, Role, User
-from bridge.engine.attribute_defaults_and_rules import RULES, SECRET_VALUES
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
-from bridge.engine.objects import HsmObject
-from bridge.engine.passwords import PasswordHash
-from bridge.engine.quorum import Service, Timeouts, Token
-from bridge.engine.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
+from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.passwords import PasswordHash
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.quorum import Service, Timeouts, Token
+from bridge.engine.model.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
 from bridge.store import record_format
 from bridge.store.record_format import encode_object, label_and_class, version_of
 from store.strategies import OBJECTS, TEXT, USERS

@@ -10,7 +10,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 import pytest
-from engine.keys import in_threads
+from engine.samples import in_threads
 
 from bridge.store.connection_pool import _GATES, Database, _ForkGate
 from bridge.store.sqlite_connections import connect

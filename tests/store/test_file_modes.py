@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 from locate.conftest import short_copy
 
 from bridge.aws.resource_database import Records

@@ -9,7 +9,7 @@ import pytest
 from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType
-from bridge.engine.audit_records import Opcode
+from bridge.engine.model.audit import Opcode
 from bridge.store import read_audit, verify_audit
 from store.processes import processes, start
 from store.tampering import DIGEST, opened

@@ -1,4 +1,4 @@
-"""Logins as other processes see them; tests/engine/test_logged_in_users.py has the rule within one process."""
+"""Logins as other processes see them; tests/engine/operations/test_logged_in_users.py has the rule within one process."""
 
 import os
 import signal
@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import code_of, refused
+from engine.samples import code_of, refused
 from server.daemon import is_alive, until
 
 from bridge.engine import ReturnCode, Role, Session

@@ -1,4 +1,4 @@
-"""The format of masked objects; tests/engine/test_masking.py has the rules for using them."""
+"""The format of masked objects; tests/engine/operations/test_masking.py has the rules for using them."""
 
 from contextlib import closing
 
@@ -6,12 +6,12 @@ import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
-from engine.keys import refused
+from engine.samples import refused
 from hypothesis import given
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode, Role, User
-from bridge.engine.objects import HsmObject
-from bridge.engine.passwords import PasswordHash
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.passwords import PasswordHash
 from bridge.store import master_key, open_home
 from bridge.store.masked_object_format import MaskingKey
 from bridge.store.record_encryption import Sealer

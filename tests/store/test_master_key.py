@@ -11,7 +11,7 @@ from unittest.mock import Mock
 
 import pytest
 from conftest import log_in
-from engine.keys import expect_code, new_aes, refused
+from engine.samples import expect_code, new_aes, refused
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store import master_key, open_home

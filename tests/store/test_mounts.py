@@ -6,7 +6,7 @@ from pathlib import Path
 import forking
 import pytest
 from cli.command import ALICE, clean_environment
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.engine import ReturnCode
 from bridge.store import open_home, unsafe_mounts

@@ -4,7 +4,7 @@ from collections import Counter
 
 import pytest
 from conftest import log_in
-from engine.keys import code_of, new_pair, refused
+from engine.samples import code_of, new_pair, refused
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import verify_audit

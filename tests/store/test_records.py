@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 from conftest import log_in
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from bridge.engine import Role
 from bridge.store.record_encryption import Sealer

@@ -11,7 +11,7 @@ from pathlib import Path
 import forking
 import pytest
 from conftest import log_in
-from engine.keys import refused
+from engine.samples import refused
 from needs import needs
 
 from bridge.engine import HsmError, ReturnCode

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from bridge.engine import Attribute
-from bridge.engine.audit_records import Opcode
-from bridge.engine.settings import Settings
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.settings import Settings
 from bridge.store import open_home, read_audit, schema, verify_audit
 from store.tampering import assert_home_is_refused, execute, opened, tampered
 

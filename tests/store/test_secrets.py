@@ -8,11 +8,11 @@ from itertools import product
 import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from engine.keys import private_info, public_info, refused, software_rsa
+from engine.samples import private_info, public_info, refused, software_rsa
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
-from bridge.engine.attribute_defaults_and_rules import parse
-from bridge.engine.attributes import Value
+from bridge.engine.keys.attribute_rules import parse
+from bridge.engine.keys.attributes import Value
 from store.tampering import opened
 
 RSA_KEY = software_rsa()

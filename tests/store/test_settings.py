@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from bridge.engine.hsm_types_and_modes import Mode
-from bridge.engine.settings import Settings, TrustAnchor
+from bridge.engine.model.profiles import Mode
+from bridge.engine.model.settings import Settings, TrustAnchor
 from bridge.store import record_format
 from bridge.store.record_format import encode_settings
 from store.tampering import execute, new_home, opened

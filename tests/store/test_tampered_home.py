@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.keys import expect_code, refused
+from engine.samples import expect_code, refused
 
 from bridge.engine import HsmError, MechanismType, ReturnCode
 from store.tampering import (

@@ -2,7 +2,7 @@
 
 import pytest
 from conftest import log_in
-from engine.keys import code_of, new_pair, refused
+from engine.samples import code_of, new_pair, refused
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.store import open_home

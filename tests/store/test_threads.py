@@ -8,7 +8,7 @@ from types import FrameType
 
 import pytest
 from conftest import log_in
-from engine.keys import in_threads, new_aes, new_pair
+from engine.samples import in_threads, new_aes, new_pair
 
 from bridge.engine import Attribute, MechanismType, Session
 from store.tampering import DIGEST

@@ -11,7 +11,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 from needs import needs
 from server.daemon import open_files, until
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import current_faults

@@ -4,14 +4,14 @@ from contextlib import closing
 
 import pytest
 from conftest import log_in
-from engine.keys import new_aes
+from engine.samples import new_aes
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, MechanismType, SessionRules
 from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FORBIDDEN
-from bridge.engine.connection_permissions import Door
 from bridge.engine.habits import REPEATS, SESSION_KEYS, Request
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.operations.doors import Door
 from bridge.engine.strict_mode import Strictness, use_addition
 from bridge.production.report_formats import lines
 from bridge.production.twin_cluster import Production, write_production

@@ -8,17 +8,17 @@ from pathlib import Path
 
 import forking
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.cluster.identifiers import devices
 from bridge.engine import MechanismType, ReturnCode, Role
-from bridge.engine.users import new_user
+from bridge.engine.model.users import new_user
 from bridge.store.home_layout import home_strictness
 from bridge.testing.hsm import TemporaryHsm
 
 
 def test_only_a_random_password_is_hashed_quickly(monkeypatch):
-    monkeypatch.setattr("bridge.engine.passwords._MEMORY_KIB", 32)
+    monkeypatch.setattr("bridge.engine.model.passwords._MEMORY_KIB", 32)
     chosen = new_user(Role.CRYPTO_USER, "alice", b"chosen-password")
     random = new_user(Role.CRYPTO_USER, "alice", b"random-password", random=True)
     assert (chosen.password.memory_kib, random.password.memory_kib) == (32, 8)

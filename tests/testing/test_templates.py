@@ -7,7 +7,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from engine.keys import refused
+from engine.samples import refused
 
 from bridge.cluster import Cluster
 from bridge.cluster.identifiers import cluster_identifier, devices

@@ -19,7 +19,7 @@ from jvm.conftest import environment_of
 from short_lived import QUICK_KEYSTORES, QUICK_START, for_tool
 
 from bridge.engine import Attribute
-from bridge.engine.attributes import Attributes, ObjectClass
+from bridge.engine.keys.attributes import Attributes, ObjectClass
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
 from bridge.store import open_home

@@ -18,7 +18,7 @@ from server.door import Door
 from short_lived import QUICK_START
 
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role
-from bridge.engine.attributes import Attributes
+from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
 from bridge.server.client import connect
 from bridge.server.link import Link

@@ -9,7 +9,7 @@ from jdk_choice import jdks
 from needs import needs
 
 from bridge.engine import Attribute, KeyType
-from bridge.engine.curves import curve_named
+from bridge.engine.keys.curves import curve_named
 from tools.conftest import EC_PAIR, STORE, STOREPASS, Tools
 
 EXTRACTABLE = "-J-Dhsmbridge.keytool.extractable=true"

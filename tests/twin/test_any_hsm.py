@@ -16,10 +16,10 @@ from hypothesis import strategies as st
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, Role, Session
-from bridge.engine.attribute_defaults_and_rules import RULES, Origin
-from bridge.engine.curves import CURVES, ED25519_PARAMS
-from bridge.engine.key_material import encode
-from bridge.engine.quorum import NO_QUORUM, KeyQuorum
+from bridge.engine.keys.attribute_rules import RULES, Origin
+from bridge.engine.keys.curves import CURVES, ED25519_PARAMS
+from bridge.engine.keys.material import encode
+from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 from twin.outputs import PASSWORD, QUICK, as_user

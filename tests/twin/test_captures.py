@@ -7,7 +7,7 @@ import pytest
 from needs import needs
 
 from bridge.engine import HsmError
-from bridge.engine.hsm_types_and_modes import Mode
+from bridge.engine.model.profiles import Mode
 from bridge.twin.plan import Plan, plan_of
 from twin.outputs import EC, FIPS_CLUSTER, PUBLIC_EC, key, page, plan_from, save_files
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from bridge.engine import Role
-from bridge.engine.users import Actor
+from bridge.engine.model.users import Actor
 from bridge.twin.plan import plan_of
 from twin.outputs import FIPS_CLUSTER, PUBLIC_EC, key, page, plan_from
 

@@ -5,7 +5,7 @@ import re
 import pytest
 from cli.command import answer, process
 
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 from twin.outputs import (

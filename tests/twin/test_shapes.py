@@ -8,7 +8,7 @@ from cli.command import ADMIN, ALICE, run
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
-from bridge.engine.hsm_types_and_modes import Mode
+from bridge.engine.model.profiles import Mode
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home_layout import home_strictness
 from bridge.store.use_counts import Use, read_uses

@@ -14,7 +14,7 @@ from cli.terminal import converse
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
 from bridge.twin import creation
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of

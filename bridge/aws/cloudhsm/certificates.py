@@ -20,8 +20,8 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from bridge.aws.cloudhsm.resource_records import invalid
 from bridge.ca.certificates import private_pem
-from bridge.engine.hsm_types_and_modes import Mode
-from bridge.engine.private_key_parsing import load_key_file
+from bridge.engine.keys.private_keys import load_key_file
+from bridge.engine.model.profiles import Mode
 from bridge.store.certificate_files import HARDWARE, HSM, MAKER
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import make_folder, replace_file

@@ -15,7 +15,7 @@ from bridge.aws.cloudhsm.service import CloudHsm
 from bridge.aws.errors import AwsError
 from bridge.aws.resource_database import Place, Record, Records
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.cluster_membership import Membership
+from bridge.engine.state.membership import Membership
 from bridge.store import Passphrase
 
 

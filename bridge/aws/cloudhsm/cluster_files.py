@@ -16,8 +16,8 @@ from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.cluster_membership import Membership, Power
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.state.membership import Membership, Power
 from bridge.production.settled_uses import record_twin
 from bridge.store import Passphrase, create_unactivated_home, master_key, passphrase_from_environment
 from bridge.store.audit_log_reader import copy_audit

@@ -39,8 +39,8 @@ from bridge.aws.service_interface import HEADERS, Call, Resource
 from bridge.aws.service_names import CONFIGURE_AGENT
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier
-from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MAX_HSMS
+from bridge.engine.model.profiles import HsmType
 from bridge.store.certificate_files import CUSTOMER_CA
 
 CREATABLE = HsmType.HSM2M_MEDIUM.value

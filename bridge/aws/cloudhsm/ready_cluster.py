@@ -19,7 +19,7 @@ from bridge.aws.cloudhsm.service import CloudHsm
 from bridge.aws.service_interface import Call, Caller
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import Role, SessionRules
-from bridge.engine.users import FIRST_ADMIN
+from bridge.engine.model.users import FIRST_ADMIN
 from bridge.twin.creation import fill
 from bridge.twin.plan import Plan, plan_of
 from bridge.twin.summary import log_summary

@@ -21,7 +21,7 @@ from bridge.aws.resource_database import Place, Record, Records, tag_dict
 from bridge.aws.service_interface import Call, Resource
 from bridge.aws.subnets import Subnets
 from bridge.engine import HsmError
-from bridge.engine.cluster_membership import Membership
+from bridge.engine.state.membership import Membership
 from bridge.server.listeners import Address
 
 CLUSTER, HSM, BACKUP = "cluster", "hsm", "backup"

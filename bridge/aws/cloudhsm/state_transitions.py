@@ -18,8 +18,8 @@ from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, HSM, state_of
 from bridge.aws.resource_database import Place, Record
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import HsmError
-from bridge.engine.cluster_membership import Membership
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.state.membership import Membership
 from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, KEY
 
 _log = logging.getLogger(__name__)

@@ -13,7 +13,7 @@ from bridge.aws.cloudhsm.resource_records import is_changing
 from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
 from bridge.aws.console.responses import download
 from bridge.aws.errors import AwsError
-from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.model.profiles import HsmType
 
 _FILES: Mapping[str, tuple[str, str]] = {
     "ClusterCsr": ("ClusterCsr.csr", "Cluster CSR, for your CA to sign"),

@@ -22,7 +22,7 @@ from bridge.aws.resource_database import Place
 from bridge.aws.service_interface import HEADERS, Call, Caller, Client
 from bridge.aws.service_models import InvalidInput
 from bridge.engine import SessionRules
-from bridge.engine.connection_permissions import Door
+from bridge.engine.operations.doors import Door
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home_layout import home_strictness
 

@@ -16,10 +16,10 @@ from bridge.aws.console.sessions import Login
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import parse_token
 from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role, Session
-from bridge.engine.attributes import number
-from bridge.engine.cli_attribute_formats import attributes_json
-from bridge.engine.key_material import size_name
-from bridge.engine.key_search import describe_keys
+from bridge.engine.keys.attributes import number
+from bridge.engine.keys.material import size_name
+from bridge.engine.notations import attributes_json
+from bridge.engine.operations.search import describe_keys
 from bridge.text import base64_bytes
 
 _PAGE_SIZE = 50

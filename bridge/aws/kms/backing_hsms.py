@@ -18,7 +18,7 @@ from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role, Session, SessionRules
-from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
+from bridge.engine.model.profiles import PROFILES, HsmType, Profile
 from bridge.store import Passphrase, create_home
 from bridge.store.home_layout import SERVICE
 from bridge.store.record_encryption import Sealer

@@ -16,8 +16,8 @@ from bridge.aws.kms.key_specs import ENCRYPT, OAEP, SPECS, SYMMETRIC, generate_p
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import MechanismType
-from bridge.engine.key_material import encode
-from bridge.engine.parameters import Gcm, Parameter
+from bridge.engine.keys.material import encode
+from bridge.engine.mechanisms.parameters import Gcm, Parameter
 
 Context = Mapping[str, str] | None  # an encryption context
 

@@ -29,10 +29,10 @@ from bridge.aws.kms.quotas import MAX_IMPORT_DAYS
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
-from bridge.engine.attributes import Attributes
-from bridge.engine.key_material import Key, encode
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.material import Key, encode
 from bridge.engine.mechanisms import mechanism
-from bridge.engine.parameters import Parameter, RsaAesKeyWrap
+from bridge.engine.mechanisms.parameters import Parameter, RsaAesKeyWrap
 from bridge.store.record_encryption import SealBroken
 
 _EXPIRES, _NEW = "KEY_MATERIAL_EXPIRES", "NEW_KEY_MATERIAL"

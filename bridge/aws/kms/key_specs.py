@@ -9,11 +9,11 @@ from bridge.aws.errors import AwsError
 from bridge.aws.kms.errors import invalid_input, unsupported
 from bridge.aws.resource_database import Record
 from bridge.engine import Attribute, MechanismType, ObjectClass
-from bridge.engine.attributes import Attributes
-from bridge.engine.curves import curve_named
-from bridge.engine.key_material import PrivateKey
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.curves import curve_named
+from bridge.engine.keys.material import PrivateKey
 from bridge.engine.mechanisms import mechanism
-from bridge.engine.parameters import Oaep
+from bridge.engine.mechanisms.parameters import Oaep
 
 ENCRYPT, SIGN, MAC, AGREE = "ENCRYPT_DECRYPT", "SIGN_VERIFY", "GENERATE_VERIFY_MAC", "KEY_AGREEMENT"
 ENCAPSULATE = "ENCAPSULATE_DECAPSULATE"

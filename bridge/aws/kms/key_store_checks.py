@@ -8,8 +8,8 @@ from bridge.aws.cloudhsm import Homes
 from bridge.aws.kms.backing_hsms import KMSUSER
 from bridge.aws.service_interface import Call
 from bridge.engine import HsmError, Role
-from bridge.engine.passwords import password_is_right
-from bridge.engine.settings import MtlsEnforcement
+from bridge.engine.model.passwords import password_is_right
+from bridge.engine.model.settings import MtlsEnforcement
 
 DISCONNECT_SECONDS = 30.0  # inferred: KMS removes its network interfaces, and AWS publishes no time
 

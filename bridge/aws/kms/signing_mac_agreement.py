@@ -14,8 +14,8 @@ from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode
 from bridge.engine.mechanisms.mlkem import SECRET_BYTES
-from bridge.engine.parameters import Ecdh, Eddsa, Parameter, Pss
-from bridge.engine.signature_encodings import digest_info
+from bridge.engine.mechanisms.parameters import Ecdh, Eddsa, Parameter, Pss
+from bridge.engine.mechanisms.signature_encodings import digest_info
 
 _NO_KDF = 1
 _CIPHERTEXT_BYTES = {"ML_KEM_768": 1088, "ML_KEM_1024": 1568}

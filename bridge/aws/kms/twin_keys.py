@@ -21,7 +21,7 @@ from bridge.aws.policies import POLICY_FORMAT
 from bridge.aws.resource_database import Place, Record, Records
 from bridge.aws.server_files import TRAIL, aws_folder
 from bridge.engine import Attribute
-from bridge.engine.key_material import Key, describe
+from bridge.engine.keys.material import Key, describe
 from bridge.engine.mechanisms import mechanism
 from bridge.twin.differences import Differences
 from bridge.twin.kms import SERVICE_ALIAS, KmsKey, main_place

@@ -14,11 +14,11 @@ from bridge.aws.xks.fields import Fields
 from bridge.cluster import Cluster
 from bridge.cluster.hsm_lifecycle import existing_hsms, membership_of
 from bridge.engine import HsmError, ReturnCode, Session
-from bridge.engine.attributes import Attribute, KeyType, ObjectClass, number
-from bridge.engine.key_search import KeyInfo
+from bridge.engine.keys.attributes import Attribute, KeyType, ObjectClass, number
 from bridge.engine.mechanisms import MechanismType
 from bridge.engine.mechanisms.gcm import IV_BYTES
-from bridge.engine.parameters import Gcm
+from bridge.engine.mechanisms.parameters import Gcm
+from bridge.engine.operations.search import KeyInfo
 
 SPEC = "AES_256"  # the only key spec that KMS uses
 TAG_BYTES = 16

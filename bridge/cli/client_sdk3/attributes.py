@@ -6,8 +6,8 @@ import textwrap
 
 from bridge.cli.client_sdk3.syntax import CommandError
 from bridge.engine import Attribute, KeyInfo, KeyType
-from bridge.engine.attribute_defaults_and_rules import RULES
-from bridge.engine.attributes import Value, number
+from bridge.engine.keys.attribute_rules import RULES
+from bridge.engine.keys.attributes import Value, number
 from bridge.quoting import printable
 
 ALL = 512  # selects all attributes

@@ -14,9 +14,9 @@ from bridge.cli.file_io import read
 from bridge.cli.login_sessions import aws_login_role, new_password, session_with_login, session_without_login
 from bridge.cli.option_helpers import choice_option, file_option
 from bridge.engine import HsmError, ReturnCode, Role, Session
-from bridge.engine.quorum import Approval
-from bridge.engine.settings import MtlsEnforcement, TrustAnchor
-from bridge.engine.users import FIRST_ADMIN
+from bridge.engine.model.quorum import Approval
+from bridge.engine.model.settings import MtlsEnforcement, TrustAnchor
+from bridge.engine.model.users import FIRST_ADMIN
 
 mtls = group("mtls", "Set mutual TLS between client and HSM.")
 _COMMANDS = *cluster_hsms.COMMANDS, cluster_backups.backup, cluster_backups.restore, cluster_backups.clone, mtls

@@ -24,7 +24,7 @@ from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
 from bridge.cluster import Cluster
 from bridge.cluster import backup_and_restore as backups
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store import require_no_home
 from bridge.store.backup_file_format import MAX_BYTES, Backup, seal, unseal
 from bridge.store.home_layout import MASTER_KEY

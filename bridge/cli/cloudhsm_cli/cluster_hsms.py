@@ -20,7 +20,7 @@ from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import describe_faults
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.cluster_membership import Membership
+from bridge.engine.state.membership import Membership
 from bridge.store import default_home
 from bridge.store.home_layout import CLUSTERS, SERVICE
 from bridge.store.home_summary import Device, count_contents

@@ -13,9 +13,9 @@ from bridge.cli.key_and_user_json import parse_assignments, parse_value
 from bridge.cli.option_helpers import Decorator, VariadicOption, file_option, options
 from bridge.cli.token_files import read_approval
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
-from bridge.engine.attributes import Attributes, Value
-from bridge.engine.key_search import describe_keys
-from bridge.engine.objects import describe
+from bridge.engine.keys.attributes import Attributes, Value
+from bridge.engine.model.objects import describe
+from bridge.engine.operations.search import describe_keys
 
 _MAX_LISTED = 5
 

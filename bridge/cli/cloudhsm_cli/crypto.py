@@ -14,7 +14,7 @@ from bridge.cli.login_sessions import session_with_login
 from bridge.cli.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
 from bridge.cli.option_helpers import bytes_options, options
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.quorum import Approval
+from bridge.engine.model.quorum import Approval
 
 _KEY_AND_DATA = options(filter_option("--key-filter"), bytes_options("--data", "data"))
 

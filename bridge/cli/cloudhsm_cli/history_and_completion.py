@@ -17,7 +17,7 @@ from prompt_toolkit.history import FileHistory, InMemoryHistory
 from bridge.cli.command_table import COMMANDS, Verbs
 from bridge.cli.hsm_selection import CONNECTION_OPTIONS
 from bridge.cli.option_helpers import VariadicOption
-from bridge.engine.cli_attribute_formats import FIELDS
+from bridge.engine.notations import FIELDS
 from bridge.typing_override import override
 
 _PROMPT = "aws-cloudhsm > "

@@ -14,8 +14,8 @@ from bridge.cli.key_and_user_json import brief_key, key_json, parse_value, refer
 from bridge.cli.login_sessions import aws_login_role, session_with_login
 from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.key_search import describe_keys
-from bridge.engine.quorum import Approval
+from bridge.engine.model.quorum import Approval
+from bridge.engine.operations.search import describe_keys
 
 _PAGE_SIZE = 10
 

@@ -19,8 +19,8 @@ from bridge.cli.login_sessions import session_with_login
 from bridge.cli.option_helpers import choice_option, file_option
 from bridge.cli.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
-from bridge.engine.attributes import Attributes
-from bridge.engine.key_search import describe_keys
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.operations.search import describe_keys
 from bridge.pem import blocks, public_key
 
 _TYPES = {"ec-public": KeyType.EC, "rsa-public": KeyType.RSA}

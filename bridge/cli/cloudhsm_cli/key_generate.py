@@ -14,10 +14,10 @@ from bridge.cli.key_defaults import template
 from bridge.cli.login_sessions import session_with_login
 from bridge.cli.option_helpers import Decorator, VariadicOption, choice_option, options
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role, limits
-from bridge.engine.attributes import Attributes
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.parameter_sets import PARAMETER_SETS
 from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
-from bridge.engine.post_quantum_parameter_sets import PARAMETER_SETS
-from bridge.engine.quorum import KeyQuorum
+from bridge.engine.model.quorum import KeyQuorum
 
 _Values = Mapping[str, Any]  # of a command's options, by name
 

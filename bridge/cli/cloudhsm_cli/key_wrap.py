@@ -16,7 +16,7 @@ from bridge.cli.login_sessions import session_with_login
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
 from bridge.cli.option_helpers import bytes_options, choice_option, file_option, options
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, Role
-from bridge.engine.quorum import KeyQuorum
+from bridge.engine.model.quorum import KeyQuorum
 
 _KINDS = {
     "aes": (ObjectClass.SECRET_KEY, KeyType.AES),

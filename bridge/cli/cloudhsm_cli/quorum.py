@@ -15,7 +15,7 @@ from bridge.cli.option_helpers import choice_option, file_option
 from bridge.cli.token_files import write_token
 from bridge.engine import Role
 from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
-from bridge.engine.quorum import ADMIN_SERVICES, KEY_SERVICES, Approval, Service, TokenInfo
+from bridge.engine.model.quorum import ADMIN_SERVICES, KEY_SERVICES, Approval, Service, TokenInfo
 
 tokens = group("token-sign", "Manage tokens, and how many approvals they need.")
 quorum = group("quorum", "Require several users to approve an operation.", tokens)

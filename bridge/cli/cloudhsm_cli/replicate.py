@@ -17,8 +17,8 @@ from bridge.cli.key_and_user_json import new_key_json, user_json
 from bridge.cli.login_sessions import Credentials, credentials, interactive_session, open_session
 from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role, Session
-from bridge.engine.hsm_types_and_modes import HsmType
-from bridge.engine.quorum import Approval
+from bridge.engine.model.profiles import HsmType
+from bridge.engine.model.quorum import Approval
 
 _DESTINATION = "DESTINATION_"
 

@@ -20,7 +20,7 @@ from bridge.cli.prompts import ask_path
 from bridge.cli.token_files import read_mfa, read_registration, write_mfa
 from bridge.engine import Role
 from bridge.engine.limits import APPROVER_KEY_BITS
-from bridge.engine.quorum import Approval
+from bridge.engine.model.quorum import Approval
 
 _switch = partial(click.option, type=bool, is_flag=False, flag_value=True, default=False, metavar="[true|false]")
 mfa = group("change-mfa", "Change a user's second factor.")

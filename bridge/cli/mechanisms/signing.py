@@ -10,9 +10,10 @@ import click
 
 from bridge.cli.mechanisms import HASHES, MGFS, hash_option, mgf_option
 from bridge.cli.option_helpers import Decorator, options
-from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session, signature_encodings
-from bridge.engine.curves import curve_of
-from bridge.engine.parameters import Eddsa, Parameter, Pss
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
+from bridge.engine.keys.curves import curve_of
+from bridge.engine.mechanisms import signature_encodings
+from bridge.engine.mechanisms.parameters import Eddsa, Parameter, Pss
 
 RAW, DIGEST, EXTERNAL_MU = "raw", "digest", "external-mu"
 

@@ -13,7 +13,7 @@ from bridge.cli.mechanisms import HASHES, MGFS, hash_option, mgf_option
 from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import Attribute, HsmError, MechanismType, Session
 from bridge.engine.mechanisms.gcm import IV_BYTES
-from bridge.engine.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
+from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
 
 _TEMPORARY_AES_BITS = 256
 _NO_OPTIONS = options()

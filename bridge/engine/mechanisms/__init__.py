@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms import aes, aes_keywrap, derivation, des3, ec, eddsa, gcm, hmac, mldsa, mlkem, rsa
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
-from bridge.engine.parameters import Gcm, Parameter, decode, encode
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
+from bridge.engine.mechanisms.parameters import Gcm, Parameter, decode, encode
 
 _FAMILIES = (aes, gcm, aes_keywrap, des3, hmac, rsa, ec, eddsa, mldsa, mlkem, derivation)
 

@@ -7,12 +7,12 @@ import secrets
 from cryptography.hazmat.primitives.ciphers import algorithms
 from cryptography.hazmat.primitives.cmac import CMAC
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType, required_number
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, required_number
+from bridge.engine.keys.secret import check_length
 from bridge.engine.mechanisms.block_modes import BlockCipher
 from bridge.engine.mechanisms.hmac import mac_entry
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
-from bridge.engine.parameters import Iv
-from bridge.engine.secret_keys import check_length
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
+from bridge.engine.mechanisms.parameters import Iv
 
 _KEYS = frozenset({KeyType.AES})
 _AES = BlockCipher("AES", algorithms.AES, 16)

@@ -7,9 +7,9 @@ from collections.abc import Callable
 from cryptography.hazmat.primitives import keywrap
 from cryptography.hazmat.primitives.padding import PKCS7
 
-from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
+from bridge.engine.keys.attributes import KeyType
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 
 _KEYS = frozenset({KeyType.AES})
 SEMIBLOCK = 8

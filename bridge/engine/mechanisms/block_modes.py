@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.ciphers import BlockCipherAlgorithm, Cipher,
 from cryptography.hazmat.primitives.padding import PKCS7
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.parameters import Iv
+from bridge.engine.mechanisms.parameters import Iv
 
 _PIECE = 1 << 16
 """The bytes encrypted at once in place: whole blocks, and cheap to allocate."""

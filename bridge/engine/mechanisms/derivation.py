@@ -8,14 +8,14 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.kdf.kbkdf import KBKDFCMAC, KBKDFHMAC, CounterLocation, Mode
 from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
 
-from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_import_checks import import_public
+from bridge.engine.keys.attributes import KeyType
+from bridge.engine.keys.import_checks import import_public
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism
-from bridge.engine.mechanisms.mechanism_numbers import MechanismType as M
+from bridge.engine.mechanisms.numbers import Mechanism
+from bridge.engine.mechanisms.numbers import MechanismType as M
 from bridge.engine.mechanisms.parameter_hashes import hash_of
-from bridge.engine.parameters import CounterKdf, Ecdh, Hkdf, LabelledKdf
+from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Hkdf, LabelledKdf
 from bridge.quoting import one_of
 
 _KDF_HASHES = {2: M.SHA_1, 5: M.SHA224, 6: M.SHA256, 7: M.SHA384, 8: M.SHA512}

@@ -7,12 +7,12 @@ from functools import partial
 
 from cryptography.hazmat.decrepit.ciphers.algorithms import TripleDES
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType, number
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
+from bridge.engine.keys.secret import check_length
 from bridge.engine.limits import DES3_KEY_BYTES
 from bridge.engine.mechanisms.block_modes import BlockCipher
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
-from bridge.engine.parameters import Iv
-from bridge.engine.secret_keys import check_length
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
+from bridge.engine.mechanisms.parameters import Iv
 
 _DES3 = BlockCipher("Triple DES", TripleDES, 8)
 

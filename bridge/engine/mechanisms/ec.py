@@ -7,11 +7,11 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed, decode_dss_signature
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType
-from bridge.engine.curves import curve_named, curve_of
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
+from bridge.engine.keys.curves import curve_named, curve_of
 from bridge.engine.limits import MAX_ECDSA_DIGEST_BYTES
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType, check_data_length
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType, check_data_length
 
 _KEYS = frozenset({KeyType.EC})
 

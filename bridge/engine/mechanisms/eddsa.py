@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType
-from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.hsm_types_and_modes import FIPS_KEY_BANS
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
+from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.limits import MAX_ED25519_MESSAGE_BYTES
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType, check_signature_length
-from bridge.engine.parameters import Eddsa
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType, check_signature_length
+from bridge.engine.mechanisms.parameters import Eddsa
+from bridge.engine.model.profiles import FIPS_KEY_BANS
 
 if TYPE_CHECKING:
     from Cryptodome.Hash.SHA512 import SHA512Hash

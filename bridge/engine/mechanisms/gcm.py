@@ -9,10 +9,10 @@ from functools import partial
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
-from bridge.engine.parameters import Gcm
+from bridge.engine.keys.attributes import KeyType
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
+from bridge.engine.mechanisms.parameters import Gcm
 from bridge.quoting import one_of
 
 IV_BYTES = 12

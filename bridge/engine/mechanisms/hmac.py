@@ -7,10 +7,10 @@ import secrets
 from collections.abc import Callable
 from functools import partial
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MAX_HMAC_BYTES, MIN_GENERIC_SECRET_BYTES_FIPS
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 
 
 def _length(template: Attributes) -> int:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType, check_signature_length
-from bridge.engine.post_quantum_parameter_sets import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
+from bridge.engine.keys.parameter_sets import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType, check_signature_length
 
 _KEYS = frozenset({KeyType.ML_DSA})
 _MU_BYTES = 64

@@ -5,10 +5,10 @@ Encrypting empty data encapsulates: it returns the shared secret, then its ciphe
 
 from __future__ import annotations
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
-from bridge.engine.post_quantum_parameter_sets import ML_KEM_SETS, MlKemPrivateKey, MlKemPublicKey
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
+from bridge.engine.keys.parameter_sets import ML_KEM_SETS, MlKemPrivateKey, MlKemPublicKey
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 
 SECRET_BYTES = 32
 

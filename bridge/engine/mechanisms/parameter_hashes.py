@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from cryptography.hazmat.primitives import hashes
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.mechanism_numbers import MechanismType
+from bridge.engine.mechanisms.numbers import MechanismType
 
 _HASHES: Mapping[int, hashes.HashAlgorithm] = {
     MechanismType.SHA_1: hashes.SHA1(),  # noqa: S303

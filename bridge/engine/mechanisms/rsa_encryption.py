@@ -10,9 +10,9 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPubl
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import AES_KEY_BITS
 from bridge.engine.mechanisms.aes_keywrap import SEMIBLOCK, integrity_error, unwrap_zero_padded, wrap_zero_padded
-from bridge.engine.mechanisms.mechanism_numbers import check_data_length
+from bridge.engine.mechanisms.numbers import check_data_length
 from bridge.engine.mechanisms.parameter_hashes import hash_of
-from bridge.engine.parameters import Oaep, RsaAesKeyWrap
+from bridge.engine.mechanisms.parameters import Oaep, RsaAesKeyWrap
 from bridge.quoting import one_of
 
 _PKCS1 = PKCS1v15()

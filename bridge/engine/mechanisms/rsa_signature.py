@@ -10,10 +10,10 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPubl
 from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehashed
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.mechanism_numbers import check_data_length, check_signature_length
+from bridge.engine.mechanisms.numbers import check_data_length, check_signature_length
 from bridge.engine.mechanisms.parameter_hashes import hash_of
+from bridge.engine.mechanisms.parameters import Pss
 from bridge.engine.mechanisms.rsa_encryption import PKCS1_PADDING_BYTES, decrypt_raw, encrypt_raw
-from bridge.engine.parameters import Pss
 
 _PKCS1 = PKCS1v15()
 _AS_GIVEN = NoDigestInfo()

@@ -15,8 +15,8 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
     load_pem_public_key,
 )
-from engine.keys import public_info, software_rsa
-from engine.odd_encodings import NO_PRIMES, P256, SHORT_EC, certificate, in_pem, pkcs1
+from engine.keys.odd_encodings import NO_PRIMES, P256, SHORT_EC, certificate, in_pem, pkcs1
+from engine.samples import public_info, software_rsa
 
 from bridge.cli.client_sdk3.key_mgmt_util import TABLE
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool

@@ -11,10 +11,10 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, NoEncryption, PrivateFormat
 from cryptography.hazmat.primitives.serialization.pkcs12 import PBES, serialize_key_and_certificates
 from cryptography.utils import CryptographyDeprecationWarning
-from engine.keys import private_info, public_info, software_rsa
+from engine.samples import private_info, public_info, software_rsa
 
 from bridge.engine import ReturnCode
-from bridge.engine.objects import HsmObject
+from bridge.engine.model.objects import HsmObject
 from provider.certificates import authority, issue
 from provider.drivers import count_sessions, finish, start_provider
 from provider.jca import HSM, java

@@ -7,7 +7,7 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from engine.keys import flipped, public_info
+from engine.samples import flipped, public_info
 
 from wycheproof.der import ec_public_info
 from wycheproof.own.build import OwnFile

@@ -5,7 +5,7 @@ import hmac
 import secrets
 from collections.abc import Iterator
 
-from engine.keys import flipped
+from engine.samples import flipped
 
 from wycheproof.own.build import OwnFile
 

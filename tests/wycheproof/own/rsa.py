@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
-from engine.keys import flipped, private_info, public_info, software_rsa
+from engine.samples import flipped, private_info, public_info, software_rsa
 
 from wycheproof.own.build import OwnFile
 from wycheproof.own.signatures import HASHES, MESSAGE

@@ -13,7 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.syntax import Table, Terminal, run_prompt
 from bridge.cli.help import environment
 from bridge.cli.hsm_selection import hsm_options, require_local_hsm, strict_options
-from bridge.engine.passwords import PasswordHasher
+from bridge.engine.model.passwords import PasswordHasher
 
 _TABLE = Table(
     {**users.COMMANDS, **keys.COMMANDS, **approvals.COMMANDS, **hsms.COMMANDS},

@@ -21,8 +21,8 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.users import NAME, TYPE
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, read_text
 from bridge.cli.file_io import read
 from bridge.engine import Role
-from bridge.engine.private_key_parsing import load_key_file
-from bridge.engine.quorum import Approval, Service, Signature
+from bridge.engine.keys.private_keys import load_key_file
+from bridge.engine.model.quorum import Approval, Service, Signature
 
 _SERVICES = {3: (Service.USER, "USER_MGMT"), 4: (Service.QUORUM, "MISC_CO")}
 _SERVICE, _VALUE, _FILE = "service", "value", "file"

@@ -13,7 +13,7 @@ from bridge.cli.client_sdk3.hsm_info import certificate, hsm_info_text, user_by_
 from bridge.cli.client_sdk3.syntax import Arguments, Command, Quit, quit_tool
 from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.engine import HsmError
-from bridge.engine.quorum import Service
+from bridge.engine.model.quorum import Service
 
 _SERVER, _KIND = "server", "certificate-type"
 

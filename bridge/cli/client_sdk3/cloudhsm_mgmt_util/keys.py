@@ -13,7 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.hsm_info import owner_text, user_by_number
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
 from bridge.engine import KeyInfo, Role
-from bridge.engine.key_search import describe_keys
+from bridge.engine.operations.search import describe_keys
 
 KEY, USER, FILE = "key-handle", "user-id", "file"
 _ATTRIBUTE, _VALUE, _HASH, _SHARE = "attribute", "value", "key-hash 0|1", "share 1|unshare 0"

@@ -20,9 +20,9 @@ from bridge.cluster import Cluster
 from bridge.cluster.clone_lookup import home_at
 from bridge.cluster.hsm_lifecycle import existing_hsms, find, membership_of
 from bridge.engine import Hsm, HsmError, ReturnCode, Session, SessionRules
-from bridge.engine.passwords import PasswordHasher
-from bridge.engine.session_state import SessionState
-from bridge.engine.users import Actor, Role
+from bridge.engine.model.passwords import PasswordHasher
+from bridge.engine.model.users import Actor, Role
+from bridge.engine.state.session import SessionState
 from bridge.store import HomePresence
 from bridge.text import absolute_path, json_value
 from bridge.typing_override import override

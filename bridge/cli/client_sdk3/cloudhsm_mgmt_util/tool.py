@@ -13,8 +13,8 @@ from bridge.cli.client_sdk3.syntax import CommandError, Terminal
 from bridge.cli.file_io import write
 from bridge.cluster.key_sync import sync_used_tokens
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.passwords import PasswordHasher
-from bridge.engine.quorum import Approval, Service
+from bridge.engine.model.passwords import PasswordHasher
+from bridge.engine.model.quorum import Approval, Service
 
 _CAUTION = """
 *************************CAUTION********************************

@@ -18,8 +18,8 @@ from bridge.cli.prompts import encode_password
 from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.cluster.login_checks import require_initialized
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.quorum import Service
-from bridge.engine.users import FIRST_ADMIN
+from bridge.engine.model.quorum import Service
+from bridge.engine.model.users import FIRST_ADMIN
 from bridge.text import base64_bytes, json_value
 
 _QUESTION = """

@@ -12,10 +12,10 @@ from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command
 from bridge.cli.key_defaults import template
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.attributes import Attributes
-from bridge.engine.curves import curve_named
-from bridge.engine.key_availability import require_room_for_copies
-from bridge.engine.quorum import NO_QUORUM, KeyQuorum
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.curves import curve_named
+from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
+from bridge.engine.operations.availability import require_room_for_copies
 
 _AES: Attributes = {
     **dict.fromkeys((Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.WRAP, Attribute.UNWRAP), True),

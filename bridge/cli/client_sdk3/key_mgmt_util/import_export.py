@@ -20,8 +20,8 @@ from bridge.cli.client_sdk3.syntax import Arguments, Command
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, share_with
 from bridge.cli.reference_pem import encode_pem, reference_pem
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
-from bridge.engine.attributes import Attributes
-from bridge.engine.private_key_parsing import UnusableKey, load_key_file
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.private_keys import UnusableKey, load_key_file
 from bridge.pem import REFERENCE_MARK, blocks, public_key
 
 _FILE, _OUT = "-f", "-out"

@@ -13,8 +13,8 @@ from bridge.cli.client_sdk3.hsm_info import owner_text, user_by_number
 from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, cluster_status, error_status, with_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, read_text
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode
-from bridge.engine.attributes import Value
-from bridge.engine.key_search import describe_keys
+from bridge.engine.keys.attributes import Value
+from bridge.engine.operations.search import describe_keys
 from bridge.text import hex_bytes
 
 

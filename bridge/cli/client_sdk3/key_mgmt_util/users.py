@@ -13,7 +13,7 @@ from bridge.cli.prompts import encode_password
 from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
-from bridge.engine.quorum import Service
+from bridge.engine.model.quorum import Service
 
 _TITLES = f"{'Index':<12}{'User ID':<12}{'User Type':<16}{'User Name':<20}{'MofnPubKey':<14}{'LoginFailureCnt':<24}2FA"
 

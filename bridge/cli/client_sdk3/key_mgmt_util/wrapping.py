@@ -16,9 +16,9 @@ from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping
 from bridge.contract import value_encoding
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
-from bridge.engine.attribute_defaults_and_rules import RULES, Origin, parse
-from bridge.engine.attributes import Attributes
-from bridge.engine.parameters import Parameter
+from bridge.engine.keys.attribute_rules import RULES, Origin, parse
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.mechanisms.parameters import Parameter
 
 _MARK = b"hsmbridge wrapped key 1\n"
 

@@ -1,0 +1,1 @@
+"""Attributes and key material."""

@@ -1,0 +1,187 @@
+"""Quorum authentication, M of N: values, tokens and approvals (user guide, "quorum-auth-chsm-cli").
+
+A token allows one operation of one service, in the login that created it. Approvers sign its SHA-256 digest.
+"""
+
+from __future__ import annotations
+
+import secrets
+import struct
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import NamedTuple
+
+from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
+from cryptography.hazmat.primitives.asymmetric import padding, rsa
+from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import APPROVER_KEY_BITS, MAX_QUORUM, MIN_QUORUM
+from bridge.engine.model.token_lifetime import Timeouts as Timeouts
+from bridge.engine.model.users import Actor, Role
+from bridge.pem import public_key
+
+OFF = 1
+"""The quorum value of a service that needs no approval."""
+
+_RECORD = struct.Struct(">HHIQ16s32sQQ")
+_VERSION = 1
+
+
+class Service(StrEnum):
+    """The operations that a token allows (user guide, "quorum-auth-chsm-cli-service-names")."""
+
+    USER = "user"
+    QUORUM = "quorum"
+    CLUSTER = "cluster"
+    REGISTRATION = "registration"
+    KEY_USAGE = "key-usage"
+    KEY_MANAGEMENT = "key-management"
+
+    @property
+    def role(self) -> Role:
+        """The role that creates and approves tokens for the service."""
+        return Role.CRYPTO_USER if self in KEY_SERVICES else Role.ADMIN
+
+
+ADMIN_SERVICES = (Service.USER, Service.QUORUM, Service.CLUSTER)
+"""The HSM has a quorum value for each of these."""
+KEY_SERVICES = (Service.KEY_USAGE, Service.KEY_MANAGEMENT)
+"""Each key has its own quorum values for these."""
+
+# Services are numbered in their order. 3 and 4 are CloudHSM's; its other numbers are not published.
+_NUMBERS = {service: number for number, service in enumerate(Service, 3)}
+
+
+class KeyQuorum(NamedTuple):
+    """The approvals that a key needs, 0 for none: to wrap, unwrap, share or change it, and to sign with it."""
+
+    manage: int = 0
+    use: int = 0
+
+
+NO_QUORUM = KeyQuorum()
+
+
+class Signature(NamedTuple):
+    """An approver's RSA PKCS#1 v1.5 signature with SHA-256; a ``role`` of None means the service's role."""
+
+    username: str
+    role: Role | None
+    signature: bytes
+
+
+class Approval(NamedTuple):
+    """A token's approval data with the signatures of approvers, as a signed token file holds them."""
+
+    approval_data: bytes
+    signatures: tuple[Signature, ...] = ()
+
+
+class TokenInfo(NamedTuple):
+    """The description of a token; ``approvals`` is always 0, because they arrive with the operation."""
+
+    role: Role
+    name: str
+    service: Service
+    key: int | None
+    required: int
+    approvals: int
+    expires_in: int
+
+
+def approval_of(approval_data: bytes, signatures: Iterable[object]) -> Approval:
+    """Build an approval from a door's tuples of name, role or None, and signature; raises ``ARGUMENTS_BAD``."""
+    return Approval(approval_data, tuple(_signature(each) for each in signatures))
+
+
+def _signature(given: object) -> Signature:
+    match given:
+        case (str(name), None | "admin" | "crypto-user" as role, bytes(signature)):
+            return Signature(name, None if role is None else Role(role), signature)
+    raise HsmError(
+        ReturnCode.ARGUMENTS_BAD,
+        f"A signature is the approver's name, its role ({Role.ADMIN}, {Role.CRYPTO_USER} or none), and bytes.",
+    )
+
+
+@dataclass(frozen=True)
+class Token:
+    """A token: ``number`` is unique and has 32 bits, ``key`` is a handle or 0, ``created`` is seconds since 1970."""
+
+    number: int
+    service: Service
+    role: Role
+    name: str
+    login: str
+    key: int
+    nonce: bytes
+    created: int
+
+    @property
+    def approval_data(self) -> bytes:
+        """The 80 bytes that approvers sign: version, service, number, key, nonce, user name, time, zero; big-endian."""
+        service, name = _NUMBERS[self.service], self.name.encode()
+        return _RECORD.pack(_VERSION, service, self.number, self.key, self.nonce, name, self.created, 0)
+
+
+def new_token(service: Service, actor: Actor, key: int, now: int, tokens: Iterable[Token]) -> Token:
+    """Create a token at a time in seconds; ``key`` is 0 for none, ``tokens`` are the existing ones."""
+    taken = {token.number for token in tokens}
+    number = secrets.randbits(32)
+    while number in taken:
+        number = secrets.randbits(32)
+    return Token(number, service, actor.role, actor.name, actor.login, key, secrets.token_bytes(16), now)
+
+
+def approver_key(encoded: bytes) -> bytes:
+    """Parse an approver's RSA public key, and return its SubjectPublicKeyInfo; raises ``PUBLIC_KEY_INVALID``."""
+    try:
+        key, why = public_key(encoded), ""
+    except (ValueError, UnsupportedAlgorithm) as error:
+        key, why = None, f" The file cannot be used: {error}."
+    if not isinstance(key, rsa.RSAPublicKey) or key.key_size != APPROVER_KEY_BITS:
+        raise HsmError(
+            ReturnCode.PUBLIC_KEY_INVALID,
+            f"An approver's key is an RSA key of {APPROVER_KEY_BITS} bits, given as PEM: "
+            f"`openssl genrsa -out key.pem {APPROVER_KEY_BITS}`, then `openssl rsa -in key.pem -pubout`.{why}",
+        )
+    return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+
+
+def is_signed(public_key: bytes, digest: bytes, signature: bytes) -> bool:
+    """Return whether an approver's key made a signature, RSA PKCS#1 v1.5 over a SHA-256 digest."""
+    key = load_der_public_key(public_key)
+    if not isinstance(key, rsa.RSAPublicKey):
+        raise AssertionError("approvers have RSA keys")
+    try:
+        key.verify(signature, digest, padding.PKCS1v15(), Prehashed(SHA256()))
+    except InvalidSignature:
+        return False
+    return True
+
+
+def require_key_quorum(quorum: KeyQuorum, users: int) -> None:
+    """Refuse invalid quorum values for a key with this many users, its owner included."""
+    if quorum == NO_QUORUM:
+        return
+    if min(quorum) < MIN_QUORUM:
+        raise HsmError(
+            ReturnCode.ATTRIBUTE_VALUE_INVALID,
+            "The manage key and use key quorum values must be set to a value greater than 1, both or neither.",
+        )
+    if max(quorum) > MAX_QUORUM:
+        raise invalid_value(f"a quorum value is {MIN_QUORUM} to {MAX_QUORUM}, and not {max(quorum)}")
+    if max(quorum) > users:
+        raise invalid_value(
+            f"the key would need {max(quorum)} approvals, but has only {users} users, its owner included; share it "
+            "with more crypto users"
+        )
+
+
+def invalid_value(reason: str) -> HsmError:
+    """Return the refusal of a quorum value."""
+    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"Invalid quorum value provided. Reason: {reason}.")

@@ -1,0 +1,1 @@
+"""The parts of a session, and the checks that they share."""

@@ -1,0 +1,68 @@
+"""Operations on certificates that programs store in the HSM (user guide, "pkcs11-certificate-storage")."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_CERTIFICATE_FIELD_BYTES, MAX_CERTIFICATES
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.objects import Certificate
+from bridge.engine.model.templates import check_label
+from bridge.engine.operations.context import Part
+
+
+class Certificates(Part):
+    """Anybody may read the certificates, and any crypto user may change them."""
+
+    def certificates(self) -> list[Certificate]:
+        """Return all certificates, also without a login."""
+        return list(self._hsm.certificates().values())
+
+    def put_certificate(self, certificate: Certificate) -> int:
+        """Add a certificate, or replace the one with its handle; return the handle.
+
+        Raises ``TEMPLATE_INCOMPLETE``, ``ATTRIBUTE_VALUE_INVALID``, ``OBJECT_HANDLE_INVALID`` or ``DEVICE_MEMORY``.
+        """
+        opcode = Opcode.MODIFY_OBJECT if certificate.handle else Opcode.CREATE_OBJECT
+        with self._context.audit(opcode, key=certificate.handle) as entry:
+            self._context.crypto_user()
+            _check(certificate)
+            new = certificate if certificate.handle else replace(certificate, handle=self._hsm.next_handle())
+            with self._context.transaction(entry) as transaction:
+                stored = self._hsm.certificates()
+                if certificate.handle and certificate.handle not in stored:
+                    raise _not_found(certificate.handle)
+                if not certificate.handle and len(stored) >= MAX_CERTIFICATES:
+                    raise HsmError(
+                        ReturnCode.DEVICE_MEMORY, f"The HSM holds {MAX_CERTIFICATES} certificates: delete one."
+                    )
+                transaction.put(new)
+            self._context.use_addition("hsm2m-only", "certificates")
+            return new.handle
+
+    def delete_certificate(self, handle: int) -> None:
+        """Delete a certificate; raises ``OBJECT_HANDLE_INVALID``."""
+        with self._context.audit(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
+            self._context.crypto_user()
+            with self._context.transaction(entry) as transaction:
+                certificate = self._hsm.certificates().get(handle)
+                if certificate is None:
+                    raise _not_found(handle)
+                transaction.delete(certificate)
+
+
+def _check(certificate: Certificate) -> None:
+    check_label(certificate.label)
+    for name in ("value", "subject"):
+        if not getattr(certificate, name):
+            raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, f"A certificate needs its {name.upper()}.")
+    for name, limit in MAX_CERTIFICATE_FIELD_BYTES.items():
+        if len(getattr(certificate, name)) > limit:
+            raise HsmError(
+                ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{name.upper()} of a certificate has at most {limit} bytes."
+            )
+
+
+def _not_found(handle: int) -> HsmError:
+    return HsmError(ReturnCode.OBJECT_HANDLE_INVALID, f"There is no certificate 0x{handle:016x}.")

@@ -1,0 +1,332 @@
+"""The context that the parts of a session share: the caller, the rules, the HSM and its audit log."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
+from dataclasses import dataclass, field
+
+from bridge.engine.additions.table import FORBIDDEN
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
+from bridge.engine.keys.material import size_name
+from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
+from bridge.engine.model.audit import Entry, Opcode
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.ownership import is_visible
+from bridge.engine.model.passwords import PasswordHasher
+from bridge.engine.model.profiles import HsmType
+from bridge.engine.model.settings import ClientSwitches, Settings
+from bridge.engine.model.users import Actor, Role
+from bridge.engine.operations.availability import require_available, require_room_for_copies
+from bridge.engine.operations.doors import Door
+from bridge.engine.state.hsm import State
+from bridge.engine.state.peers import MembershipChanged
+from bridge.engine.state.session import SessionState, not_logged_in, session_closed
+from bridge.engine.state.storage import Transaction
+from bridge.engine.strict_mode import AVAILABILITY_CHECK, COMPLETE, NO_TALLY, Strictness, use_addition
+
+_DATA_ERRORS = frozenset(
+    {
+        ReturnCode.AEAD_DECRYPT_FAILED,
+        ReturnCode.DATA_INVALID,
+        ReturnCode.DATA_LEN_RANGE,
+        ReturnCode.ENCRYPTED_DATA_INVALID,
+        ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
+        ReturnCode.SIGNATURE_INVALID,
+        ReturnCode.SIGNATURE_LEN_RANGE,
+    }
+)
+"""Errors in the data, not refusals by a rule: such a use is audited like a successful one."""
+
+
+@dataclass(frozen=True)
+class SessionRules:
+    """Rules that a client sets for its session.
+
+    Attributes:
+        defaults: attributes of new keys that replace the defaults of the attribute table.
+        imports: whether keys may be imported.
+        unique_labels: whether a key may not become persistent if a private or secret key has its label.
+        clear_extraction: whether keys may leave in clear if the HSM's settings and their attributes allow it.
+        switches: those of a client that has its own, as AWS's client has; None for the HSM's.
+        min_hsms: the number of HSMs that must hold a token key for it to be created or found. None means CloudHSM's key
+            availability check in strict mode and in a cluster that ever had several HSMs.
+        repeats: whether to retry when the HSMs are busy, as AWS's client does; the provider over a socket retries
+            itself.
+        max_secret_bytes: the longest generic secret to generate; AWS's clients differ.
+        internal: whether it is hsmbridge's own session, which the report and the home's strict mode ignore.
+        exempt_from: an addition that does not apply to this kind of client.
+        program: the client's name for its process, if the client notes its program's requests.
+        local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
+        hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
+    """
+
+    defaults: Attributes = field(default_factory=dict)
+    imports: bool = True
+    unique_labels: bool = False
+    clear_extraction: bool = True
+    switches: ClientSwitches | None = None
+    min_hsms: int | None = None
+    repeats: bool = False
+    door: Door = Door.FOLDER
+    max_secret_bytes: int = MAX_GENERIC_SECRET_BYTES
+    as_aws: Strictness = Strictness.OFF
+    internal: bool = False
+    exempt_from: str | None = None
+    program: str | None = None
+    local: bool = False
+    hasher: PasswordHasher | None = None
+
+
+class Context:
+    """The context of one session's operations; ``ivs`` are the unused IVs for AES-GCM."""
+
+    def __init__(
+        self, hsm: State, rules: SessionRules, session: SessionState, ivs: dict[bytes, None] | None = None
+    ) -> None:
+        self.hsm = hsm
+        self.rules = rules
+        self.session = session
+        self.ivs = {} if ivs is None else ivs
+        self._membership = hsm.membership
+        self.tally = NO_TALLY if rules.internal else hsm.tally
+
+    @property
+    def settings(self) -> Settings:
+        """The settings that apply to this session."""
+        return self.hsm.settings.for_client(self.rules.switches)
+
+    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
+        """See :func:`bridge.engine.strict_mode.use_addition`; a remote client's uses are recorded at its login."""
+        if name == self.rules.exempt_from:
+            return
+        strictness = self.rules.as_aws
+        if self.session.user is not None or self.rules.door.is_owner:
+            use_addition(self.tally, strictness, name, detail, place)
+            return
+
+        if strictness is not Strictness.OFF and self.tally.accepts(name):
+            strictness = Strictness.OFF
+        use_addition(self.session.before_login, strictness, name, detail, place)
+
+    def count_login(self) -> None:
+        """Count a login, and the additions that were used before it."""
+        self.tally.counter("login", "", COMPLETE)[0] += 1
+        for use in self.session.before_login.drain():
+            self.tally.counter(*use)[0] += 1
+        if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
+            self.use_addition("hsm1")
+
+    def count(self, operation: str, obj: HsmObject | None = None) -> None:
+        """Count an operation for the report."""
+        self.counter(operation, obj)[0] += 1
+        if obj is not None:
+            self.session.program.operations += 1
+            self.session.program.count_served(obj.handle)
+
+    def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
+        """Return the counter of an operation with this kind of key, and record the additions that the key needs."""
+        if obj is None:
+            return self.tally.counter(operation)
+        self.record_key_kind(obj.attributes)
+        self.session.withdraw_refusal(operation, is_secret=obj.object_class == ObjectClass.SECRET_KEY)
+        is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
+        return self.tally.counter(operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else ""))
+
+    def record_key_kind(self, attributes: Attributes) -> None:
+        """Record the addition for a kind of key that some types or modes of HSM lack."""
+        name = addition_of_kind(attributes)
+        if name is not None:
+            detail = "ML-DSA" if name == "hsm2m-only" else ""
+            self.use_addition(name, detail)
+
+    def record_forbidden(self, name: str, operation: str, *, is_secret: bool) -> None:
+        """Record that the HSM's type or mode refuses an addition.
+
+        The program meets the same refusal in production. If it goes on with ``operation``, and with a key that is
+        secret or asymmetric as the refused one was, it has another way, and the record is withdrawn.
+        """
+        counter = self.tally.counter(name, FORBIDDEN)
+        counter[0] += 1
+        self.session.note_refusal(operation, counter, is_secret=is_secret)
+
+    def transaction(self, entry: Entry | None) -> AbstractContextManager[Transaction]:
+        """Begin a transaction of this session; see :meth:`State.transaction`."""
+        return self.hsm.transaction(entry, local=self.rules.local)
+
+    def require_same_membership(self) -> None:
+        """Raise MembershipChanged in a cluster if the HSM's membership has changed, as of the last refresh."""
+        if self.hsm.membership is not self._membership and self.hsm.peers is not None:
+            raise MembershipChanged
+
+    def require_copies(self, owner: str) -> None:
+        """Refuse a new token key if too few HSMs would accept it: ``FUNCTION_FAILED``."""
+        others = 0 if self.hsm.peers is None else self.hsm.peers.count_accepting(owner)
+        require_room_for_copies(self._min_copies(), 1 + others)
+
+    def filter_available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
+        """Return the token keys that still exist; raises ``FUNCTION_FAILED`` if one is on too few HSMs."""
+        peers = self.hsm.peers
+        if not keys or (minimum := self._min_copies()) <= 1:
+            return keys
+        copies = {key.handle: 1 for key in keys} if peers is None else peers.count_copies(keys, minimum)
+        require_available(minimum, min(copies.values(), default=minimum))
+        return [key for key in keys if key.handle in copies]
+
+    def check_copies(self, key: HsmObject) -> None:
+        """Apply the key availability check to the use of a token key, which may have been found long ago."""
+        if self.rules.internal:
+            return
+        minimum = self._min_copies()
+        if minimum <= 1:
+            return
+
+        peers = self.hsm.peers
+        if not self.hsm.membership.clustered or peers is None:
+            # The key never had a copy, so AWS's client has never accepted it.
+            if self.rules.as_aws is not Strictness.OFF:
+                require_available(minimum, 1)
+        elif peers.count_copies([key], minimum).get(key.handle, minimum) < minimum:
+            self.use_addition("key-lost-its-copy")
+
+    def _min_copies(self) -> int:
+        """Return the number of HSMs that must hold a token key, and record the use of a single HSM."""
+        requested = self.rules.min_hsms
+        clustered = self.hsm.membership.clustered
+        if requested is None or requested >= MIN_KEY_COPIES:
+            self.count(AVAILABILITY_CHECK)
+        if not clustered:
+            self.use_addition("key-on-one-hsm")
+        if requested is not None:
+            return requested
+        return MIN_KEY_COPIES if clustered or self.rules.as_aws is not Strictness.OFF else 1
+
+    def require_open(self) -> None:
+        """Raise ``SESSION_CLOSED`` in a closed session."""
+        if self.session.closed:
+            raise session_closed()
+
+    def require_certificate(self) -> None:
+        """Refuse a connection without a client certificate if mutual TLS is enforced."""
+        if self.hsm.enforces_mtls and not self.rules.door.passes_mutual_tls:
+            raise HsmError(
+                ReturnCode.DEVICE_REMOVED,
+                "HSM is disconnected: its mutual TLS enforcement is `cluster`, and this connection shows no client "
+                "certificate. Connect over TLS with one, which the console cannot, or have the admin set the "
+                "enforcement to `none` on the home itself, without a daemon.",
+            )
+
+    def actor(self) -> Actor:
+        """Return the user who is logged in, or raise ``USER_NOT_LOGGED_IN``."""
+        user = self.session.user
+        # The check refreshes the HSM, which may end the login.
+        if user is None or not self.hsm.is_valid_login(user) or self.session.user is not user:
+            self.require_open()
+            raise not_logged_in()
+        self.require_certificate()
+        return user
+
+    def require_admin(self, what: str) -> Actor:
+        """Return the admin who is logged in; ``what`` names the action in the refusal."""
+        actor = self.actor()
+        if actor.role is not Role.ADMIN:
+            raise HsmError(
+                ReturnCode.ACTION_PROHIBITED, f"Only an admin {what}; {actor.name!r} is a {actor.role.value}."
+            )
+        return actor
+
+    def crypto_user(self) -> str:
+        """Return the name of the crypto user who is logged in."""
+        user = self.actor()
+        if user.role is not Role.CRYPTO_USER:
+            raise HsmError(
+                ReturnCode.USER_TYPE_INVALID,
+                f"{user.role.value} {user.name!r} manages users and uses no keys; log in as a crypto user.",
+            )
+        return user.name
+
+    def viewer(self) -> str | None:
+        """Return the name of the crypto user, or None for an admin, who sees all token keys and uses none."""
+        user = self.actor()
+        return user.name if user.role is Role.CRYPTO_USER else None
+
+    def key(self, handle: int, viewer: str | None) -> HsmObject:
+        """Return a key of this session, or a token key that the viewer sees; raises ``OBJECT_HANDLE_INVALID``."""
+        obj = self.session.get(handle)
+        if obj is not None:
+            return obj
+        self.hsm.refresh()
+        obj = self.hsm.get(handle)
+        if obj is None or not (viewer is None or is_visible(obj, viewer)):
+            # The message does not reveal which case it is.
+            raise HsmError(
+                ReturnCode.OBJECT_HANDLE_INVALID,
+                f"There is no key 0x{handle:016x} for this user: it was destroyed, its session ended, or it belongs to "
+                "somebody else.",
+            )
+        return obj
+
+    @contextmanager
+    def audit(self, opcode: Opcode, *, key: int = 0, by: int = 0, user: Actor | None = None) -> Iterator[Entry]:
+        """Record the block's operation once, successful or refused, before the caller gets the result.
+
+        A block that changes the HSM passes the entry to :meth:`transaction`, so that change and record are atomic.
+        Otherwise the entry is recorded at the end, unless the block has done so. If recording fails, this raises as
+        :class:`Storage`. A refusal names ``user`` only if that user exists: people type passwords as names.
+        """
+        entry = Entry(opcode, self.session.number, self.session.user, key=key, by=by, user=user)
+        try:
+            yield entry
+            if not entry.recorded:
+                self.hsm.record(entry)
+        except HsmError as error:
+            self.hsm.record_refusal(entry, error.code)
+            raise
+        except Exception:
+            # A defect, which the doors report with this code.
+            self.hsm.record_refusal(entry, ReturnCode.GENERAL_ERROR)
+            raise
+
+    @contextmanager
+    def audit_refusals(self, opcode: Opcode, key: int = 0) -> Iterator[None]:
+        """Record the block's operation only if it is refused.
+
+        The fastest operations call :meth:`record_refusal` directly: a generator would cost a tenth of their time.
+        """
+        try:
+            yield
+        except HsmError as error:
+            self.record_refusal(opcode, error, key)
+            raise
+
+    def record_use(self, opcode: Opcode, key: int = 0) -> None:
+        """Record a use of a key or of the random generator, if the settings ask for that."""
+        if self.hsm.audits_crypto:
+            self.hsm.record(Entry(opcode, self.session.number, self.session.user, key=key))
+
+    def record_refusal(self, opcode: Opcode, error: HsmError, key: int = 0) -> None:
+        """Record a refused use; one that failed because of its data counts as an ordinary use."""
+        if error.code not in _DATA_ERRORS or self.hsm.audits_crypto:
+            entry = Entry(opcode, self.session.number, self.session.user, key=key)
+            self.hsm.record_refusal(entry, error.code)
+
+
+def addition_of_kind(attributes: Attributes) -> str | None:
+    """Return the addition for a kind of key that some types or modes of HSM lack; None if all have it."""
+    key_type = attributes[Attribute.KEY_TYPE]
+    if key_type == KeyType.EC_EDWARDS:
+        return "fips-ed25519"
+    if key_type == KeyType.ML_DSA:
+        return "hsm2m-only"
+    if key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
+        return "fips-small-rsa"
+    return None
+
+
+class Part:
+    """One group of operations; all groups together are a :class:`Session`."""
+
+    def __init__(self, context: Context) -> None:
+        self._context = context
+        self._hsm = context.hsm

@@ -1,0 +1,215 @@
+"""Operations that use keys: sign, verify, encrypt, decrypt; and random bytes."""
+
+from __future__ import annotations
+
+import secrets
+from dataclasses import dataclass
+from typing import Any
+from weakref import ReferenceType, ref
+
+from cryptography.exceptions import InvalidSignature
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute
+from bridge.engine.limits import MAX_DATA_BYTES, MAX_UNUSED_IVS
+from bridge.engine.mechanisms import MechanismType, mechanism
+from bridge.engine.mechanisms.block_modes import Data
+from bridge.engine.mechanisms.gcm import IV_BYTES
+from bridge.engine.mechanisms.parameters import Gcm, Parameter
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.quorum import Approval, Service
+from bridge.engine.operations.approvals import with_approvals
+from bridge.engine.operations.context import Context, Part
+from bridge.engine.operations.marks import operation
+from bridge.engine.operations.usage import Function, check_usage
+
+_MAX_CACHED_USES = 1024
+
+
+@dataclass(frozen=True, slots=True)  # Python reads slots faster than the fields of a NamedTuple
+class _CachedUse:
+    """A use that passed all checks, and needs none until the HSM or the session changes.
+
+    ``shortest`` is the shortest data that it covers, because FIPS mode forbids short digests. ``generation`` is that of
+    the HSM's state, ``version`` that of the session's.
+    """
+
+    obj: ReferenceType[HsmObject]
+    function: Function
+    parameter: type
+    shortest: int
+    counter: memoryview
+    generation: int
+    version: int
+
+
+class Crypto(Part):
+    """Each use takes a key handle, the ``CKM_`` number of a mechanism, and its parameter (see ``MECHANISMS``)."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self._cache: dict[tuple[str, int, int], _CachedUse] = {}
+        self._ivs = context.ivs
+
+    @operation(quick=True, later=1)
+    def sign(
+        self,
+        handle: int,
+        number: int,
+        data: bytes,
+        parameter: Parameter | None = None,
+        approval: Approval | None = None,
+    ) -> bytes:
+        """Sign, or compute a MAC; an ECDSA signature is DER.
+
+        The data is a digest for ECDSA and PSS, and the bytes to pad for RSA PKCS#1 v1.5. A key with a quorum value
+        needs an approval for ``KEY_USAGE``.
+        """
+        signature: bytes = self._use("sign", handle, number, parameter, data, approval=approval)
+        return signature
+
+    @operation(quick=True)
+    def verify(
+        self, handle: int, number: int, data: bytes, signature: bytes, parameter: Parameter | None = None
+    ) -> None:
+        """Verify a signature; raises ``SIGNATURE_INVALID`` or ``SIGNATURE_LEN_RANGE``."""
+        self._use("verify", handle, number, parameter, data, signature)
+
+    @operation(quick=True)
+    def encrypt(self, handle: int, number: int, data: Data, parameter: Parameter | None = None) -> Data:
+        """Encrypt; ``CLOUDHSM_AES_GCM`` returns the HSM's 12-byte IV, the ciphertext and the tag.
+
+        A mechanism that works in place also accepts writable memory, and returns it with the ciphertext.
+        """
+        if number != MechanismType.AES_GCM:
+            ciphertext: Data = self._use("encrypt", handle, number, parameter, data)
+            return ciphertext
+        iv = parameter.iv if isinstance(parameter, Gcm) else b""
+        if iv not in self._ivs:
+            raise HsmError(
+                ReturnCode.MECHANISM_PARAM_INVALID,
+                "AES_GCM encrypts with an IV that the HSM made for this one encryption; CLOUDHSM_AES_GCM makes one.",
+            )
+        del self._ivs[iv]
+        try:
+            ciphertext = self._use("encrypt", handle, number, parameter, data)
+        except BaseException:
+            self._ivs[iv] = None  # nothing was encrypted with it
+            raise
+        return ciphertext
+
+    @operation(quick=True)
+    def decrypt(self, handle: int, number: int, data: Data, parameter: Parameter | None = None) -> Data:
+        """Undo :meth:`encrypt`; raises ``ENCRYPTED_DATA_INVALID``, ``…_LEN_RANGE`` or ``AEAD_DECRYPT_FAILED``."""
+        plaintext: Data = self._use("decrypt", handle, number, parameter, data)
+        return plaintext
+
+    @operation(quick=True)
+    def make_iv(self) -> bytes:
+        """Create the IV for one ``AES_GCM`` encryption, for a caller that needs it in advance."""
+        if len(self._ivs) >= MAX_UNUSED_IVS:
+            del self._ivs[next(iter(self._ivs))]
+        iv = secrets.token_bytes(IV_BYTES)
+        self._ivs[iv] = None
+        return iv
+
+    @operation(quick=True)
+    def check_use(self, operation: str, handle: int, number: int, parameter: Parameter | None, data: bytes) -> None:
+        """Check an operation's key, mechanism and parameter without running it; only the data's length matters."""
+        self._use(operation, handle, number, parameter, data, check_only=True)
+
+    @operation(quick=True)
+    def random(self, count: int) -> bytes:
+        """Return random bytes, at most MAX_DATA_BYTES."""
+        with self._context.audit_refusals(Opcode.GENERATE_RANDOM):
+            self._context.crypto_user()
+            self._context.require_same_membership()
+            if not 0 <= count <= MAX_DATA_BYTES:
+                raise HsmError(
+                    ReturnCode.ARGUMENTS_BAD, f"One call gives 0 to {MAX_DATA_BYTES} random bytes, not {count}."
+                )
+        self._context.record_use(Opcode.GENERATE_RANDOM)
+        self._context.count("random")
+        return secrets.token_bytes(count)
+
+    def _use(
+        self,
+        operation: str,
+        handle: int,
+        number: int,
+        parameter: Parameter | None,
+        data: bytes | memoryview,
+        signature: bytes | None = None,
+        approval: Approval | None = None,
+        check_only: bool = False,
+    ) -> Any:
+        """Check and use a key; audit each refusal, and the use if the settings ask for that."""
+        hsm, length = self._hsm, len(data)
+        try:
+            cached = self._cache.get((operation, handle, number))
+            if (
+                cached is not None
+                and (obj := cached.obj()) is not None
+                and type(parameter) is cached.parameter
+                and self._context.session.version == cached.version
+                and hsm.is_current(cached.generation)
+                and length >= cached.shortest
+            ):
+                function, counter = cached.function, cached.counter
+            else:
+                obj, function, counter = self._check_and_cache(operation, handle, number, parameter, data)
+            if check_only:
+                return None
+            if length > MAX_DATA_BYTES:
+                raise HsmError(
+                    ReturnCode.DATA_LEN_RANGE,
+                    f"One operation takes at most {MAX_DATA_BYTES} bytes, not {length}: give it in pieces, or a hash "
+                    "of it, if the mechanism allows.",
+                )
+            counter[0] += 1
+            program = self._context.session.program
+            program.operations += 1
+            if program.watched:
+                program.count_served(handle)
+            if signature is not None:
+                try:
+                    result = function(obj.key, parameter, data, signature)
+                except InvalidSignature:
+                    raise HsmError(ReturnCode.SIGNATURE_INVALID, "The signature does not match data and key.") from None
+            elif obj.quorum.use and operation == "sign":
+                approvals = [(obj, approval)]
+                result = with_approvals(
+                    self._context, Service.KEY_USAGE, approvals, lambda _: function(obj.key, parameter, data)
+                )
+            else:
+                result = function(obj.key, parameter, data)
+        except HsmError as error:
+            self._context.record_refusal(Opcode[operation.upper()], error, handle)
+            raise
+        if hsm.audits_crypto:
+            self._context.record_use(Opcode[operation.upper()], handle)
+        return result
+
+    def _check_and_cache(
+        self, operation: str, handle: int, number: int, parameter: Parameter | None, data: bytes | memoryview
+    ) -> tuple[HsmObject, Function, memoryview]:
+        """Run all checks, cache the result, and return the key, the mechanism's function and their counter."""
+        hsm = self._hsm
+        # Read before the checks, so that a concurrent change invalidates the entry.
+        generation, version = hsm.generation, self._context.session.version
+        user = self._context.crypto_user()
+        self._context.require_same_membership()
+        obj = self._context.key(handle, user)
+        function = check_usage(self._context, obj, Attribute[operation.upper()], number, parameter, data)
+        entry, counter = mechanism(number), self._context.counter(operation, obj)
+        if entry.key_types_of is None:
+            # The checks look only at the user, the settings, the key, the mechanism and the parameter's class.
+            shortest = len(data) if entry.fips_ban_on and operation in entry.fips_ban_covers else 0
+            if len(self._cache) >= _MAX_CACHED_USES:
+                self._cache.clear()
+            use, cache = (operation, handle, number), self._cache
+            # The entry is removed when the key is freed.
+            key = ref(obj, lambda _: cache.pop(use, None))
+            cache[use] = _CachedUse(key, function, type(parameter), shortest, counter, generation, version)
+        return obj, function, counter

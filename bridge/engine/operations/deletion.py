@@ -1,0 +1,41 @@
+"""The operation that destroys a key."""
+
+from __future__ import annotations
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.ownership import require_owner
+from bridge.engine.operations.context import Part
+
+
+class KeyDeletion(Part):
+    """Only the owner destroys a key (``ACTION_PROHIBITED``)."""
+
+    def destroy(self, handle: int) -> None:
+        """Destroy a key; raises ``ACTION_PROHIBITED`` if it is not destroyable."""
+        with self._context.audit(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
+            user = self._context.crypto_user()
+            self._context.count("destroy")
+            with self._context.session.key_lock():
+                own = self._context.session.get(handle)
+                if own is not None:
+                    entry.opcode = Opcode.DESTROY_OBJECT
+                    entry.set_key(own)
+                    _require_destroyable(own)
+                    self._hsm.record(entry)
+                    self._context.session.remove(handle)
+                    return
+            with self._context.transaction(entry) as transaction:
+                obj = self._context.key(handle, user)
+                entry.set_key(obj)
+                require_owner(obj, user)
+                _require_destroyable(obj)
+                transaction.delete(obj)
+
+
+def _require_destroyable(obj: HsmObject) -> None:
+    """Refuse to destroy a key whose attribute ``DESTROYABLE`` is false: ``ACTION_PROHIBITED``."""
+    if Attribute.DESTROYABLE not in obj.allowed:
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"The attribute DESTROYABLE of {obj} is false.")

@@ -1,0 +1,105 @@
+"""Operations that begin and end a session: second factor, login, logout."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Mapping
+from functools import partial
+
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.quorum import is_signed
+from bridge.engine.model.users import Actor, Role, User, same_login
+from bridge.engine.operations.context import Part
+from bridge.engine.operations.lockout import authenticate, wrong_login
+from bridge.engine.operations.marks import operation
+from bridge.engine.state.session import already_logged_in
+from bridge.text import strip_bom_and_newline
+
+
+class Login(Part):
+    """The login of a session."""
+
+    @property
+    def logged_in(self) -> bool:
+        """Whether a user is logged in."""
+        return self._context.session.user is not None
+
+    @property
+    def user_name(self) -> str:
+        """The name of the user who is logged in, or empty."""
+        user = self._context.session.user
+        return "" if user is None else user.name
+
+    def mfa_token(self) -> bytes:
+        """Return 32 random bytes to sign as a SHA-256 digest, for one login or one change of the second factor."""
+        with self._context.audit_refusals(Opcode.GET_MFA_TOKEN):
+            self._context.require_open()
+        token = secrets.token_bytes(32)
+        self._context.session.challenge(token)
+        return token
+
+    @operation(name="loginAs")
+    def login(self, role: Role, name: str, password: bytes, mfa_signature: bytes | None = None) -> None:
+        """Log a user in; one with a second factor signs the digest of :meth:`mfa_token` with RSA PKCS#1 v1.5.
+
+        Raises ``USER_ALREADY_LOGGED_IN``, ``PIN_INCORRECT``, ``PIN_LOCKED`` or ``SESSION_CLOSED``; ``DEVICE_REMOVED``
+        without the client certificate that mutual TLS asks for.
+        """
+        self.enter({self._hsm.membership.number: self.admit(role, name, password, mfa_signature)})
+
+    def admit(self, role: Role, name: str, password: bytes, mfa_signature: bytes | None = None) -> User:
+        """Check a login without completing it, and return the user; see :meth:`login`."""
+        session = self._context.session
+        name = strip_bom_and_newline(name).lower()
+        with self._context.audit(Opcode.LOGIN, user=Actor(role, name)) as entry:
+            self._context.require_open()
+            self._hsm.refresh()
+            self._context.require_certificate()
+            if session.user is not None:
+                raise already_logged_in(session.user)
+            digest = session.challenge(None)
+            known = authenticate(self._context, role, name, password, partial(_has_signed, digest, mfa_signature))
+            if strip_bom_and_newline(password.decode(errors="replace")).encode() != password:
+                self._context.use_addition("odd-passwords")
+            entry.recorded = True  # by enter
+            return known
+
+    def enter(self, admitted: Mapping[int, User]) -> None:
+        """Complete a login; ``admitted`` has the results of :meth:`admit` by HSM number."""
+        session, known = self._context.session, admitted[self._hsm.membership.number]
+        user = Actor(known.role, known.name)
+        with self._context.audit(Opcode.LOGIN, user=user) as entry:
+            session.log_in(user.with_login(secrets.token_hex(8), admitted))
+            try:
+                self._hsm.record(entry)
+                # A later change of the user sees this login. An earlier change is seen here, because the
+                # record was written after both.
+                if not same_login(self._hsm.find_user(known.role, known.name), known):
+                    raise wrong_login(known.role, known.name)
+            except BaseException:
+                session.log_out()
+                raise
+        self._context.count_login()
+
+    def logout(self) -> None:
+        """End the login and destroy the session keys; raises ``USER_NOT_LOGGED_IN`` if there is no login."""
+        with self._context.audit(Opcode.LOGOUT):
+            self._context.require_open()
+            self._context.session.log_out()
+
+    def close(self) -> None:
+        """End the session and destroy its session keys; closing twice does nothing."""
+        if not self._context.session.closed:
+            with self._context.audit(Opcode.CLOSE_SESSION):
+                self._context.session.close()
+
+    def record_end(self) -> None:
+        """Record that the session ended without :meth:`close`, for example with its last connection."""
+        with self._context.audit(Opcode.CLOSE_SESSION):
+            pass
+
+
+def _has_signed(digest: bytes | None, signature: bytes | None, user: User) -> bool:
+    if digest is None or signature is None or user.approver_key is None:
+        return False
+    return is_signed(user.approver_key, digest, signature)

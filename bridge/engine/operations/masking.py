@@ -1,0 +1,150 @@
+"""Operations that replicate keys and users between clones, as masked objects (user guide, "cloned-clusters")."""
+
+from __future__ import annotations
+
+import hmac
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from typing import TypeVar
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.quorum import NO_QUORUM, Approval, Service
+from bridge.engine.model.users import Actor, Role, User, UserInfo
+from bridge.engine.operations.approvals import approve
+from bridge.engine.operations.context import Part
+from bridge.engine.operations.marks import operation
+from bridge.engine.operations.new_keys import crypto_users, put_keys, require_kind
+from bridge.engine.operations.users import add_user, require_logged_out, require_managed_role
+
+_Masked = TypeVar("_Masked", HsmObject, User)
+
+
+class Masking(Part):
+    """A masked object is a whole key or user, encrypted with the masking key that an HSM shares with its clones.
+
+    No attribute prevents masking, since the key stays among HSMs. Inserting raises ``ACTION_PROHIBITED`` for a blob of
+    another HSM, ``ENCRYPTED_DATA_INVALID`` for a changed one, and ``ARGUMENTS_BAD`` for one of the wrong kind.
+    """
+
+    @property
+    @operation(quick=True)
+    def lineage(self) -> bytes:
+        """16 public bytes that are equal for clones, and differ for all other HSMs."""
+        return self._hsm.masker.lineage
+
+    def extract_masked(self, handle: int) -> bytes:
+        """Return a token key with its owner, shares and quorum values, for a clone; only its owner and admins may."""
+        with self._context.audit(Opcode.EXTRACT_MASKED_OBJECT_USER, key=handle) as entry:
+            user = self._context.viewer()
+            obj = self._context.key(handle, user)
+            entry.set_key(obj)
+            _require_replicable(obj, user)
+            return self._hsm.masker.mask(obj)
+
+    def insert_masked(self, blob: bytes) -> int:
+        """Add a key from :meth:`extract_masked`, and return its new handle; a ``local`` session keeps the handle.
+
+        Raises ``ACTION_PROHIBITED`` for a duplicate, and for a crypto user if the key is somebody else's, is trusted,
+        or has quorum values; ``ARGUMENTS_BAD`` if one of its users is missing here; and as :func:`put_keys`.
+        """
+        with self._context.audit(Opcode.INSERT_MASKED_OBJECT_USER) as entry:
+            user = self._context.viewer()
+            source = self._unmask(blob, HsmObject)
+            _require_replicable(source, user)
+            _require_trust_by_admin(source, user)
+            require_kind(source.attributes, self._hsm.settings.mode, self._hsm.profile)
+            obj = source if self._context.rules.local else replace(source, handle=self._hsm.next_handle())
+            entry.set_new_keys([obj])
+            with self._context.transaction(entry) as transaction:
+                _require_users(source, crypto_users(self._context))
+                _require_no_duplicate(source, self._hsm.all())
+                put_keys(self._context, transaction, [obj])
+            return obj.handle
+
+    def extract_masked_user(self, role: Role, name: str) -> bytes:
+        """Return a user with password, second factor and approver's key, for a clone; only admins may."""
+        with self._context.audit(Opcode.EXTRACT_MASKED_USER, user=Actor(role, name.lower())):
+            self._context.require_admin("replicates users")
+            require_managed_role(role)
+            return self._hsm.masker.mask(self._hsm.user(role, name))
+
+    @operation(everywhere=True, later=1)
+    def insert_masked_user(self, blob: bytes, approval: Approval | None = None, replaces: bool = False) -> UserInfo:
+        """Add a user from :meth:`extract_masked_user`, under the rules of :meth:`create_user`.
+
+        The user's number is kept if it is free, and failed logins start at 0. With ``replaces``, an existing user of
+        that role and name is overwritten, and keeps number and keys.
+        """
+        with self._context.audit(Opcode.INSERT_MASKED_USER) as entry:
+            self._context.require_admin("replicates users")
+            source = self._unmask(blob, User)
+            entry.user = Actor(source.role, source.name)
+            require_managed_role(source.role)
+            source = replace(source, failures=0)
+            with self._context.transaction(entry) as transaction:
+                known = self._hsm.find_user(source.role, source.name) if replaces else None
+                if known is None:
+                    return add_user(self._context, transaction, source, approval).info
+                approve(self._context, transaction, approval, Service.USER)
+                require_logged_out(self._context, known)
+                source = replace(source, number=known.number)
+                transaction.put(source)
+                return source.info
+
+    def _unmask(self, blob: bytes, kind: type[_Masked]) -> _Masked:
+        found = self._hsm.masker.unmask(blob)
+        if not isinstance(found, kind):
+            wanted, other = ("user", "key") if kind is User else ("key", "user")
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This masked object is a {other}, where a {wanted} is inserted.")
+        return found
+
+
+def _require_replicable(obj: HsmObject, user: str | None) -> None:
+    """Refuse a session key, or another's key; ``user`` is None for an admin ("cloudhsm_cli-key-replicate")."""
+    if not obj.attributes[Attribute.TOKEN]:
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"{obj} is a session key, which never leaves its session; set token to true, then replicate it.",
+        )
+    if user is not None and obj.owner != user:
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"Only its owner, crypto user {obj.owner!r}, and admins replicate {obj}.",
+        )
+
+
+def _require_trust_by_admin(obj: HsmObject, user: str | None) -> None:
+    """Refuse a trusted key, or one with quorum values, from a crypto user, who could not create it alone."""
+    if user is not None and (Attribute.TRUSTED in obj.allowed or obj.quorum != NO_QUORUM):
+        what = "is trusted" if Attribute.TRUSTED in obj.allowed else "has quorum values"
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{obj} {what}: only an admin replicates it.")
+
+
+def _require_users(obj: HsmObject, names: Collection[str]) -> None:
+    """Refuse a key whose owner or shared users do not exist here."""
+    missing = [] if obj.owner in names else [f"its owner, crypto user {obj.owner!r}"]
+    missing += [
+        f"crypto user {name!r}, with whom it is shared" for name in sorted(obj.shared_with) if name not in names
+    ]
+    if missing:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"The destination of {obj} does not have {' and '.join(missing)}: replicate users first, with "
+            "`hsmbridge user replicate`.",
+        )
+
+
+def _require_no_duplicate(obj: HsmObject, others: Sequence[HsmObject]) -> None:
+    """Refuse a duplicate, under any label: an old copy would undo the restrictions added since."""
+    for other in others:
+        if (other.owner, other.object_class, other.key_type) == (obj.owner, obj.object_class, obj.key_type) and (
+            hmac.compare_digest(other.material, obj.material)
+        ):
+            raise HsmError(
+                ReturnCode.ACTION_PROHIBITED,
+                f"The destination has that key already, with the same value and owner: {other}. Delete it first, if it "
+                "is to be replaced.",
+            )

@@ -1,0 +1,201 @@
+"""Build, check and add new keys: generated, imported, unwrapped, derived or replicated."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
+from bridge.engine.keys.material import Key, describe, encode
+from bridge.engine.limits import MAX_KEYS_HSM1, MIN_RSA_BITS
+from bridge.engine.model.audit import Entry
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.profiles import FIPS_KEY_BANS, Mode, Profile
+from bridge.engine.model.templates import Provenance, complete
+from bridge.engine.model.users import Role
+from bridge.engine.operations.context import Context, addition_of_kind
+from bridge.engine.operations.key_ids import record_reused_ids
+from bridge.engine.state.session import not_logged_in
+from bridge.engine.state.storage import Transaction
+
+_NEW_KEY = "new key"
+"""Stands for generating, importing and unwrapping: each replaces a kind of key that the HSM has refused."""
+
+
+def new_key(
+    context: Context,
+    user: str,
+    key: Key,
+    template: Attributes,
+    provenance: Provenance,
+    secret_type: KeyType = KeyType.AES,
+    handle: int | None = None,
+) -> HsmObject:
+    """Build a key without adding it; ``secret_type`` is the type of a secret key's bytes.
+
+    Pass a handle inside a transaction, where none can be allocated.
+    """
+    facts = describe(key, secret_type)
+    is_secret = facts[Attribute.CLASS] == ObjectClass.SECRET_KEY
+    try:
+        require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
+    except HsmError:
+        if name := addition_of_kind(facts):
+            context.record_forbidden(name, _NEW_KEY, is_secret=is_secret)
+        raise
+    if facts[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS:
+        template = _ed25519_template(template, facts, provenance)
+    attributes = complete(
+        template,
+        facts,
+        defaults=context.rules.defaults,
+        provenance=provenance,
+        now_ms=context.hsm.now_ms(),
+    )
+    context.session.withdraw_refusal(_NEW_KEY, is_secret=is_secret)
+    return HsmObject(handle or context.hsm.next_handle(), user, attributes, encode(key))
+
+
+def _ed25519_template(given: Attributes, facts: Attributes, provenance: Provenance) -> Attributes:
+    """Apply AWS's rules: the type may be given as EC, and an imported key only signs ("java-lib-attributes_5")."""
+    template = dict(given)
+    if template.get(Attribute.KEY_TYPE) == KeyType.EC:
+        template[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
+    if provenance.in_template:
+        is_public = facts[Attribute.CLASS] == ObjectClass.PUBLIC_KEY
+        uses = (Attribute.ENCRYPT, Attribute.WRAP) if is_public else (Attribute.DECRYPT, Attribute.UNWRAP)
+        template |= dict.fromkeys(uses, False)
+    return template
+
+
+def add_keys(
+    context: Context, user: str, objects: Sequence[HsmObject], entry: Entry, *, take_room: bool = True
+) -> list[int]:
+    """Add session keys and token keys, all or none, audit that, and return their handles.
+
+    ``take_room`` is false for session keys that the program did not ask for: they do not count towards AWS's quota.
+    """
+    entry.set_new_keys(objects)
+    token = [obj for obj in objects if obj.attributes[Attribute.TOKEN]]
+    own = [obj for obj in objects if not obj.attributes[Attribute.TOKEN]]
+    # Also without session keys: it refuses if the login ended while the keys were made.
+    context.session.put(user, own, context.hsm.session_keys if take_room else None)
+    try:
+        if own and take_room:
+            _check_quota(context, own, uncounted=())
+        if token:
+            with context.transaction(entry) as transaction:
+                put_keys(context, transaction, token)
+        else:
+            context.hsm.record(entry)
+    except BaseException:
+        for obj in own:
+            context.session.remove(obj.handle)
+        raise
+    return [obj.handle for obj in objects]
+
+
+def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmObject]) -> None:
+    """Add token keys.
+
+    Raises ``DEVICE_MEMORY`` if the HSM is full, ``FUNCTION_FAILED`` if there are too few HSMs, and
+    ``USER_NOT_LOGGED_IN`` or ``ARGUMENTS_BAD`` if one of their users was deleted.
+    """
+    for owner in {obj.owner for obj in objects}:
+        context.require_copies(owner)
+    require_room(objects, context.hsm.count, context.hsm.profile)
+    # A session key that becomes persistent has its room already.
+    new = [obj for obj in objects if context.session.get(obj.handle) is None]
+    _check_quota(context, new, uncounted=new)
+    record_reused_ids(context, objects)
+    users = crypto_users(context)
+    for obj in objects:
+        _require_users(obj, users)
+        transaction.put(obj)
+
+
+def _check_quota(context: Context, new: Sequence[HsmObject], uncounted: Sequence[HsmObject]) -> None:
+    """Record that new keys exceed AWS's quota, which covers session keys too; with AWS's limits, refuse them.
+
+    ``uncounted`` are those of them that the HSM does not count yet.
+    """
+    hsm = context.hsm
+    profile = hsm.profile
+    total = hsm.count_with_session_keys() + len(uncounted)
+    if total > profile.keys:
+        context.use_addition("full-hsm", f"{profile.keys:,} keys")
+    elif total > MAX_KEYS_HSM1:
+        context.use_addition("hsm2m-only", "keys")
+
+    # Counting the asymmetric keys builds an index, which an HSM with few keys can do without.
+    if total > profile.asymmetric_keys and _count_asymmetric(new):
+        asymmetric = hsm.count_with_session_keys(asymmetric=True) + _count_asymmetric(uncounted)
+        if asymmetric > profile.asymmetric_keys:
+            context.use_addition("full-hsm", f"{profile.asymmetric_keys:,} asymmetric keys")
+
+
+def _count_asymmetric(objects: Sequence[HsmObject]) -> int:
+    return sum(obj.object_class is not ObjectClass.SECRET_KEY for obj in objects)
+
+
+def crypto_users(context: Context) -> set[str]:
+    """Return the names of all crypto users."""
+    return {user.name for user in context.hsm.users() if user.role is Role.CRYPTO_USER}
+
+
+def require_free_label(obj: HsmObject, others: Sequence[HsmObject]) -> None:
+    """Refuse a label that the owner already uses for a private or secret key; ``others`` have that label."""
+    for other in others:
+        if other.owner == obj.owner and other.object_class is not ObjectClass.PUBLIC_KEY:
+            raise HsmError(
+                ReturnCode.ATTRIBUTE_VALUE_INVALID,
+                f"The label {obj.label!r} is in use by {other}: choose another, or delete that key first.",
+            )
+
+
+def _require_users(obj: HsmObject, names: Collection[str]) -> None:
+    """Refuse a new key if its owner or a shared user was deleted while it was created."""
+    if obj.owner not in names:
+        raise not_logged_in()
+    missing = sorted(obj.shared_with - set(names))
+    if missing:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD, f"There is no crypto-user {missing[0]!r} any more to share {obj} with."
+        )
+
+
+def require_room(new: Sequence[HsmObject], count: Callable[[bool], int], profile: Profile) -> None:
+    """Refuse token keys beyond the HSM's capacity; ``count`` returns the number of all, or of asymmetric, keys."""
+    pairs = _count_asymmetric(new)
+    for asymmetric, added, limit, kind in (
+        (False, len(new), profile.keys, "persistent keys"),
+        (True, pairs, profile.asymmetric_keys, "persistent asymmetric keys, counting each half of a pair"),
+    ):
+        if added and (stored := count(asymmetric)) + added > limit:
+            raise HsmError(
+                ReturnCode.DEVICE_MEMORY,
+                f"An HSM of the type {profile.hsm_type} holds at most {limit:,} {kind}; this one has {stored:,}. "
+                "Delete keys that nobody needs any more (`hsmbridge key delete`), or keep keys wrapped outside the "
+                "HSM (`hsmbridge key wrap`) and unwrap each only while you use it.",
+            )
+
+
+def require_kind(attributes: Attributes, mode: Mode, profile: Profile) -> None:
+    """Refuse keys that the HSM's mode or type does not have: ``KEY_TYPE_INCONSISTENT``, ``KEY_SIZE_RANGE``."""
+    key_type = KeyType(number(attributes, Attribute.KEY_TYPE))
+    if key_type in profile.key_bans:
+        raise HsmError(
+            ReturnCode.KEY_TYPE_INCONSISTENT,
+            f"This HSM has no {key_type.title} keys: {profile.key_bans[key_type]}.",
+        )
+    if mode is Mode.FIPS and key_type in FIPS_KEY_BANS:
+        raise HsmError(
+            ReturnCode.KEY_TYPE_INCONSISTENT,
+            f"This HSM is in FIPS mode, which has no {key_type.title} keys: {FIPS_KEY_BANS[key_type]}.",
+        )
+    if mode is Mode.FIPS and key_type is KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
+        raise HsmError(
+            ReturnCode.KEY_SIZE_RANGE,
+            f"This HSM is in FIPS mode, which has no RSA keys below {MIN_RSA_BITS} bits; this one has "
+            f"{number(attributes, Attribute.MODULUS_BITS)}.",
+        )

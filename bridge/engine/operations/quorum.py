@@ -1,0 +1,180 @@
+"""Operations that manage quorum values and quorum tokens."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_QUORUM, MAX_TOKENS, MIN_QUORUM
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.quorum import (
+    ADMIN_SERVICES,
+    KEY_SERVICES,
+    OFF,
+    Approval,
+    Service,
+    Timeouts,
+    Token,
+    TokenInfo,
+    invalid_value,
+    new_token,
+)
+from bridge.engine.model.settings import QuorumValues
+from bridge.engine.model.users import Actor, Role
+from bridge.engine.operations.approvals import approve, required_for
+from bridge.engine.operations.context import Part
+from bridge.engine.operations.marks import operation
+
+
+class QuorumManagement(Part):
+    """The quorum values of the admins' services, and quorum tokens."""
+
+    def quorum_values(self) -> dict[Service, int]:
+        """Return the number of approvals that each admin service needs, 1 for none; needs no login."""
+        values = self._hsm.settings.quorum_values
+        return {service: getattr(values, service.value) for service in self._hsm.profile.services}
+
+    @operation(everywhere=True)
+    def set_quorum_value(self, service: Service, value: int, approval: Approval | None = None) -> None:
+        """Set a service's quorum value, as an admin (user guide, "quorum-auth-chsm-cli-first-time").
+
+        Set ``QUORUM`` first: no other value may exceed it, and this operation needs its approval. A value is at most
+        the number of admins; 1 means no approvals. Raises ``ATTRIBUTE_VALUE_INVALID`` for the value, and
+        ``ARGUMENTS_BAD`` for a service other than ``USER``, ``QUORUM`` and ``CLUSTER``.
+        """
+        with self._context.audit(Opcode.SET_M_VALUE) as entry:
+            self._context.require_admin("sets quorum values")
+            services = self._hsm.profile.services
+            if service not in services:
+                raise HsmError(
+                    ReturnCode.ARGUMENTS_BAD,
+                    f"The service {service} has no quorum value in this HSM; {', '.join(services)} have.",
+                )
+            with self._context.transaction(entry) as transaction:
+                settings = self._hsm.settings
+                values = settings.quorum_values._replace(**{service.value: value})
+                _require_values(values, value, sum(user.role is Role.ADMIN for user in self._hsm.users()))
+                approve(self._context, transaction, approval, Service.QUORUM)
+                transaction.put(replace(settings, quorum_values=values))
+
+    def timeouts(self) -> Timeouts:
+        """Return the lifetimes of tokens; needs no login."""
+        return self._hsm.settings.timeouts
+
+    @operation(everywhere=True)
+    def set_timeouts(self, generated: int | None = None, approved: int | None = None) -> Timeouts:
+        """Set the lifetimes of tokens in seconds, as an admin, and return both; None keeps a value."""
+        with self._context.audit(Opcode.SET_TOKEN_TIMEOUT) as entry:
+            self._context.require_admin("sets the timeouts of tokens")
+            with self._context.transaction(entry) as transaction:
+                settings = self._hsm.settings
+                new = settings.timeouts.changed(generated, approved)
+                transaction.put(replace(settings, timeouts=new))
+            return new
+
+    def generate_token(self, service: Service, key: int | None = None) -> bytes:
+        """Create a token for one operation of this login, and return its approval data.
+
+        It replaces the user's previous token for the same service and key. Only the key services take a key. Raises
+        ``ACTION_PROHIBITED`` for another role's service, ``ARGUMENTS_BAD`` for a missing or needless key,
+        ``KEY_FUNCTION_NOT_PERMITTED`` for a key without quorum values, and ``DEVICE_MEMORY``.
+        """
+        with self._context.audit(Opcode.GET_TOKEN, key=key or 0) as entry:
+            actor = self._context.actor()
+            if (key is not None) is not (service in KEY_SERVICES):
+                raise HsmError(
+                    ReturnCode.ARGUMENTS_BAD,
+                    f"A token for {service} {'needs a' if service in KEY_SERVICES else 'takes no'} key.",
+                )
+            _require_role(actor, service)
+            if service in ADMIN_SERVICES and service not in self._hsm.profile.services:
+                raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This HSM's type has no service {service}.")
+            with self._context.transaction(entry) as transaction:
+                if key is not None:
+                    obj = self._context.key(key, actor.name)
+                    if not required_for(obj.quorum, service):
+                        raise HsmError(
+                            ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
+                            f"{obj} has no quorum value for {service}: it needs no approval.",
+                        )
+                now, remaining = self._hsm.now_ms() // 1000, []
+                for token in self._hsm.tokens():
+                    replaced = (token.role, token.name, token.service, token.key) == (*actor[:2], service, key or 0)
+                    if replaced or self._seconds_left(token) < 0:
+                        transaction.delete(token)
+                    else:
+                        remaining.append(token)
+                if len(remaining) >= MAX_TOKENS:
+                    raise HsmError(
+                        ReturnCode.DEVICE_MEMORY,
+                        f"The HSM has {MAX_TOKENS} tokens, the maximum: use them, or delete them with "
+                        "`quorum token-sign delete`.",
+                    )
+                made = new_token(service, actor, key or 0, now, remaining)
+                transaction.put(made)
+            return made.approval_data
+
+    def tokens(self) -> list[TokenInfo]:
+        """Return the caller's valid tokens of this login; an admin also gets those of other users."""
+        with self._context.audit_refusals(Opcode.LIST_TOKENS):
+            actor = self._context.actor()
+        found = []
+        for token in self._hsm.tokens():
+            left = self._seconds_left(token)
+            own = (token.role, token.name) == actor[:2]
+            if left > 0 and (token.login == actor.login if own else actor.role is Role.ADMIN):
+                required = self._required_approvals(token)
+                found.append(TokenInfo(token.role, token.name, token.service, token.key or None, required, 0, left))
+        return found
+
+    def token(self, service: Service, key: int | None = None) -> TokenInfo:
+        """Return the caller's valid token for a service; raises ``ARGUMENTS_BAD`` if there is none."""
+        tokens = self.tokens()
+        actor = self._context.actor()
+        for token in tokens:
+            if (token.role, token.name, token.service, token.key) == (*actor[:2], service, key):
+                return token
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{actor.name!r} has no token for {service} that may still be used.")
+
+    @operation(everywhere=True)
+    def delete_tokens(self, everybodys: bool = False) -> int:
+        """Delete the caller's tokens, or, as an admin, everybody's; return their number."""
+        with self._context.audit(Opcode.DELETE_TOKEN) as entry:
+            actor = self._context.require_admin("deletes the tokens of others") if everybodys else self._context.actor()
+            with self._context.transaction(entry) as transaction:
+                deleted = [token for token in self._hsm.tokens() if everybodys or (token.role, token.name) == actor[:2]]
+                for token in deleted:
+                    transaction.delete(token)
+            return len(deleted)
+
+    def _seconds_left(self, token: Token) -> int:
+        return self.timeouts().seconds_left(token.created, self._hsm.now_ms())
+
+    def _required_approvals(self, token: Token) -> int:
+        if token.service in KEY_SERVICES:
+            obj = self._hsm.get(token.key)
+            return 0 if obj is None else required_for(obj.quorum, token.service)
+        return self.quorum_values().get(token.service, OFF)
+
+
+def _require_values(values: QuorumValues, value: int, admins: int) -> None:
+    """Refuse invalid quorum values; ``value`` is the one that was just set."""
+    if value != OFF and not MIN_QUORUM <= value <= MAX_QUORUM:
+        raise invalid_value(
+            f"a quorum value is {MIN_QUORUM} to {MAX_QUORUM}, or {OFF} for no approvals, and not {value}"
+        )
+    if value > admins:
+        raise invalid_value(f"there are {admins} admins, who cannot give {value} approvals; create more first")
+    if values.quorum < max(values):
+        raise invalid_value(
+            f"the value of the service {Service.QUORUM} is {values.quorum}, and no other may be larger; set it first"
+        )
+
+
+def _require_role(actor: Actor, service: Service) -> None:
+    if service is not Service.REGISTRATION and actor.role is not service.role:
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"A token for {service} is made by a user with the role {service.role.value}; "
+            f"{actor.name!r} is a {actor.role.value}.",
+        )

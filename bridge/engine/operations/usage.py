@@ -1,0 +1,119 @@
+"""Check that a key's attributes, type and quorum values, and the HSM's mode, allow a use."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import Any, TypeVar
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute, KeyType, ObjectClass
+from bridge.engine.mechanisms import Mechanism, MechanismType, mechanism
+from bridge.engine.mechanisms.parameters import Parameter
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.profiles import Mode
+from bridge.engine.model.templates import class_name
+from bridge.engine.operations.context import Context
+
+Function = Callable[..., Any]
+_Function = TypeVar("_Function", bound=Function)
+
+_MAY_SIGN = frozenset({Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.DERIVE})
+"""Uses whose results could be turned into a signature."""
+
+_NOT_IN_FIPS = {
+    KeyType.DES3: "fips-triple-des",
+    KeyType.RSA: "fips-pkcs1-encryption",
+    KeyType.EC: "ecdsa-weak-hash",
+    KeyType.EC_EDWARDS: "fips-ed25519",
+    KeyType.GENERIC_SECRET: "fips-short-secret",
+}
+"""The addition for each mechanism with a ``fips_ban``."""
+
+
+def check_usage(
+    context: Context,
+    obj: HsmObject,
+    usage: Attribute,
+    number: int,
+    parameter: Parameter | None,
+    data: bytes | memoryview = b"",
+) -> Function:
+    """Check a use, and return the mechanism's function; ``usage`` is the required attribute, such as ``SIGN``."""
+    entry = mechanism(number)
+    operation = usage.name.lower()
+    if getattr(entry, operation) and obj.key_type not in entry.key_types:
+        # First, since the rules of FIPS mode read the attributes of the right type.
+        _require_use(obj, usage, entry.key_types, entry.type.name)
+    function: Function = check_mechanism(context, entry, operation, getattr(entry, operation), obj.attributes, data)
+    _require_use(obj, usage, entry.key_types, entry.type.name)
+    if not isinstance(parameter, entry.parameter or type(None)):
+        wrong = "takes no" if entry.parameter is None else "needs a" if parameter is None else "takes another kind of"
+        raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"{entry.type.name} {wrong} parameter.")
+    if entry.key_types_of is not None:
+        _require_use(obj, usage, entry.key_types_of(parameter), f"{entry.type.name} with this parameter")
+    if obj.quorum.use and usage in _MAY_SIGN:
+        _require_no_signature(obj, entry.type)
+    if Attribute.TOKEN in obj.allowed:
+        context.check_copies(obj)
+    return function
+
+
+def check_mechanism(
+    context: Context, entry: Mechanism, operation: str, function: _Function | None, *given: object
+) -> _Function:
+    """Return ``function``; raises ``MECHANISM_INVALID`` if it is None, or the HSM's mode forbids the operation.
+
+    ``operation`` names the entry's field, such as ``encrypt``. ``given`` goes to the entry's ``fips_ban_on``.
+    """
+    verb = operation.replace("_", " ")
+    if function is None:
+        raise HsmError(ReturnCode.MECHANISM_INVALID, f"{entry.type.name} does not {verb}; choose another mechanism.")
+    banned = entry.fips_ban is not None and operation in entry.fips_ban_covers
+    if banned and (entry.fips_ban_on is None or entry.fips_ban_on(*given)):
+        (key_type,), is_fips = entry.key_types, context.hsm.settings.mode is Mode.FIPS
+        if is_fips and key_type is KeyType.EC and context.settings.weak_hash:
+            context.use_addition("ecdsa-weak-hash")
+            return function
+        if is_fips:
+            is_secret = key_type in (KeyType.DES3, KeyType.GENERIC_SECRET)
+            context.record_forbidden(_NOT_IN_FIPS[key_type], operation.removesuffix("_pair"), is_secret=is_secret)
+            raise HsmError(
+                ReturnCode.MECHANISM_INVALID,
+                f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
+            )
+        context.use_addition(_NOT_IN_FIPS[key_type])
+    return function
+
+
+def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType], mechanism: str) -> None:
+    if obj.key_type not in key_types:
+        either = " or ".join(key_type.title for key_type in sorted(key_types))
+        raise HsmError(
+            ReturnCode.KEY_TYPE_INCONSISTENT,
+            f"{mechanism} works with {either} keys; the type of {obj} is {obj.key_type.title}.",
+        )
+    if usage not in obj.allowed:
+        reason = (
+            f"its attribute {usage.name} is false"
+            if usage in obj.attributes
+            else f"a {class_name(obj.object_class)} has no attribute {usage.name}"
+        )
+        raise HsmError(
+            ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
+            f"{obj} may not be used for {mechanism}: {reason}. Use a key that has {usage.name}=true.",
+        )
+
+
+def _require_no_signature(obj: HsmObject, mechanism: MechanismType) -> None:
+    """Refuse uses that could compute the signatures of a key that needs approvals to sign.
+
+    These are raw RSA, and every use of a secret key: a CMAC is the last block of a CBC encryption, and the counter KDF
+    returns a CMAC or HMAC.
+    """
+    signs = obj.object_class is ObjectClass.SECRET_KEY and Attribute.SIGN in obj.allowed
+    if signs or mechanism is MechanismType.RSA_X_509:
+        raise HsmError(
+            ReturnCode.QUORUM_REQUIRED,
+            f"Quorum approval is required for this operation: {obj} signs with approvals only, and this could make a "
+            "signature. Use a secret key with SIGN false, or an RSA key with RSA_PKCS_OAEP.",
+        )

@@ -1,0 +1,266 @@
+"""Operations that manage users (user guide, "manage-hsm-users-chsm-cli")."""
+
+from __future__ import annotations
+
+import hashlib
+from dataclasses import replace
+from typing import Any
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_USERS_HSM1
+from bridge.engine.model.audit import Entry, Opcode
+from bridge.engine.model.quorum import Approval, Service, approver_key, is_signed
+from bridge.engine.model.users import FIRST_ADMIN, Actor, Role, User, UserInfo, new_user
+from bridge.engine.operations.approvals import approve, find_token
+from bridge.engine.operations.context import Context, Part
+from bridge.engine.operations.marks import operation
+from bridge.engine.state.storage import Transaction
+
+_MANAGED_ROLES = (Role.ADMIN, Role.CRYPTO_USER)
+
+
+class UserManagement(Part):
+    """Only admins manage users; others get ``ACTION_PROHIBITED``, except for changes to their own account.
+
+    Changing another user needs an approval if the service ``USER`` has a quorum value. You cannot delete or change a
+    user who is logged in to another session (``USER_ALREADY_LOGGED_IN``). An unknown user is ``ARGUMENTS_BAD``, an
+    invalid password ``PIN_LEN_RANGE`` or ``PIN_INVALID``.
+    """
+
+    def users(self) -> list[UserInfo]:
+        """Return all users in the order of creation; needs no login."""
+        return [user.info for user in sorted(self._hsm.users(), key=lambda user: (user.number, user.role, user.name))]
+
+    @operation(everywhere=True)
+    def create_user(self, role: Role, name: str, password: bytes, approval: Approval | None = None) -> UserInfo:
+        """Create a user; the same name may exist in the other role.
+
+        Raises ``ARGUMENTS_BAD`` for an invalid role, an invalid name or a duplicate, and ``DEVICE_MEMORY``.
+        """
+        opcode = Opcode.CREATE_CO if role is Role.ADMIN else Opcode.CREATE_USER
+        with self._context.audit(opcode, user=Actor(role, name.lower())) as entry:
+            self._context.require_admin("creates users")
+            require_managed_role(role)
+            user = new_user(role, name, password, hasher=self._context.rules.hasher)
+            with self._context.transaction(entry) as transaction:
+                return add_user(self._context, transaction, user, approval).info
+
+    @operation(everywhere=True)
+    def delete_user(self, role: Role, name: str, approval: Approval | None = None) -> UserInfo:
+        """Delete a user, and return the user's last description.
+
+        Raises ``ACTION_PROHIBITED`` for the caller's own account, for the owner of keys, and if a key or a service
+        would have too few approvers left.
+        """
+        with self._context.audit(Opcode.DELETE_USER, user=Actor(role, name.lower())) as entry:
+            actor = self._context.require_admin("deletes users")
+            require_managed_role(role)
+            with self._context.transaction(entry) as transaction:
+                user = self._hsm.user(role, name)
+                if (user.role, user.name) == actor[:2]:
+                    raise HsmError(
+                        ReturnCode.ACTION_PROHIBITED, f"The admin {user.name!r} is logged in to this session."
+                    )
+                if user.role is Role.CRYPTO_USER:
+                    self._unshare_keys(transaction, user.name)
+                else:
+                    self._require_enough_admins(user.name)
+                approve(self._context, transaction, approval, Service.USER)
+                require_logged_out(self._context, user)
+                transaction.delete(user)
+                for token in self._hsm.tokens():
+                    if (token.role, token.name) == (user.role, user.name):
+                        transaction.delete(token)
+            return user.info
+
+    def _require_enough_admins(self, name: str) -> None:
+        """Refuse to delete an admin if a service could never be approved again."""
+        needed = max(self._hsm.settings.quorum_values)
+        if needed >= sum(user.role is Role.ADMIN for user in self._hsm.users()):
+            raise HsmError(
+                ReturnCode.ACTION_PROHIBITED,
+                f"Without the admin {name!r} nobody could give the {needed} approvals that services need: create "
+                "another admin first, or lower the values with `hsmbridge quorum token-sign set-quorum-value`.",
+            )
+
+    def _unshare_keys(self, transaction: Transaction, name: str) -> None:
+        """Stop sharing keys with a crypto user; refuse one who owns keys."""
+        keys = self._hsm.all()
+        owned = [obj for obj in keys if obj.owner == name]
+        shared = [obj for obj in keys if name in obj.shared_with]
+        if owned:
+            raise HsmError(
+                ReturnCode.ACTION_PROHIBITED,
+                f"The crypto user {name!r} owns {len(owned)} keys, such as {owned[0]}: delete them first.",
+            )
+        for obj in shared:
+            left = replace(obj, shared_with=obj.shared_with - {name})
+            if max(left.quorum) > 1 + len(left.shared_with):
+                raise HsmError(
+                    ReturnCode.ACTION_PROHIBITED,
+                    f"Without the crypto user {name!r} nobody could give the {max(left.quorum)} approvals that {obj} "
+                    "needs: have its owner share it with another first, or delete it.",
+                )
+            transaction.put(left)
+
+    @operation(everywhere=True, later=1)
+    def change_password(
+        self, role: Role, name: str, password: bytes, approval: Approval | None = None, deregister_quorum: bool = False
+    ) -> UserInfo:
+        """Set a password, unlock the account, and remove the second factor and, if asked, the approver's key."""
+        with self._context.audit(Opcode.CHANGE_PSWD, user=Actor(role, name.lower())) as entry:
+            own = self._is_own(role, name, "changes the password of another user")
+            new = new_user(role, name, password, hasher=self._context.rules.hasher).password
+            return self._change(entry, role, name, approval, own, deregister_quorum, password=new, failures=0)
+
+    @operation(everywhere=True)
+    def change_mfa(
+        self,
+        role: Role,
+        name: str,
+        password: bytes,
+        public_key: bytes,
+        signature: bytes,
+        approval: Approval | None = None,
+    ) -> UserInfo:
+        """Set a password and a second factor, which every later login requires.
+
+        The public key is RSA-2048, SubjectPublicKeyInfo in PEM or DER. Its private half must have signed the digest of
+        :meth:`Login.mfa_token`. Raises ``PUBLIC_KEY_INVALID`` or ``SIGNATURE_INVALID``.
+        """
+        with self._context.audit(Opcode.REGISTER_MFA_KEY, user=Actor(role, name.lower())) as entry:
+            own = self._is_own(role, name, "changes the password of another user")
+            key = approver_key(public_key)
+            digest = self._context.session.challenge(None)
+            if digest is None or not is_signed(key, digest, signature):
+                raise HsmError(
+                    ReturnCode.SIGNATURE_INVALID,
+                    "The signature does not match the key and this session's latest token; sign the token with "
+                    "`openssl pkeyutl -sign -inkey key.pem -pkeyopt digest:sha256`.",
+                )
+            new = new_user(role, name, password, hasher=self._context.rules.hasher).password
+            factor = {"mfa": True, "approver_key": key}
+            return self._change(entry, role, name, approval, own, remove_key=False, password=new, failures=0, **factor)
+
+    @operation(everywhere=True, later=1)
+    def deregister_mfa(
+        self, role: Role, name: str, approval: Approval | None = None, deregister_quorum: bool = False
+    ) -> UserInfo:
+        """Remove a user's second factor, if any, and, if asked, the approver's key; the password stays."""
+        with self._context.audit(Opcode.DEREGISTER_MFA_KEY, user=Actor(role, name.lower())) as entry:
+            own = self._is_own(role, name, "removes the second factor of another user")
+            return self._change(entry, role, name, approval, own, deregister_quorum)
+
+    def _is_own(self, role: Role, name: str, what: str) -> bool:
+        """Return whether an account is the caller's own; if not, only an admin may do ``what``."""
+        own = (role, name.lower()) == self._context.actor()[:2]
+        if not own:
+            self._context.require_admin(what)
+            require_managed_role(role)
+        return own
+
+    def _change(
+        self, entry: Entry, role: Role, name: str, approval: Approval | None, own: bool, remove_key: bool, **new: Any
+    ) -> UserInfo:
+        """Remove an account's second factor and set ``new`` values, with an approval unless it is the caller's own."""
+        with self._context.transaction(entry) as transaction:
+            user = self._hsm.user(role, name)
+            # The second factor is the approver's key, so both are removed (user guide, "quorum-mfa-cloudhsm-cli").
+            changed = replace(replace(user, mfa=False, approver_key=None) if user.mfa or remove_key else user, **new)
+            if not own:
+                approve(self._context, transaction, approval, Service.USER)
+            require_logged_out(self._context, user)
+            transaction.put(changed)
+        return changed.info
+
+    @operation(everywhere=True)
+    def activate(self, password: bytes) -> UserInfo:
+        """Set the first password of a new HSM's admin, once (user guide, "activate-cluster"); needs no login."""
+        with self._context.audit(Opcode.CHANGE_PSWD, user=Actor(Role.UNACTIVATED_ADMIN, FIRST_ADMIN)) as entry:
+            self._context.require_open()
+            # Anybody may call this, so check before the expensive hash.
+            self._unactivated_admin()
+            admin = new_user(Role.ADMIN, FIRST_ADMIN, password, hasher=self._context.rules.hasher)
+            with self._context.transaction(entry) as transaction:
+                found = self._unactivated_admin()
+                admin = replace(admin, number=found.number)
+                transaction.delete(found)
+                transaction.put(admin)
+            return admin.info
+
+    def _unactivated_admin(self) -> User:
+        for user in self._hsm.users():
+            if user.role is Role.UNACTIVATED_ADMIN:
+                return user
+        # Scripts compare the whole text with AWS's, so it has no remedy and no full stop.
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, "Cluster has already been activated")
+
+    @operation(everywhere=True)
+    def register_approver_key(self, public_key: bytes, approval_data: bytes, signature: bytes) -> UserInfo:
+        """Register the caller's key for approvals (user guide, "quorum-auth-chsm-cli").
+
+        The key is as for :meth:`change_mfa`. Its private half must have signed the approval data of this login's
+        ``REGISTRATION`` token (RSA PKCS#1 v1.5, SHA-256). Raises ``PUBLIC_KEY_INVALID``, ``QUORUM_FAILED``, or
+        ``ACTION_PROHIBITED`` if this would replace the user's second factor.
+        """
+        with self._context.audit(Opcode.REGISTER_QUORUM_KEY) as entry:
+            actor = self._context.actor()
+            key = approver_key(public_key)
+            with self._context.transaction(entry) as transaction:
+                token = find_token(self._context, Approval(approval_data), Service.REGISTRATION, 0)
+                if not is_signed(key, hashlib.sha256(approval_data).digest(), signature):
+                    raise HsmError(
+                        ReturnCode.QUORUM_FAILED,
+                        "InvalidQuorumSignature: the registration token was not signed with the private half of this "
+                        "key.",
+                    )
+                user = self._hsm.user(actor.role, actor.name)
+                if user.mfa and user.approver_key != key:
+                    raise HsmError(
+                        ReturnCode.ACTION_PROHIBITED,
+                        f"The key of {actor.role.value} {actor.name!r} is the second factor too: change it with "
+                        "`user change-mfa token-sign`.",
+                    )
+                changed = replace(user, approver_key=key)
+                transaction.delete(token)
+                transaction.put(changed)
+            return changed.info
+
+
+def add_user(context: Context, transaction: Transaction, new: User, approval: Approval | None) -> User:
+    """Add a user, with a new number if its own is taken; return the user as added."""
+    users = context.hsm.users()
+    if any((user.role, user.name) == (new.role, new.name) for user in users):
+        # Scripts look for AWS's first three words.
+        message = f"User already exists. There is a {new.role.value} {new.name!r} already: choose another name."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+    limit = context.hsm.profile.users
+    if len(users) >= limit:
+        raise HsmError(ReturnCode.DEVICE_MEMORY, f"The HSM has {limit:,} users, the maximum; delete others first.")
+    if len(users) >= MAX_USERS_HSM1:
+        context.use_addition("hsm2m-only", "users")
+    approve(context, transaction, approval, Service.USER)
+    taken = {0, *(user.number for user in users)}
+    if new.number in taken:
+        new = replace(new, number=1 + max(taken))
+    transaction.put(new)
+    return new
+
+
+def require_logged_out(context: Context, user: User) -> None:
+    """Refuse to change a user who is logged in to another session (user guide, "cloudhsm_cli-user-delete")."""
+    if context.session.is_logged_in_elsewhere(Actor(user.role, user.name)):
+        raise HsmError(
+            ReturnCode.USER_ALREADY_LOGGED_IN,
+            f"The {user.role.value} {user.name!r} is logged in to another session: log out there, or end the "
+            "program that is logged in, and try again.",
+        )
+
+
+def require_managed_role(role: Role) -> None:
+    """Refuse the internal roles, which cannot be created, deleted or copied: ``ARGUMENTS_BAD``."""
+    if role not in _MANAGED_ROLES:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"Users are managed in the roles {' and '.join(each.value for each in _MANAGED_ROLES)}, not {role.value}.",
+        )

@@ -1,0 +1,258 @@
+"""Operations that wrap, unwrap, derive and export keys, and the rules for keys that leave the HSM."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, key_type_of, template
+from bridge.engine.keys.import_checks import import_value, parse_unwrapped
+from bridge.engine.keys.secret import derived_length
+from bridge.engine.mechanisms import MechanismType
+from bridge.engine.mechanisms.parameters import Ecdh, Iv, Parameter
+from bridge.engine.model.audit import Opcode
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.ownership import require_owner
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.quorum import NO_QUORUM, Approval, KeyQuorum, Service
+from bridge.engine.model.settings import Settings
+from bridge.engine.model.templates import UNWRAPPED, apply_template, derived_provenance
+from bridge.engine.operations.approvals import with_approvals
+from bridge.engine.operations.context import Part
+from bridge.engine.operations.marks import operation
+from bridge.engine.operations.new_keys import add_keys, new_key, put_keys
+from bridge.engine.operations.sharing import with_access
+from bridge.engine.operations.usage import check_usage
+from bridge.engine.state.storage import Transaction
+
+_WRAP = {ReturnCode.DATA_LEN_RANGE: ReturnCode.KEY_SIZE_RANGE}
+_UNWRAP = {
+    ReturnCode.ENCRYPTED_DATA_INVALID: ReturnCode.WRAPPED_KEY_INVALID,
+    ReturnCode.AEAD_DECRYPT_FAILED: ReturnCode.WRAPPED_KEY_INVALID,
+    ReturnCode.ENCRYPTED_DATA_LEN_RANGE: ReturnCode.WRAPPED_KEY_LEN_RANGE,
+    ReturnCode.DATA_LEN_RANGE: ReturnCode.WRAPPED_KEY_LEN_RANGE,
+}
+
+
+@contextmanager
+def _translate_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
+    """Replace a mechanism's encryption errors by the PKCS#11 codes for wrapping."""
+    try:
+        yield
+    except HsmError as error:
+        raise HsmError(codes.get(error.code, error.code), error.message) from None
+
+
+class Wrapping(Part):
+    """Arguments are as for :class:`Crypto`. Approvals are for ``KEY_MANAGEMENT``; a refusal consumes none."""
+
+    @operation(later=2)
+    def wrap(
+        self,
+        wrapping: int,
+        number: int,
+        handle: int,
+        parameter: Parameter | None = None,
+        approval: Approval | None = None,
+        wrapping_approval: Approval | None = None,
+    ) -> bytes:
+        """Encrypt the caller's private key (PKCS#8 DER) or secret key ``handle`` with the key ``wrapping``.
+
+        GCM puts the HSM's 12-byte IV in front; ``AES_GCM`` unwraps the rest, with that IV in its parameter. Raises
+        ``KEY_UNEXTRACTABLE``, ``KEY_NOT_WRAPPABLE``, ``KEY_SIZE_RANGE`` or ``ACTION_PROHIBITED``.
+        """
+        with self._context.audit(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry:
+            user = self._context.crypto_user()
+            by, obj = self._context.key(wrapping, user), self._context.key(handle, user)
+            entry.set_key(obj)
+            wrap = check_usage(self._context, by, Attribute.WRAP, number, parameter)
+            _require_wrappable(obj, user, by)
+            self._context.count("wrap", by)
+            approvals = [(obj, approval), (by, wrapping_approval)]
+            with _translate_codes(_WRAP):
+                wrapped: bytes = with_approvals(
+                    self._context, Service.KEY_MANAGEMENT, approvals, lambda _: wrap(by.key, parameter, obj.material)
+                )
+            return wrapped
+
+    @operation(later=3, latest=2)
+    def unwrap(
+        self,
+        handle: int,
+        number: int,
+        wrapped: bytes,
+        given: Attributes,
+        parameter: Parameter | None = None,
+        approval: Approval | None = None,
+        shared_with: Iterable[str] = (),
+        quorum: KeyQuorum = NO_QUORUM,
+    ) -> int:
+        """Decrypt a key into the HSM, and return its handle.
+
+        ``given`` has ``CLASS`` and ``KEY_TYPE``; the unwrapping key's ``UNWRAP_TEMPLATE`` is added. Raises
+        ``WRAPPED_KEY_INVALID``, ``WRAPPED_KEY_LEN_RANGE``, and as :meth:`import_keys`.
+        """
+        with self._context.audit(Opcode.UNWRAP_KEY, by=handle) as entry:
+            user = self._context.crypto_user()
+            obj = self._context.key(handle, user)
+            unwrap = check_usage(self._context, obj, Attribute.UNWRAP, number, parameter)
+            self._context.count("unwrap", obj)
+            attributes = apply_template(given, obj, Attribute.UNWRAP_TEMPLATE)
+            self._record_unwrap_additions(obj, number, parameter, attributes)
+            token = {**self._context.rules.defaults, **attributes}.get(Attribute.TOKEN, False)
+            # Before the transaction, in which no handles can be allocated.
+            new_handle = self._hsm.next_handle()
+
+            def make(transaction: Transaction | None) -> HsmObject:
+                with _translate_codes(_UNWRAP):
+                    value = unwrap(obj.key, parameter, wrapped)
+                key = parse_unwrapped(attributes, value)
+                new = new_key(self._context, user, key, attributes, UNWRAPPED, key_type_of(attributes), new_handle)
+                new = with_access(self._context, new, shared_with, quorum)
+                if transaction is not None and token:
+                    entry.set_new_keys([new])
+                    put_keys(self._context, transaction, [new])
+                return new
+
+            new = with_approvals(
+                self._context, Service.KEY_MANAGEMENT, [(obj, approval)], make, entry if token else None
+            )
+            if not entry.recorded:
+                add_keys(self._context, user, [new], entry)
+            return new.handle
+
+    def _record_unwrap_additions(
+        self, unwrapping: HsmObject, number: int, parameter: Parameter | None, attributes: Attributes
+    ) -> None:
+        """Record what AWS would not unwrap; the strict mode may refuse it."""
+        has_zero_iv = number == MechanismType.AES_CBC and isinstance(parameter, Iv) and parameter.iv == bytes(16)
+        if has_zero_iv and self._hsm.profile.hsm_type is HsmType.HSM2M_MEDIUM:
+            self._context.use_addition("cbc-unwrap-zero-iv")
+        if attributes.get(Attribute.KEY_TYPE) == KeyType.ML_DSA:
+            self._context.use_addition("ml-dsa-import", "unwrap")
+        if attributes.get(Attribute.WRAP_WITH_TRUSTED) and Attribute.TRUSTED not in unwrapping.allowed:
+            self._context.use_addition("unwrap-without-trust")
+
+    def derive(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> int:
+        """Derive a secret key from one of the caller's keys, and return its handle.
+
+        ``given`` has ``KEY_TYPE`` and, except for ECDH without a KDF, ``VALUE_LEN``; the base key's ``DERIVE_TEMPLATE``
+        is added. Raises ``PUBLIC_KEY_INVALID``, and ``ATTRIBUTE_VALUE_INVALID`` if ECDH without a KDF is off.
+        """
+        with self._context.audit(Opcode.DERIVE_KEY, by=handle) as entry:
+            if isinstance(parameter, Ecdh) and parameter.plain:
+                self._require_plain_ecdh(in_clear=False)
+            user = self._context.crypto_user()
+            return add_keys(self._context, user, [self._derive_key(user, handle, number, given, parameter)], entry)[0]
+
+    def derive_value(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> bytes:
+        """Derive as :meth:`derive`, but return the secret; needs clear extraction, or ECDH without a KDF, to be on."""
+        with self._context.audit(Opcode.DERIVE_KEY, by=handle):
+            user = self._context.crypto_user()
+            plain = isinstance(parameter, Ecdh) and parameter.plain
+            if plain:
+                self._require_plain_ecdh(in_clear=True)
+            secret = self._derive_key(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
+            _require_clear_extraction(secret, user, switched_on=plain or self._clear_extraction)
+            if not plain:
+                self._context.use_addition("clear-keys")
+            return secret.material
+
+    def _require_plain_ecdh(self, *, in_clear: bool) -> None:
+        settings = self._context.settings
+        self._context.use_addition("ecdh-plain-bytes" if settings.ecdh_without_kdf else "ecdh-plain-key")
+        _require_ecdh_without_kdf(settings, in_clear=in_clear)
+
+    def _derive_key(
+        self, user: str, handle: int, number: int, given: Attributes, parameter: Parameter | None
+    ) -> HsmObject:
+        obj = self._context.key(handle, user)
+        derive = check_usage(self._context, obj, Attribute.DERIVE, number, parameter)
+        require_owner(obj, user)
+        self._context.count("derive", obj)
+        attributes = apply_template(given, obj, Attribute.DERIVE_TEMPLATE)
+        key_type = key_type_of(attributes)
+        value = derive(obj.key, parameter, derived_length(attributes, key_type))
+        key = import_value({Attribute.KEY_TYPE: key_type, Attribute.VALUE: value})
+        return new_key(self._context, user, key, attributes, derived_provenance(obj), key_type)
+
+    def export(self, handle: int) -> bytes:
+        """Return a key's ``material`` in clear; that of a private or secret key only if clear extraction is on."""
+        # CloudHSM's client has the HSM wrap the key, and unwraps it in software.
+        with self._context.audit(Opcode.NIST_AES_WRAP, key=handle) as entry:
+            user = self._context.crypto_user()
+            obj = self._context.key(handle, user)
+            entry.set_key(obj)
+            if obj.object_class is not ObjectClass.PUBLIC_KEY:
+                _require_clear_extraction(obj, user, switched_on=self._clear_extraction)
+                self._context.use_addition("clear-keys")
+                if obj.key_type is KeyType.ML_DSA:
+                    self._context.use_addition("ml-dsa-in-clear")
+            # Reading a public key is not audited, like reading attributes.
+            entry.recorded = obj.object_class is ObjectClass.PUBLIC_KEY
+            return obj.material
+
+    @property
+    def _clear_extraction(self) -> bool:
+        """Whether this session and the HSM let keys leave in clear."""
+        return self._context.rules.clear_extraction and self._context.settings.clear_extraction
+
+
+def _require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
+    """Refuse to wrap a key that may not leave the HSM, or not under this wrapping key."""
+    if obj.object_class is ObjectClass.PUBLIC_KEY:
+        raise HsmError(ReturnCode.KEY_NOT_WRAPPABLE, f"{obj} is a public key, which is not secret: read its value.")
+    require_owner(obj, user)
+    _require_extractable(obj)
+    if Attribute.WRAP_WITH_TRUSTED in obj.allowed and Attribute.TRUSTED not in wrapping.allowed:
+        raise HsmError(
+            ReturnCode.KEY_NOT_WRAPPABLE,
+            f"WRAP_WITH_TRUSTED of {obj} is true, and {wrapping} is not trusted: "
+            "an admin sets TRUSTED on wrapping keys.",
+        )
+    for attribute, value in template(wrapping.attributes, Attribute.WRAP_TEMPLATE):
+        if obj.attributes.get(attribute) != value:
+            raise HsmError(
+                ReturnCode.KEY_NOT_WRAPPABLE,
+                f"The WRAP_TEMPLATE of {wrapping} asks for another value of {attribute.name} than {obj} has.",
+            )
+
+
+def _require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -> None:
+    """Refuse to return a key in clear unless that is allowed (user guide, "java-lib-configs-getencoded")."""
+    if not switched_on:
+        raise HsmError(
+            ReturnCode.KEY_UNEXTRACTABLE,
+            f"{obj} stays in the HSM: clear key extraction is off. "
+            "`hsmbridge configure --enable-clear-key-extraction-in-software` switches it on.",
+        )
+    require_owner(obj, user)
+    _require_extractable(obj)
+    if obj.quorum.manage:
+        raise HsmError(
+            ReturnCode.QUORUM_REQUIRED,
+            f"Quorum approval is required for this operation: {obj} leaves the HSM only wrapped and with approvals.",
+        )
+    if Attribute.WRAP_WITH_TRUSTED in obj.allowed:
+        raise HsmError(
+            ReturnCode.KEY_UNEXTRACTABLE, f"WRAP_WITH_TRUSTED of {obj} is true: it leaves the HSM only wrapped."
+        )
+
+
+def _require_ecdh_without_kdf(settings: Settings, *, in_clear: bool) -> None:
+    """Refuse ECDH without a KDF if it is off, as CloudHSM does; ``in_clear`` if the secret leaves the HSM."""
+    if settings.ecdh_without_kdf or (settings.mode is Mode.NON_FIPS and not in_clear):
+        return
+    raise HsmError(
+        ReturnCode.ATTRIBUTE_VALUE_INVALID,
+        "ECDH without a KDF is off: `hsmbridge configure --enable-ecdh-without-kdf` switches it on. Or use a KDF, such "
+        "as ECDHwithX963SHA256KDF.",
+    )
+
+
+def _require_extractable(obj: HsmObject) -> None:
+    if Attribute.EXTRACTABLE not in obj.allowed:
+        raise HsmError(
+            ReturnCode.KEY_UNEXTRACTABLE, f"The attribute EXTRACTABLE of {obj} is false: it never leaves the HSM."
+        )

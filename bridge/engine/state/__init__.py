@@ -1,0 +1,1 @@
+"""What an HSM and a session hold in memory."""

@@ -1,0 +1,249 @@
+"""The state of one session: its login and its session keys."""
+
+from __future__ import annotations
+
+import secrets
+import threading
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager
+from typing import NamedTuple, Protocol
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
+from bridge.engine.habits import Pile, Piles, Program
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.users import Actor, Role
+from bridge.engine.state.session_key_count import SessionKeyCount
+from bridge.engine.strict_mode import PendingUses, withdraw
+from bridge.typing_override import override
+
+
+class Presence(Protocol):
+    """The users who are logged in to an HSM, in any process; thread-safe."""
+
+    def enter(self, user: Actor) -> None:
+        """Note that a session of this process logged a user in."""
+
+    def leave(self, user: Actor) -> None:
+        """Note that such a login ended, once for each :meth:`enter`."""
+
+    def has_other_login(self, user: Actor, asking: Actor | None) -> bool:
+        """Return whether a user is logged in to another session than that of ``asking``; call it in a transaction."""
+
+    def is_revoked(self, user: Actor) -> bool:
+        """Return whether a test's checkpoint has removed a user since the logins of this process began."""
+
+    def close(self) -> None:
+        """End all logins of this process. In a fork of it, the logins stay with the parent."""
+
+
+class _Refusal(NamedTuple):
+    """A refusal's counter in the report, and the operation by which a program shows that it has another way.
+
+    ``is_secret`` tells a secret key from an asymmetric one: neither replaces the other.
+    """
+
+    operation: str
+    is_secret: bool
+    counter: memoryview
+
+
+class SavedKeys(NamedTuple):
+    """The session keys of one session at a checkpoint, and the HSMs' counts that they are in, by handle."""
+
+    keys: Mapping[int, HsmObject]
+    counted_in: Mapping[int, SessionKeyCount]
+
+
+class SessionState(Locking):
+    """The login and the session keys of one session; thread-safe.
+
+    ``number`` names the session in the audit log. ``version`` changes with the login and the session keys, and never
+    repeats. ``before_login`` holds the additions that were used before the login. ``program`` is the process that
+    the session belongs to.
+    """
+
+    def __init__(self, presence: Presence) -> None:
+        self.number = secrets.randbits(32)
+        self.user: Actor | None = None
+        self.closed = False
+        self.version = 0
+        self.before_login = PendingUses()
+        self.program = Program()
+        self._presence = presence
+        self._piles = Piles()
+        self._refusal: _Refusal | None = None
+        self._keys: dict[int, HsmObject] = {}
+        self._counted_in: dict[int, SessionKeyCount] = {}
+        self._challenge: bytes | None = None
+        renew_locks_in_forks(self)
+
+    @override
+    def renew_locks(self) -> None:
+        self._lock = threading.Lock()
+        self._exclusive = threading.Lock()
+
+    def log_in(self, user: Actor) -> None:
+        """Set the user; raises ``USER_ALREADY_LOGGED_IN`` or ``SESSION_CLOSED``."""
+        with self._lock:
+            if self.closed:
+                raise session_closed()
+            if self.user is not None:
+                raise already_logged_in(self.user)
+            self._presence.enter(user)
+            self.user = user
+            self._bump_version()
+
+    def log_out(self) -> None:
+        """End the login, and destroy the keys; raises ``USER_NOT_LOGGED_IN`` if there is no login."""
+        with self._lock:
+            if self.user is None:
+                raise not_logged_in()
+            self._end_login(self.user)
+
+    def end_revoked_login(self) -> None:
+        """End the login if a test's checkpoint has removed its user, even if a new user has that name by now."""
+        with self._lock:
+            if self.user is not None and self._presence.is_revoked(self.user):
+                self._end_login(self.user)
+
+    def close(self) -> None:
+        """End the session, and destroy the keys; closing twice does nothing."""
+        with self._lock:
+            self.closed = True
+            if self.user is not None:
+                self._end_login(self.user)
+            self._bump_version()
+
+    def _end_login(self, user: Actor) -> None:
+        self._presence.leave(user)
+        self.user = None
+        self._keys.clear()
+        self._piles = Piles()
+        for handle, count in self._counted_in.items():
+            count.discard(handle)
+        self._counted_in.clear()
+        self._bump_version()
+
+    def is_logged_in_elsewhere(self, user: Actor) -> bool:
+        """Return whether a user is logged in to another session; see :meth:`Presence.has_other_login`."""
+        return self._presence.has_other_login(user, self.user)
+
+    def challenge(self, digest: bytes | None) -> bytes | None:
+        """Store the digest that the next second factor signs, or None, and return the previous one."""
+        with self._lock:
+            digest, self._challenge = self._challenge, digest
+            return digest
+
+    def get(self, handle: int) -> HsmObject | None:
+        """Return a session key."""
+        return self._keys.get(handle)
+
+    def all(self) -> Sequence[HsmObject]:
+        """Return all session keys."""
+        with self._lock:
+            return list(self._keys.values())
+
+    def put(self, user: str, objects: Sequence[HsmObject], count: SessionKeyCount | None = None) -> None:
+        """Add or replace session keys; raises ``USER_NOT_LOGGED_IN`` if that user's login has ended.
+
+        ``count`` is that of the HSM where the keys take room until they are removed.
+        """
+        with self._lock:
+            if self.user is None or self.user.name != user:
+                raise not_logged_in()
+            self._keys.update((obj.handle, obj) for obj in objects)
+            if count is not None:
+                for obj in objects:
+                    count.add(obj)
+                    self._counted_in[obj.handle] = count
+            self._bump_version()
+
+    def remove(self, handle: int) -> None:
+        """Remove a session key, if it still exists."""
+        with self._lock:
+            self._keys.pop(handle, None)
+            self._piles.remove(handle, by_program=True)
+            count = self._counted_in.pop(handle, None)
+            if count is not None:
+                count.discard(handle)
+            self._bump_version()
+
+    def save_keys(self) -> SavedKeys:
+        """Return the session keys, for :meth:`restore_keys`."""
+        with self._lock:
+            return SavedKeys(dict(self._keys), dict(self._counted_in))
+
+    def restore_keys(self, saved: SavedKeys) -> None:
+        """Replace the session keys with those saved ones that the present user owns. The report stays as it is."""
+        with self._lock:
+            user = self.user
+            name = user.name if user is not None and user.role is Role.CRYPTO_USER else None
+            keys = {handle: obj for handle, obj in saved.keys.items() if obj.owner == name}
+            for handle in self._keys.keys() - keys.keys():
+                self._piles.remove(handle, by_program=False)
+                if handle in self._counted_in:
+                    self._counted_in.pop(handle).discard(handle)
+            for handle in (keys.keys() - self._keys.keys()) & saved.counted_in.keys():
+                self._counted_in[handle] = saved.counted_in[handle]
+                self._counted_in[handle].add(keys[handle])
+
+            self._keys = keys
+            # What comes next is no other way around a refusal that came before.
+            self._refusal = None
+            self._bump_version()
+
+    def add_to_pile(self, handle: int, path: int, tally_round: int) -> Pile | None:
+        """Note the path that made a key, and return its session keys of this round; None if it is no session key."""
+        with self._lock:
+            if self._piles.round != tally_round:
+                self._piles = Piles(tally_round)
+            return self._piles.add(handle, path) if handle in self._keys else None
+
+    def abandon(self, handle: int) -> None:
+        """Note that the program will not destroy a session key itself."""
+        with self._lock:
+            self._piles.remove(handle, by_program=False)
+
+    def note_refusal(self, operation: str, counter: memoryview, *, is_secret: bool) -> None:
+        """Keep the latest refusal by the HSM's type or mode, for :meth:`withdraw_refusal`."""
+        with self._lock:
+            self._refusal = _Refusal(operation, is_secret, counter)
+            self._bump_version()  # a use that is cached would not ask
+
+    def withdraw_refusal(self, operation: str, *, is_secret: bool) -> None:
+        """Take the latest refusal out of the report, if this operation replaces the refused one."""
+        with self._lock:
+            refusal = self._refusal
+            if refusal is not None and refusal.operation == operation and refusal.is_secret == is_secret:
+                withdraw(refusal.counter)
+                self._refusal = None
+
+    def key_lock(self) -> AbstractContextManager[object]:
+        """Return the lock for changes of existing session keys."""
+        return self._exclusive
+
+    def _bump_version(self) -> None:
+        # Call it after the change, so that a reader of the new version never sees the old state.
+        self.version += 1
+
+
+def not_logged_in() -> HsmError:
+    """Return the refusal for a session without a login."""
+    return HsmError(
+        ReturnCode.USER_NOT_LOGGED_IN,
+        "No user is logged in to this session: set HSM_USER and HSM_PASSWORD, or log in explicitly.",
+    )
+
+
+def already_logged_in(user: Actor) -> HsmError:
+    """Return the refusal of a second login."""
+    return HsmError(
+        ReturnCode.USER_ALREADY_LOGGED_IN,
+        f"{user.role.value} {user.name!r} is already logged in to this session; log out first.",
+    )
+
+
+def session_closed() -> HsmError:
+    """Return the refusal of a session that has ended."""
+    return HsmError(ReturnCode.SESSION_CLOSED, "This session is closed; open a new one.")

@@ -1,0 +1,108 @@
+"""Trust anchors and the enforcement of mutual TLS, as policy of the HSM."""
+
+import datetime
+import ssl
+
+from conftest import log_in
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+
+from bridge.engine import ReturnCode, Role, SessionRules
+from bridge.engine.model.quorum import Service
+from bridge.engine.model.settings import MtlsEnforcement
+from bridge.engine.operations.doors import Door
+from engine.approvers import PASSWORD, approved, log_in_as, require_two
+from engine.keys import odd_encodings
+from engine.samples import public_info, refused
+
+
+def authority(name: str) -> bytes:
+    key, subject = ec.generate_private_key(ec.SECP256R1()), x509.Name.from_rfc4514_string(f"CN={name}")
+    now = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC)
+    builder = x509.CertificateBuilder().subject_name(subject).issuer_name(subject).public_key(key.public_key())
+    builder = builder.serial_number(x509.random_serial_number()).not_valid_before(now)
+    return builder.not_valid_after(now.replace(year=2036)).sign(key, SHA256()).public_bytes(Encoding.PEM)
+
+
+def test_at_most_two_anchors_are_registered(hsm, admin):
+    first, second = authority("one"), authority("two")
+    assert [admin.register_trust_anchor(each).reference for each in (first, second)] == [1, 2]
+    assert [anchor.certificate.encode() for anchor in hsm.open_session().trust_anchors()] == [first, second]
+    with refused(ReturnCode.DATA_INVALID, "Invalid Certificate: Trust anchor already exists."):
+        admin.register_trust_anchor(first)
+    with refused(ReturnCode.DEVICE_MEMORY, "Maximum number of certificates registered."):
+        admin.register_trust_anchor(authority("three"))
+    admin.deregister_trust_anchor(1)
+    assert [anchor.reference for anchor in admin.trust_anchors()] == [2]
+    with refused(ReturnCode.ARGUMENTS_BAD, "0x01"):
+        admin.deregister_trust_anchor(1)
+    assert admin.register_trust_anchor(first).reference == 1
+
+
+def test_only_the_certificates_of_a_file_are_stored(admin):
+    key = ec.generate_private_key(ec.SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    first, second = authority("one"), authority("two")
+    saved = (b"Friendly name: caf\xe9\n" + key + first + key + second).replace(b"\n", b"\r\n")
+    assert admin.register_trust_anchor(saved).certificate.encode() == first + second
+    with refused(ReturnCode.DATA_INVALID, "already exists"):
+        admin.register_trust_anchor((first + second).decode().encode("utf-16"))
+    with refused(ReturnCode.DATA_INVALID, "X.509 certificate"):
+        admin.register_trust_anchor(key)
+    der = x509.load_pem_x509_certificate(first).public_bytes(Encoding.DER)
+    assert admin.register_trust_anchor(der).certificate.encode() == first
+
+
+def test_certificate_of_older_java_is_accepted(admin):
+    old = odd_encodings.certificate(public_info(odd_encodings.P256.public_key()))
+    assert ssl.PEM_cert_to_DER_cert(admin.register_trust_anchor(old).certificate) == old
+    with refused(ReturnCode.DATA_INVALID, "already exists"):
+        admin.register_trust_anchor(odd_encodings.in_pem("CERTIFICATE", old))
+
+
+def test_malformed_certificate_is_refused(admin):
+    key = public_info(odd_encodings.P256.public_key())
+    whole = odd_encodings.certificate(key)
+    for wrong in (b"", b"no certificate", b"\xff" * 100, whole[:-9], whole + b"\x30\0", key):
+        with refused(ReturnCode.DATA_INVALID, "Invalid Certificate", "X.509 certificate"):
+            admin.register_trust_anchor(wrong)
+
+
+def test_oversized_chain_is_refused(admin):
+    with refused(ReturnCode.DATA_LEN_RANGE, "Oversized Certificate: Certificate is too long"):
+        admin.register_trust_anchor(b"".join(authority(f"number {number}") for number in range(20)))
+    assert admin.trust_anchors() == []
+
+
+def test_only_the_first_admin_manages_mutual_tls(hsm, admin, session):
+    admin.create_user(Role.ADMIN, "officer1", PASSWORD)
+    for each in (log_in_as(hsm, "officer1", PASSWORD, Role.ADMIN), session):
+        with refused(ReturnCode.ACTION_PROHIBITED, "admin"):
+            each.register_trust_anchor(authority("one"))
+        with refused(ReturnCode.ACTION_PROHIBITED, "admin"):
+            each.deregister_trust_anchor(1)
+        with refused(ReturnCode.ACTION_PROHIBITED, "admin"):
+            each.set_mtls_enforcement(MtlsEnforcement.NONE)
+
+
+def test_enforcement_is_enabled_only_over_mutual_tls(hsm, admin):
+    with refused(ReturnCode.ACTION_PROHIBITED, "Current connection must be mtls to set this enforcement."):
+        admin.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
+    log_in(hsm, "admin", SessionRules(door=Door.CERTIFICATE)).set_mtls_enforcement(MtlsEnforcement.CLUSTER)
+    assert hsm.open_session().mtls_enforcement() is MtlsEnforcement.CLUSTER
+    with refused(ReturnCode.DEVICE_REMOVED, "no client certificate"):
+        log_in(hsm, "alice", SessionRules(door=Door.SOCKET))
+    admin.set_mtls_enforcement(MtlsEnforcement.NONE)
+
+
+def test_mutual_tls_changes_need_the_cluster_quorum(hsm):
+    admin, certificate = require_two(hsm, Service.CLUSTER), authority("one")
+    with refused(ReturnCode.QUORUM_REQUIRED):
+        admin.register_trust_anchor(certificate)
+    given = approved(admin, Service.CLUSTER, "admin", "officer")
+    reference = admin.register_trust_anchor(certificate, given).reference
+    with refused(ReturnCode.QUORUM_REQUIRED):
+        admin.deregister_trust_anchor(reference)
+    with refused(ReturnCode.QUORUM_REQUIRED):
+        admin.set_mtls_enforcement(MtlsEnforcement.NONE)

@@ -1,0 +1,128 @@
+"""The checks of a repeated use are cached, and every change invalidates the cache.
+
+tests/contract/test_ended_permissions.py has the changes that each door sees.
+"""
+
+import gc
+from typing import NamedTuple
+from weakref import ref
+
+import pytest
+from conftest import log_in
+
+from bridge.engine import Attribute, MechanismType, ReturnCode, Session
+from bridge.engine.limits import MAX_DATA_BYTES
+from bridge.engine.mechanisms.parameters import Iv, Pss
+from bridge.engine.operations import crypto
+from bridge.store import read_audit
+from engine.samples import in_threads, new_aes, new_pair, refused
+
+M = MechanismType
+DIGEST = bytes(range(32))
+IV = Iv(bytes(16))
+
+
+class Use(NamedTuple):
+    """Bob's use of a key that alice shares with him."""
+
+    bob: Session
+    key: int
+
+    def encrypt(self) -> None:
+        self.bob.encrypt(self.key, M.AES_CBC_PAD, DIGEST, IV)
+
+    def expect_refusal(self, code: ReturnCode) -> None:
+        """Expect that each further use is refused."""
+        for _ in range(2):
+            with refused(code):
+                self.encrypt()
+
+
+@pytest.fixture
+def use(session: Session, bob: Session) -> Use:
+    """A use that was made more than once."""
+    key = new_aes(session, TOKEN=True)
+    session.share(key, "bob")
+    use = Use(bob, key)
+    use.encrypt()
+    use.encrypt()
+    return use
+
+
+def test_closed_session_refuses_a_cached_use(use):
+    use.bob.close()
+    use.expect_refusal(ReturnCode.SESSION_CLOSED)
+
+
+def test_refusal_of_a_cached_use_is_audited(use, open_hsm, home):
+    log_in(open_hsm(), "alice").destroy(use.key)
+    before = len(list(read_audit(home)))
+    use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
+    assert len(list(read_audit(home))) == before + 2
+
+
+def test_cache_does_not_keep_destroyed_keys_in_memory(hsm, session, use):
+    own = new_aes(session)
+    Use(session, own).encrypt()
+    token_key, session_key = ref(hsm.get(use.key)), ref(session._context.session.get(own))
+    session.destroy(use.key)
+    session.logout()
+    gc.collect()
+    assert (token_key(), session_key()) == (None, None)
+
+
+def test_change_of_a_session_key_invalidates_the_cache(session):
+    key = new_aes(session)
+    use = Use(session, key)
+    use.encrypt()
+    use.encrypt()
+    session.set_attributes(key, {Attribute.ENCRYPT: False})
+    use.expect_refusal(ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
+    session.set_attributes(key, {Attribute.ENCRYPT: True})
+    use.encrypt()
+    session.destroy(key)
+    use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
+
+
+def test_parameters_and_data_are_checked_each_time(use):
+    for _ in range(2):
+        for wrong in (None, Pss(int(M.SHA256), 1, 32)):
+            with refused(ReturnCode.MECHANISM_PARAM_INVALID):
+                use.bob.encrypt(use.key, M.AES_CBC_PAD, DIGEST, wrong)
+        with refused(ReturnCode.DATA_LEN_RANGE):
+            use.bob.encrypt(use.key, M.AES_CBC_PAD, bytes(MAX_DATA_BYTES + 1), IV)
+        use.encrypt()
+
+
+def test_cached_use_does_not_allow_another_operation(session):
+    key = new_aes(session, DECRYPT=False)
+    for _ in range(2):
+        data = session.encrypt(key, M.AES_CBC_PAD, DIGEST, IV)
+        with refused(ReturnCode.KEY_FUNCTION_NOT_PERMITTED):
+            session.decrypt(key, M.AES_CBC_PAD, data, IV)
+        with refused(ReturnCode.KEY_TYPE_INCONSISTENT):
+            session.sign(key, M.ECDSA, DIGEST)
+
+
+def test_more_keys_than_the_cache_holds_still_work(session, monkeypatch):
+    monkeypatch.setattr(crypto, "_MAX_CACHED_USES", 4)
+    pairs = [new_pair(session) for _ in range(6)]
+    for _ in range(2):
+        for public, private in pairs:
+            session.verify(public, M.ECDSA, DIGEST, session.sign(private, M.ECDSA, DIGEST))
+
+
+@pytest.mark.parametrize("attempt", range(4))
+def test_destroyed_key_is_refused_while_other_threads_use_it(session, attempt):
+    use = Use(session, new_aes(session))
+
+    def work() -> None:
+        while True:
+            use.encrypt()
+
+    def destroy() -> None:
+        use.encrypt()
+        session.destroy(use.key)
+        use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
+
+    assert in_threads(destroy, work, work, work) == [None] + [ReturnCode.OBJECT_HANDLE_INVALID] * 3
