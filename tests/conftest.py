@@ -16,7 +16,8 @@ from transport import Transport, choose, over_socket
 
 from bridge.engine import Hsm, Role, Session, SessionRules
 from bridge.engine.model import passwords, users
-from bridge.store import create_home, open_home, sqlite_connections
+from bridge.store import create_home, open_home
+from bridge.store.disk import sqlite
 
 pytest_plugins = ["needs_plugin"]
 
@@ -40,7 +41,7 @@ def pytest_configure(config: pytest.Config) -> None:
     """Store the chosen transport, save time, and give Hypothesis fewer examples unless the run is thorough."""
     choose(config.getoption("--transport"))
     take_shortcuts()
-    sqlite_connections._PRAGMAS += ("PRAGMA synchronous = OFF",)  # tests kill processes, never the machine
+    sqlite._PRAGMAS += ("PRAGMA synchronous = OFF",)  # tests kill processes, never the machine
     # Hypothesis takes its profile "ci" (seeded, no time limits) only where CI is set; a user's run must be the same.
     settings.register_profile(
         "hsmbridge",

@@ -6,7 +6,7 @@ from short_lived import QUICK_KEYSTORES, QUICK_START
 
 from bridge.engine.model import passwords
 from bridge.jvm import host
-from bridge.store import passphrase
+from bridge.store.formats import passphrase
 
 
 def take_shortcuts() -> None:

@@ -26,7 +26,7 @@ from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError
 from bridge.engine.model import audit
 from bridge.engine.model.audit_text import format_record
-from bridge.store.audit_log_reader import AuditReader
+from bridge.store.home.audit_reader import AuditReader
 
 PREFIX = "/aws/cloudhsm/"  # of log group names
 

@@ -19,10 +19,10 @@ from bridge.engine.model.profiles import HsmType
 from bridge.server.home_lock import is_served
 from bridge.server.metrics import FILE as COUNTERS
 from bridge.server.metrics import Scalar, read, read_tally
-from bridge.store.errors import translate_errors
-from bridge.store.free_space import has_spare_room
-from bridge.store.home_summary import Device, count_contents
-from bridge.store.private_files import write_new
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.free_space import has_spare_room
+from bridge.store.disk.private_files import write_new
+from bridge.store.home.summary import Device, count_contents
 
 FILE = "metrics.db"
 REQUESTS = "Requests"  # to a cluster; AWS has no such metric

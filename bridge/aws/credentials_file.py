@@ -17,8 +17,8 @@ from bridge.aws.errors import AwsError
 from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities, region_variable, twin_place
 from bridge.aws.resource_database import Place, Records
 from bridge.aws.service_models import is_region
-from bridge.store.errors import translate_errors
-from bridge.store.private_files import replace_file
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import replace_file
 
 FIRST_USER = "admin"  # may do everything
 

@@ -22,8 +22,8 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.server.background import open_log, run_in_background
 from bridge.server.daemon_log import start_log
 from bridge.server.home_lock import AlreadyServed
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import options_for_hsm
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import options_for_hsm
 from bridge.typing_override import override
 
 _GRACE_SECONDS = 5

@@ -15,9 +15,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from bridge.store.errors import translate_errors
-from bridge.store.private_files import require_private, write_new
-from bridge.store.sqlite_connections import close_on_error
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import require_private, write_new
+from bridge.store.disk.sqlite import close_on_error
 
 Record = dict[str, Any]
 

@@ -45,8 +45,8 @@ from bridge.engine.strict_mode import Strictness
 from bridge.process_privacy import forget_secrets
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
-from bridge.store.home_layout import SERVICE
-from bridge.store.use_counts import Uses
+from bridge.store.disk.layout import SERVICE
+from bridge.store.home.use_counts import Uses
 
 _log = logging.getLogger(__name__)
 

@@ -16,9 +16,9 @@ from typing import Any
 from bridge import __version__
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, RECORD, is_served
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import SERVICE, options_for_hsm
-from bridge.store.private_files import make_folder
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import SERVICE, options_for_hsm
+from bridge.store.disk.private_files import make_folder
 
 DATABASE, CREDENTIALS, TRAIL = "state.db", "credentials", "cloudtrail.jsonl"
 

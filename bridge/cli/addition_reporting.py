@@ -16,8 +16,8 @@ from bridge.engine import HsmError, Session
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import strictness_from_env, use_addition
-from bridge.store.home_layout import home_strictness, require_home
-from bridge.store.use_counts import Uses
+from bridge.store.disk.layout import home_strictness, require_home
+from bridge.store.home.use_counts import Uses
 
 _ADDITION_OF = {
     **dict.fromkeys(("keys", "certificate", "audit"), "own-commands"),

@@ -34,10 +34,10 @@ from bridge.quoting import printable
 from bridge.server import home_lock, stop_and_wait
 from bridge.spellings import member_of
 from bridge.store import default_home
-from bridge.store.home_layout import SERVICE
-from bridge.store.private_files import tentative_folders
-from bridge.store.unseen_changes import let_time_pass
-from bridge.store.use_counts import Uses
+from bridge.store.disk.layout import SERVICE
+from bridge.store.disk.private_files import tentative_folders
+from bridge.store.home.unseen_changes import let_time_pass
+from bridge.store.home.use_counts import Uses
 from bridge.text import absolute_path, strip_bom_and_newline
 
 NOT_RUNNING = 3  # systemctl's exit code

@@ -24,7 +24,7 @@ from bridge.engine.strict_mode import Strictness, strictness_from_env
 from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
-from bridge.store.use_counts import Uses
+from bridge.store.home.use_counts import Uses
 from bridge.text import json_value, setting
 
 if TYPE_CHECKING:

@@ -16,7 +16,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path, default_home, default_hsm, local_clusters
 from bridge.quoting import for_shell, printable
-from bridge.store.home_layout import SERVICE, option_for_home
+from bridge.store.disk.layout import SERVICE, option_for_home
 
 
 def find_home(identifier: str | None) -> Path:

@@ -8,7 +8,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
 from bridge.locate.config_file import ConfigFile
 from bridge.quoting import for_shell
-from bridge.store.private_files import replace_file
+from bridge.store.disk.private_files import replace_file
 
 
 class ConfigEditor(ConfigFile):

@@ -33,7 +33,7 @@ from bridge.engine.model.settings import Settings
 from bridge.locate.config_check import Entry
 from bridge.locate.default_hsm import c_config_path, config_path, default_hsm
 from bridge.store import default_home, require_home
-from bridge.store.home_layout import C_FILE
+from bridge.store.disk.layout import C_FILE
 
 _SETTINGS = {
     "clear-key-extraction-in-software": "clear_extraction",

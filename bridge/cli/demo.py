@@ -24,7 +24,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import readable_locale
 from bridge.quoting import for_shell, printable
-from bridge.store.home_layout import LOGIN
+from bridge.store.disk.layout import LOGIN
 
 _HELLO = Path(__file__).parent / "hello" / "Hello.java"
 

@@ -12,7 +12,7 @@ from typing import NamedTuple
 import click
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.store.private_files import is_device, replace_file
+from bridge.store.disk.private_files import is_device, replace_file
 from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, decode_text, file_bytes, hex_bytes
 
 

@@ -27,8 +27,8 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.quoting import printable
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import LOGIN
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import LOGIN
 from bridge.text import absolute_path, strip_bom_and_newline
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.plan import Plan, plan_of

@@ -223,8 +223,8 @@ def _has_own_endpoint(home: Path) -> bool:
     """Return whether `hsmbridge aws` or `serve --listen` runs for a home, so that the variable may name that."""
     from bridge.server.home_lock import is_served
     from bridge.server.status import read_status
-    from bridge.store.errors import translate_errors
-    from bridge.store.home_layout import SERVICE
+    from bridge.store.disk.errors import translate_errors
+    from bridge.store.disk.layout import SERVICE
 
     with translate_errors(home):
         return is_served(home / SERVICE) or bool(read_status(home).facts.get("listen"))

@@ -16,7 +16,7 @@ from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.importing.entries import Source
 from bridge.importing.reading import read
-from bridge.store.private_files import staged_replacement
+from bridge.store.disk.private_files import staged_replacement
 from bridge.text import MAX_FILE_BYTES
 
 if TYPE_CHECKING:

@@ -16,8 +16,8 @@ from bridge.cli.file_io import read
 from bridge.engine import Role
 from bridge.locate.rules import RULES
 from bridge.quoting import for_shell, printable
-from bridge.store.home_layout import LOGIN
-from bridge.store.private_files import replace_file, write_new
+from bridge.store.disk.layout import LOGIN
+from bridge.store.disk.private_files import replace_file, write_new
 from bridge.text import decode_text, file_bytes, path_setting, setting, strip_bom_and_newline
 
 ADMIN_PASSWORD, USER, PASSWORD = LOGIN_VARIABLES = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"

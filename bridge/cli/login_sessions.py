@@ -25,7 +25,7 @@ from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
 from bridge.engine.strict_mode import strictness_from_env
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path
-from bridge.store.home_layout import CLUSTERS, LOGIN, default_home
+from bridge.store.disk.layout import CLUSTERS, LOGIN, default_home
 from bridge.text import setting
 
 if TYPE_CHECKING:

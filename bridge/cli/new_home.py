@@ -25,9 +25,9 @@ from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.engine.strict_mode import NO_TALLY, Strictness, strictness_from_env, use_addition
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.store import create_unactivated_home, default_home, require_no_home
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import LOGIN, set_strictness
-from bridge.store.use_counts import Uses
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import LOGIN, set_strictness
+from bridge.store.home.use_counts import Uses
 from bridge.text import setting
 from bridge.twin.creation import create, grow
 from bridge.twin.key_files import PASSWORD_VARIABLES

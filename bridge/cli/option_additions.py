@@ -10,7 +10,7 @@ from click.core import ParameterSource
 
 from bridge.engine import Attribute, KeyType
 from bridge.engine.notations import with_cli_names
-from bridge.store.use_counts import Use
+from bridge.store.home.use_counts import Use
 
 _ATTRIBUTE_OPTIONS = ("attributes", "public_attributes", "private_attributes")
 _FILTER_OPTIONS = ("filter", "key_filter", "payload_filter", "wrapping_filter")

@@ -16,7 +16,7 @@ from bridge.cli.login_file import LOGIN_VARIABLES
 from bridge.engine import HsmError
 from bridge.engine.model.passwords import require_password
 from bridge.quoting import for_shell
-from bridge.store.home_layout import LOGIN
+from bridge.store.disk.layout import LOGIN
 from bridge.text import MAX_TEXT_BYTES, setting, strip_bom_and_newline
 
 Check = Callable[[str], object]

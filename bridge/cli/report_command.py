@@ -30,10 +30,10 @@ from bridge.production.runs import RUN
 from bridge.quoting import for_shell, printable
 from bridge.server.home_lock import record_older_daemons
 from bridge.store import default_home, require_home
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import CLUSTERS, SERVICE, clusters_in, has_hsm
-from bridge.store.retired_uses import retired_clusters
-from bridge.store.use_counts import clear_uses, has_room_for_uses
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in, has_hsm
+from bridge.store.home.retired_uses import retired_clusters
+from bridge.store.home.use_counts import clear_uses, has_room_for_uses
 from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3

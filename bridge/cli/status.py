@@ -27,8 +27,8 @@ from bridge.server.home_lock import record_older_daemons
 from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import AS_AWS, home_strictness, options_for_hsm
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import AS_AWS, home_strictness, options_for_hsm
 
 # The same as systemctl's.
 _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}

@@ -16,8 +16,8 @@ from bridge.cli.hsm_selection import home_command
 from bridge.cli.json_envelope import JsonGroup
 from bridge.cli.option_helpers import file_option, host_option
 from bridge.store import default_home, require_home
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import CERTIFICATES
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import CERTIFICATES
 
 _host_option = host_option("A name or address of the server besides localhost, 127.0.0.1 and ::1; may be repeated.")
 

@@ -18,7 +18,7 @@ from bridge.locate.rules import RULES
 from bridge.quoting import for_shell, printable
 from bridge.server.endpoint import UNIX, ca_data
 from bridge.server.listeners import Address
-from bridge.store.home_layout import option_for_home
+from bridge.store.disk.layout import option_for_home
 from bridge.text import setting
 
 

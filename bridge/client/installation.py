@@ -22,7 +22,7 @@ from bridge.locate.rules import RULES
 from bridge.pkcs11 import build
 from bridge.quoting import printable
 from bridge.runtime import MARKER, runtime_folder
-from bridge.store.private_files import draft_of
+from bridge.store.disk.private_files import draft_of
 
 SDK_VERSION = "5.18.1"
 BOOT_JAR = "lib/cloudhsm-jce.jar"

@@ -12,11 +12,11 @@ from bridge.cluster.hsm_lifecycle import next_number
 from bridge.cluster.identifiers import new_identifier
 from bridge.cluster.key_sync import synchronise
 from bridge.engine.state.membership import Membership
-from bridge.store.backup_file_format import Backup, Progress, with_progress
-from bridge.store.certificate_files import IDENTITY
-from bridge.store.errors import translate_errors
-from bridge.store.home_creation import restore_home
-from bridge.store.home_layout import CERTIFICATES
+from bridge.store.backup import Backup, Progress, with_progress
+from bridge.store.disk.certificate_files import IDENTITY
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.home.creation import restore_home
 
 
 def take(cluster: Cluster) -> Backup:

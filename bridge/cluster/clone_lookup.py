@@ -13,8 +13,8 @@ from bridge.cluster.identifiers import address_of, devices
 from bridge.engine import HsmError
 from bridge.locate.default_hsm import local_clusters
 from bridge.store import Passphrase
-from bridge.store.home_summary import Device
-from bridge.store.sqlite_connections import DATABASE
+from bridge.store.disk.sqlite import DATABASE
+from bridge.store.home.summary import Device
 
 
 def free_address(home: Path, lineage: bytes, number: int, taken: Iterable[str] = ()) -> str:

@@ -8,7 +8,7 @@ from bridge.cluster.hsm_group import HsmGroup
 from bridge.cluster.session import ClusterSession
 from bridge.engine import Session, SessionRules
 from bridge.engine.state.session import SessionState
-from bridge.store.home_layout import home_strictness
+from bridge.store.disk.layout import home_strictness
 
 
 class Cluster(HsmGroup):

@@ -13,7 +13,7 @@ from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import HsmError, ReturnCode
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
-from bridge.store.home_layout import CLUSTERS, MASTER_KEY
+from bridge.store.disk.layout import CLUSTERS, MASTER_KEY
 from bridge.text import absolute_path, setting
 
 VARIABLE = "HSMBRIDGE_CLUSTERS"

@@ -9,7 +9,7 @@ from bridge.cluster.hsm_group import HsmGroup
 from bridge.engine import Role, Session, SessionRules
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.strict_mode import use_addition
-from bridge.store.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
+from bridge.store.home.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
 
 _USER_CHANGES = {
     "create_user": "a new user",

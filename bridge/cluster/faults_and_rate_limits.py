@@ -16,8 +16,8 @@ from bridge.engine.model.profiles import HsmType
 from bridge.engine.operations.marks import marks_of
 from bridge.engine.state.membership import ALL, HANDLES_PER_HSM, Faults
 from bridge.engine.state.session import SessionState
-from bridge.store.errors import translate_errors
-from bridge.store.private_files import OWNER_ONLY
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import OWNER_ONLY
 
 RATES = {
     HsmType.HSM1_MEDIUM: {KeyType.RSA: 1000, KeyType.EC: 250},

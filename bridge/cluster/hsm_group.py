@@ -22,13 +22,13 @@ from bridge.engine.state.checkpoints import SessionCheckpoints
 from bridge.engine.state.peers import Peers
 from bridge.engine.state.storage import Record
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
-from bridge.store.errors import tampering_error, translate_errors
-from bridge.store.home_layout import options_for_hsm
-from bridge.store.home_opening import open_hsm, read_master_key
-from bridge.store.hsm_folders import hsm_folders
-from bridge.store.sqlite_connections import DATABASE
-from bridge.store.unsafe_mounts import warn_unless_local
-from bridge.store.use_counts import Uses
+from bridge.store.disk.errors import tampering_error, translate_errors
+from bridge.store.disk.layout import options_for_hsm
+from bridge.store.disk.mounts import warn_unless_local
+from bridge.store.disk.sqlite import DATABASE
+from bridge.store.home.hsms import hsm_folders
+from bridge.store.home.opening import open_hsm, read_master_key
+from bridge.store.home.use_counts import Uses
 from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)

@@ -15,8 +15,8 @@ from bridge.cluster.key_sync import delete_objects, replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.state.membership import Membership, Power
-from bridge.store.home_summary import Device, device
-from bridge.store.hsm_folders import HSMS, add_hsm, remove_files
+from bridge.store.home.hsms import HSMS, add_hsm, remove_files
+from bridge.store.home.summary import Device, device
 
 
 def members(cluster: Cluster) -> list[Device]:

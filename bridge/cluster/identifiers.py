@@ -12,9 +12,9 @@ from typing import TypeVar
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.state.membership import Membership, Power
-from bridge.store.home_layout import CLUSTERS
-from bridge.store.home_summary import Device, device
-from bridge.store.hsm_folders import hsm_folders
+from bridge.store.disk.layout import CLUSTERS
+from bridge.store.home.hsms import hsm_folders
+from bridge.store.home.summary import Device, device
 
 _Hsm = TypeVar("_Hsm")
 

@@ -11,8 +11,8 @@ from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.store.errors import translate_errors
-from bridge.store.private_files import try_lock
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import try_lock
 from bridge.typing_override import override
 
 _TIMEOUT_SECONDS = 30.0

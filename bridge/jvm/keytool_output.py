@@ -14,7 +14,7 @@ from pathlib import Path
 import jpype
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.store.private_files import OWNER_ONLY, draft_of, is_device, replace_file
+from bridge.store.disk.private_files import OWNER_ONLY, draft_of, is_device, replace_file
 
 _KEYSTORE_OPTIONS = ("-keystore", "-destkeystore")
 _KEYSTORE_COMMANDS = (

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping
 
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.store.use_counts import Use
+from bridge.store.home.use_counts import Use
 
 Reasons = Mapping[str, str]
 """The reason for each accepted row."""

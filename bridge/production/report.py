@@ -17,10 +17,10 @@ from bridge.production.acceptance import TOO_FEW_HSMS, split_reason
 from bridge.production.settled_uses import settled_uses
 from bridge.production.sizing import SOURCE, Size, is_sized, size_for
 from bridge.production.twin_cluster import TWIN, Production, production_of
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import SERVICE, clusters_in
-from bridge.store.retired_uses import retired_folders
-from bridge.store.use_counts import Use
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import SERVICE, clusters_in
+from bridge.store.home.retired_uses import retired_folders
+from bridge.store.home.use_counts import Use
 
 __all__ = ["FailOn", "Report", "Use", "collect", "failing_findings", "folders_of", "report_of", "was_forbidden"]
 

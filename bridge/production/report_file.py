@@ -13,7 +13,7 @@ from bridge.production.acceptance import Reasons, with_reasons
 from bridge.production.report import SECTIONS, Report, report_of
 from bridge.production.runs import RUN, Origin, code_files, named_run
 from bridge.production.settled_uses import replace_former_rows
-from bridge.store.use_counts import Use
+from bridge.store.home.use_counts import Use
 from bridge.text import MAX_FILE_BYTES, file_bytes, json_value
 
 UNFINISHED = "unfinished"

@@ -9,7 +9,7 @@ from pathlib import Path
 from bridge.engine.habits import OPERATIONS_PER_REQUEST, SERVED
 from bridge.engine.strict_mode import COMPLETE
 from bridge.production.twin_cluster import judged_by_twin
-from bridge.store.use_counts import Use, Uses, read_uses, take_uses
+from bridge.store.home.use_counts import Use, Uses, read_uses, take_uses
 
 _FORMER_ROWS = {"fips-weak-hash": "ecdsa-weak-hash", "large-cipher": None}
 """The rows that a folder may have from before version 0.4.0, with the row that replaces each, if any."""

@@ -12,7 +12,7 @@ from bridge.engine.additions.rows import Evidence
 from bridge.engine.additions.sources import guide
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType
-from bridge.store.use_counts import Use
+from bridge.store.home.use_counts import Use
 
 SOURCE = guide("performance")
 NO_CLUSTER_IS_ENOUGH = MAX_HSMS + 1

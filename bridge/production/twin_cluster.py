@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from bridge.engine.additions.table import FORBIDDEN, needs_hsm2m, needs_non_fips
 from bridge.engine.model.profiles import HsmType, Mode
-from bridge.store.private_files import replace_file
-from bridge.store.use_counts import Use
+from bridge.store.disk.private_files import replace_file
+from bridge.store.home.use_counts import Use
 
 TWIN = "twin"
 """The name of the file in a home, and of the use that carries its content to the report."""

@@ -14,8 +14,8 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.server.daemon_log import start_log
 from bridge.server.home_lock import LOG
 from bridge.server.log_rotation import open_for_appending
-from bridge.store.errors import translate_errors
-from bridge.store.unsafe_mounts import warn_unless_local
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.mounts import warn_unless_local
 
 _log = logging.getLogger(__name__)
 

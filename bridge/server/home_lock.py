@@ -13,9 +13,9 @@ from pathlib import Path
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.listeners import SOCKET
 from bridge.server.older_daemons import mark_as_known, record_if_older
-from bridge.store.home_layout import options_for_hsm
-from bridge.store.private_files import open_shared, replace_file
-from bridge.store.sqlite_connections import DATABASE
+from bridge.store.disk.layout import options_for_hsm
+from bridge.store.disk.private_files import open_shared, replace_file
+from bridge.store.disk.sqlite import DATABASE
 
 LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"  # the lock file holds the process id
 _LOCK_TRIES, _PAUSE_SECONDS = 5, 0.02

@@ -10,7 +10,7 @@ import threading
 from itertools import pairwise
 from pathlib import Path
 
-from bridge.store.private_files import OWNER_ONLY
+from bridge.store.disk.private_files import OWNER_ONLY
 
 
 def open_for_appending(path: Path) -> int:

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.store.private_files import OWNER_ONLY, replace_file
+from bridge.store.disk.private_files import OWNER_ONLY, replace_file
 
 _log = logging.getLogger(__name__)
 

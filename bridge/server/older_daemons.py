@@ -9,8 +9,8 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from bridge.engine.strict_mode import Strictness, use_addition
-from bridge.store.private_files import replace_file
-from bridge.store.use_counts import FOLDER, Uses
+from bridge.store.disk.private_files import replace_file
+from bridge.store.home.use_counts import FOLDER, Uses
 
 _KNOWN = Path(FOLDER, "daemon")
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, LOG, RECORD, is_served
 from bridge.server.listeners import SOCKET
-from bridge.store.home_layout import options_for_hsm
+from bridge.store.disk.layout import options_for_hsm
 
 _START_SECONDS, _STOP_SECONDS, _POLL_SECONDS = 30.0, 20.0, 0.02
 _FIRST_POLL_SECONDS = 0.0005

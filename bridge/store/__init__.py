@@ -1,17 +1,17 @@
 """One HSM on disk: a home folder with sealed keys and users in SQLite."""
 
-from bridge.store.audit_log_reader import read_audit, verify_audit
-from bridge.store.home_creation import create_home, create_unactivated_home
-from bridge.store.home_layout import (
+from bridge.store.disk.layout import (
     Passphrase,
     default_home,
     passphrase_from_environment,
     require_home,
     require_no_home,
 )
-from bridge.store.home_opening import open_home
-from bridge.store.home_summary import Contents, contents
-from bridge.store.logged_in_users import HomePresence
+from bridge.store.home.audit_reader import read_audit, verify_audit
+from bridge.store.home.creation import create_home, create_unactivated_home
+from bridge.store.home.opening import open_home
+from bridge.store.home.presence import HomePresence
+from bridge.store.home.summary import Contents, contents
 
 __all__ = [
     "Contents",

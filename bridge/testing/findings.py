@@ -13,10 +13,10 @@ from bridge.engine.strict_mode import Strictness
 from bridge.production.acceptance import Reasons, checked_reasons, with_reasons
 from bridge.production.report import FailOn, collect, failing_findings
 from bridge.production.report_formats import failure_lines
-from bridge.store.accepted_rows import set_accepted
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import home_strictness
-from bridge.store.use_counts import Use
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import home_strictness
+from bridge.store.home.accepted_rows import set_accepted
+from bridge.store.home.use_counts import Use
 from bridge.testing.run_report import Rows, rows_of, uses_of, with_test_name
 
 __all__ = ["FailOn", "Failure", "Judge"]

@@ -12,9 +12,9 @@ from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.first_state import FirstState
 from bridge.aws.resource_database import Records
 from bridge.engine import HsmError, ReturnCode
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import SERVICE
-from bridge.store.private_files import make_folder, try_lock
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import SERVICE
+from bridge.store.disk.private_files import make_folder, try_lock
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol

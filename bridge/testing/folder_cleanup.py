@@ -9,7 +9,7 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.store.private_files import OWNER_ONLY
+from bridge.store.disk.private_files import OWNER_ONLY
 
 if sys.platform != "win32":
     import fcntl

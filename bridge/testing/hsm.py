@@ -13,7 +13,7 @@ from typing import Any, Unpack
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
-from bridge.store.throwaway import PREFIX, mark_as_throwaway
+from bridge.store.disk.throwaway import PREFIX, mark_as_throwaway
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape

@@ -11,7 +11,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.production.acceptance import checked_reasons, parse_reasons, with_reasons
 from bridge.production.report import FailOn
 from bridge.quoting import one_of
-from bridge.store.use_counts import Use
+from bridge.store.home.use_counts import Use
 from bridge.testing.findings import failure_of
 from bridge.testing.run_report import Rows, rows_of, uses_of
 

@@ -24,8 +24,8 @@ from bridge.production.report_file import MAX_RATE, Part, RunFile, read_run_file
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_removal import remove_report
 from bridge.production.runs import Origin, named_run, origin_of
-from bridge.store.private_files import replace_file
-from bridge.store.use_counts import Use
+from bridge.store.disk.private_files import replace_file
+from bridge.store.home.use_counts import Use
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
 Rows = list[Sequence[Any]]  # Uses in the form that is sent between processes: name, detail, place, count.

@@ -16,8 +16,8 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import hash_password
 from bridge.engine.state.membership import Membership
 from bridge.engine.strict_mode import Strictness, strictness_from_env, strictness_of
-from bridge.store.home_image import HomeImage
-from bridge.store.home_layout import set_strictness
+from bridge.store.disk.layout import set_strictness
+from bridge.store.home.image import HomeImage
 from bridge.testing.checkpoints import Checkpoints, first_checkpoint
 from bridge.testing.fixture_options import HELP, Shape
 from bridge.text import MAX_FILE_BYTES, file_bytes

@@ -18,10 +18,10 @@ from bridge.engine.model.profiles import PROFILES
 from bridge.engine.model.users import FIRST_ADMIN, Actor, User, new_user
 from bridge.engine.operations.new_keys import require_room
 from bridge.production.twin_cluster import write_production
-from bridge.store.backup_file_format import Progress
-from bridge.store.errors import translate_errors
-from bridge.store.home_creation import create_home, staged_home
-from bridge.store.private_files import replace_file
+from bridge.store.backup import Progress
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import replace_file
+from bridge.store.home.creation import create_home, staged_home
 from bridge.twin.certificates import KEYSTORE, keystore_file
 from bridge.twin.keys import keys_with_values
 from bridge.twin.plan import Plan

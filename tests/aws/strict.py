@@ -8,7 +8,7 @@ from aws.kms import refused
 from bridge.aws.addition_reporting import Additions
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
-from bridge.store.use_counts import Uses, clear_uses, read_uses
+from bridge.store.home.use_counts import Uses, clear_uses, read_uses
 
 
 @contextmanager

@@ -29,8 +29,8 @@ from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import collect, report_of
-from bridge.store.home_layout import home_strictness
-from bridge.store.use_counts import Use, read_uses
+from bridge.store.disk.layout import home_strictness
+from bridge.store.home.use_counts import Use, read_uses
 from bridge.twin.plan import plan_of
 
 USERS = {"users": [{"username": "payments", "role": "crypto-user"}]}

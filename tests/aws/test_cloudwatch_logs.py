@@ -19,7 +19,7 @@ from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role
 from bridge.engine.model.audit_text import format_record
 from bridge.store import read_audit
-from bridge.store.sqlite_connections import DATABASE
+from bridge.store.disk.sqlite import DATABASE
 
 
 @pytest.fixture

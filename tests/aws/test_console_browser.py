@@ -10,8 +10,8 @@ from playwright.sync_api import expect, sync_playwright
 
 from aws.customer import Authority
 from bridge.engine.additions.table import ADDITIONS
-from bridge.store.home_layout import SERVICE
-from bridge.store.use_counts import Uses
+from bridge.store.disk.layout import SERVICE
+from bridge.store.home.use_counts import Uses
 
 pytestmark = needs("chromium")
 

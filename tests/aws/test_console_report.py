@@ -16,8 +16,8 @@ from aws.visitor import Visitor, logged_in, text
 from bridge.engine import Attribute, Role
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
-from bridge.store.home_layout import SERVICE, set_strictness
-from bridge.store.use_counts import Uses
+from bridge.store.disk.layout import SERVICE, set_strictness
+from bridge.store.home.use_counts import Uses
 
 REFUSED = ADDITIONS["key-without-label"]
 PLACE = "com.example.Signer.sign(Signer.java:42)"

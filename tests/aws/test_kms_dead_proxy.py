@@ -20,8 +20,8 @@ from aws.kms import connect_store, encrypt, new_key, refused, state
 from aws.proxy import Running
 from bridge.aws.xks.server import record_of
 from bridge.server.home_lock import is_served
-from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
-from bridge.store.home_layout import CERTIFICATES
+from bridge.store.disk.certificate_files import CA, SERVER, SERVER_KEY
+from bridge.store.disk.layout import CERTIFICATES
 
 UNREACHABLE, UNREADABLE = "XksProxyUriUnreachableException", "XksProxyInvalidResponseException"
 

@@ -13,7 +13,7 @@ from aws.kms import NOTHING, OWNERS, new_key, policy, refused
 from aws.served import Served
 from aws.strict import recording
 from bridge.engine.strict_mode import Strictness
-from bridge.store.use_counts import read_uses
+from bridge.store.home.use_counts import read_uses
 from bridge.testing.aws import AwsEndpoint
 
 STS = "arn:aws:sts::111122223333"

@@ -10,8 +10,8 @@ from bridge.aws.cloudhsm import Homes
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.production.report import Use, collect
 from bridge.production.twin_cluster import Production, write_production
-from bridge.store.retired_uses import KEPT_APART
-from bridge.store.use_counts import Uses
+from bridge.store.home.retired_uses import KEPT_APART
+from bridge.store.home.use_counts import Uses
 
 KEY_FILE = Use("key-files", "masked-object", "deploy.sh")
 

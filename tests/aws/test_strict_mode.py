@@ -20,7 +20,7 @@ from bridge.aws.service_interface import Call, Caller
 from bridge.aws.service_models import service_model
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import report_of
-from bridge.store.use_counts import Use, Uses, clear_uses, read_uses
+from bridge.store.home.use_counts import Use, Uses, clear_uses, read_uses
 
 OFF, ON, LIMITS = Strictness
 TOO_QUICK = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls."

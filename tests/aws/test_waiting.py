@@ -16,7 +16,7 @@ from bridge.aws.service_names import CONFIGURE_AGENT
 from bridge.engine import HsmError
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import collect
-from bridge.store.home_layout import set_strictness
+from bridge.store.disk.layout import set_strictness
 
 WAITING = {"cluster-at-once", "hsm-at-once", "deleted-hsm-at-once", "users-while-hsm-starts"}
 

@@ -11,8 +11,8 @@ from server.daemon import running
 
 from bridge.engine.additions.table import DOORS
 from bridge.engine.strict_mode import Strictness
-from bridge.store.home_layout import set_strictness
-from bridge.store.use_counts import FOLDER, clear_uses, read_uses
+from bridge.store.disk.layout import set_strictness
+from bridge.store.home.use_counts import FOLDER, clear_uses, read_uses
 from cli.command import ADMIN, ALICE, answer, refusal, run
 
 PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}

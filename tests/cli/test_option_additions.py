@@ -12,7 +12,7 @@ from server.daemon import running
 
 from bridge.engine.additions.table import ADDITIONS, DOORS
 from bridge.engine.strict_mode import Strictness
-from bridge.store.use_counts import clear_uses, read_uses
+from bridge.store.home.use_counts import clear_uses, read_uses
 from cli.command import Cli, run
 from cli.dialogue import dialogue
 from cli.stock import shell

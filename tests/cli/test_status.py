@@ -22,7 +22,7 @@ from store.tampering import execute
 
 from bridge import __version__
 from bridge.engine.errors import HsmError
-from bridge.store.record_format import SETTINGS_NAME
+from bridge.store.formats.records import SETTINGS_NAME
 from cli.command import answer, run
 
 RUNNING, NOT_ANSWERING, STOPPED = 0, 1, 3

@@ -12,7 +12,7 @@ from engine.samples import new_pair, refused
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType, ReturnCode, Session, SessionRules
 from bridge.engine.strict_mode import Strictness
-from bridge.store.use_counts import read_uses
+from bridge.store.home.use_counts import read_uses
 
 STRICT = SessionRules(as_aws=Strictness.ON)
 

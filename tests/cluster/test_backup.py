@@ -28,10 +28,10 @@ from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, Retur
 from bridge.engine.model.objects import Certificate, HsmObject
 from bridge.engine.model.quorum import Service
 from bridge.engine.state.membership import HANDLES_PER_HSM
-from bridge.store.backup_file_format import Backup, seal, unseal
-from bridge.store.home_layout import CERTIFICATES
-from bridge.store.master_key import needs_passphrase
-from bridge.store.record_format import decode
+from bridge.store.backup import Backup, seal, unseal
+from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.formats.records import decode
+from bridge.store.home.master_key import needs_passphrase
 
 PASSPHRASE = "correct horse"
 FILE = Path("monday.backup")
@@ -182,10 +182,10 @@ def test_wrong_passphrase_is_refused(cluster):
 def test_backup_of_a_newer_version_is_refused(cluster, monkeypatch):
     taken = backup_and_restore.take(cluster)
     with monkeypatch.context() as patch:
-        patch.setattr("bridge.store.backup_file_format._FORMAT", b"hsmbridge backup 2")
+        patch.setattr("bridge.store.backup._FORMAT", b"hsmbridge backup 2")
         newer = seal(taken, PASSPHRASE, no_progress)
     with monkeypatch.context() as patch:
-        patch.setattr("bridge.store.backup_file_format._FILE", b"something new ")
+        patch.setattr("bridge.store.backup._FILE", b"something new ")
         with_more = seal(replace(taken, files={"x": b""}), PASSPHRASE, no_progress)
     for data in (newer, with_more):
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "newer hsmbridge"):

@@ -20,9 +20,9 @@ from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, 
 from bridge.engine.model.quorum import Service
 from bridge.engine.state.session import SessionState
 from bridge.store import HomePresence
-from bridge.store.connection_pool import _DATABASES
-from bridge.store.hsm_folders import hsm_folders
-from bridge.store.sql_storage import SqlStorage
+from bridge.store.database.database import _DATABASES
+from bridge.store.database.storage import SqlStorage
+from bridge.store.home.hsms import hsm_folders
 
 CAROL = Role.CRYPTO_USER, "carol", b"carols-password"
 Switch = Callable[[Cluster, str], object]

@@ -22,7 +22,7 @@ from bridge.engine.model.profiles import Mode
 from bridge.engine.model.quorum import KeyQuorum, Service
 from bridge.engine.model.settings import MtlsEnforcement
 from bridge.store import create_home
-from bridge.store.audit_log_reader import AuditReader
+from bridge.store.home.audit_reader import AuditReader
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors
 
 M, R = MechanismType, ReturnCode

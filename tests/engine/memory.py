@@ -17,7 +17,7 @@ from bridge.engine.model.settings import Settings
 from bridge.engine.model.users import Actor, Role, User
 from bridge.engine.state.session import Presence
 from bridge.engine.state.storage import Changes, Record, Storage, Transaction
-from bridge.store.masked_object_format import MaskingKey
+from bridge.store.formats.masked_objects import MaskingKey
 
 
 class MemoryKey(NamedTuple):

@@ -11,7 +11,7 @@ from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
 from bridge.engine.habits import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
 from bridge.production.report import collect
-from bridge.store.use_counts import Use, clear_uses, read_uses
+from bridge.store.home.use_counts import Use, clear_uses, read_uses
 from engine.samples import new_aes, refused
 
 PATH = 7

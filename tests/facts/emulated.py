@@ -18,7 +18,7 @@ from bridge.cli import cli
 from bridge.cli.config_editor import ConfigEditor
 from bridge.engine.additions.rows import Effect
 from bridge.engine.additions.table import DOORS
-from bridge.store.use_counts import read_uses
+from bridge.store.home.use_counts import read_uses
 from bridge.testing.hsm import TemporaryHsm
 
 _COMMAND = Path(sys.executable).with_name("hsmbridge")

@@ -3,7 +3,7 @@
 import pytest
 from short_lived import QUICK_START
 
-from bridge.store.use_counts import read_uses
+from bridge.store.home.use_counts import read_uses
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from short_lived import QUICK_START
 
 from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk, jar_path
-from bridge.store.use_counts import Use, read_uses
+from bridge.store.home.use_counts import Use, read_uses
 from jvm.conftest import Runner, environment_of
 
 NAME = "NONEwithECDSAinP1363Format"

@@ -21,8 +21,8 @@ from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.production.report import report_of
-from bridge.store.home_layout import set_strictness
-from bridge.store.use_counts import clear_uses, read_uses
+from bridge.store.disk.layout import set_strictness
+from bridge.store.home.use_counts import clear_uses, read_uses
 from pkcs11.conftest import PIN, Module, Run
 from pkcs11.cryptoki import Program
 

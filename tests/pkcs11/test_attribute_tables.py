@@ -14,7 +14,7 @@ from engine.samples import P256, refused
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Ecdh
-from bridge.store.use_counts import clear_uses, read_uses
+from bridge.store.home.use_counts import clear_uses, read_uses
 from pkcs11.conftest import Module
 from pkcs11.cryptoki import Program, Template
 

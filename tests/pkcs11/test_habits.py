@@ -9,7 +9,7 @@ from bridge.engine.additions.table import DOORS
 from bridge.engine.habits import REPEATS, SESSION_KEYS
 from bridge.pkcs11 import build
 from bridge.production.report import collect
-from bridge.store.use_counts import Use, clear_uses, read_uses
+from bridge.store.home.use_counts import Use, clear_uses, read_uses
 from pkcs11.conftest import PIN, Module
 
 HABITS = {row.name for row in DOORS["habits"]}

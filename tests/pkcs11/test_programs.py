@@ -14,7 +14,7 @@ from server.daemon import admin_session, changed_settings, sockets
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import open_home
-from bridge.store.use_counts import read_uses
+from bridge.store.home.use_counts import read_uses
 from pkcs11.cryptoki import Program
 
 TOPICS = (

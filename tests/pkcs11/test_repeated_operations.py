@@ -15,7 +15,7 @@ from server.daemon import Daemon, changed_settings, serving, short_home
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Gcm, Iv, Parameter
-from bridge.store.audit_log_reader import AuditReader
+from bridge.store.home.audit_reader import AuditReader
 from pkcs11.conftest import Module
 from pkcs11.cryptoki import Program
 

@@ -23,8 +23,8 @@ from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import Use, collect, report_of
 from bridge.production.report_formats import VERDICTS, lines
-from bridge.store.home_layout import set_strictness
-from bridge.store.use_counts import Uses, clear_uses, read_uses
+from bridge.store.disk.layout import set_strictness
+from bridge.store.home.use_counts import Uses, clear_uses, read_uses
 
 ROOT = Path(__file__).parents[2]
 P256, RSA = Use("sign", "EC secp256r1"), Use("sign", "RSA 2048")
@@ -61,7 +61,7 @@ def test_operations_are_counted_exactly_and_add_up_over_runs(home):
 def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
     program = (
         "import os, pathlib, sys\n"
-        "from bridge.store.use_counts import Uses\n"
+        "from bridge.store.home.use_counts import Uses\n"
         "uses = Uses(pathlib.Path(sys.argv[1]))\n"
         "uses.counter('before')[0] += 1\n"
         "child = os.fork()\n"

@@ -35,7 +35,7 @@ from bridge.server.client import connect
 from bridge.server.client_sessions import Sessions
 from bridge.server.metrics import Counters
 from bridge.server.peer_identity import identity_of_user
-from bridge.store.home_layout import set_strictness
+from bridge.store.disk.layout import set_strictness
 
 A, M = Attribute, MechanismType
 OFF, ON, LIMITS = Strictness

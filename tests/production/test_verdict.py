@@ -13,7 +13,7 @@ from bridge.engine.strict_mode import AVAILABILITY_CHECK
 from bridge.production.report import Use, report_of
 from bridge.production.report_formats import lines
 from bridge.production.settled_uses import record_twin
-from bridge.store.use_counts import Uses
+from bridge.store.home.use_counts import Uses
 
 RSA = Use("sign", "RSA 2048")
 SEARCHES = {Use("search-for-each-operation"): 1, Use("find"): 300}

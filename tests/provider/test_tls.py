@@ -21,7 +21,7 @@ from transport import java_command
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.jvm.jdk import release
 from bridge.store import open_home
-from bridge.store.use_counts import read_uses
+from bridge.store.home.use_counts import read_uses
 from provider.certificates import authority, issue
 from provider.conftest import daemon_if_needed
 

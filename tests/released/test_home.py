@@ -174,8 +174,8 @@ def test_home_is_not_migrated_while_the_released_version_has_it_open(released, p
 def test_read_only_home_opens_without_migration(released, facts, monkeypatch):
     home = released / "home"
     before = (home / "hsm.db").read_bytes()
-    monkeypatch.setattr("bridge.store.sqlite_connections.is_read_only", lambda path: True)
-    monkeypatch.setattr("bridge.store.home_opening.is_read_only", lambda path: True)
+    monkeypatch.setattr("bridge.store.disk.sqlite.is_read_only", lambda path: True)
+    monkeypatch.setattr("bridge.store.home.opening.is_read_only", lambda path: True)
     with closing(open_home(home)) as hsm:
         session = log_in(hsm, "alice")
         assert session.encrypt(find_by_label(session, "aes"), MechanismType.AES_ECB, bytes(16)).hex() == facts["ecb"]

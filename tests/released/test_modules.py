@@ -12,7 +12,7 @@ from pkcs11.cryptoki import Program
 from server.daemon import running
 
 from bridge.pkcs11 import build
-from bridge.store.use_counts import Use, read_uses
+from bridge.store.home.use_counts import Use, read_uses
 from released.conftest import HERE
 
 CC = (*(build.compiler() or ["cc"]), "-std=c11", "-pthread", f"-I{build.HEADERS}")

@@ -14,7 +14,7 @@ from server.daemon import PATIENCE, Daemon, serving
 from store.tampering import execute
 
 from bridge import __version__
-from bridge.store.schema import VERSION
+from bridge.store.database.schema import VERSION
 
 COMMAND = "import sys; from bridge.cli import main; sys.argv[0] = 'hsmbridge'; sys.exit(main())"
 CLIENT = """

@@ -10,7 +10,7 @@ from contextlib import ExitStack, closing, suppress
 import pytest
 
 from bridge.engine import ReturnCode
-from bridge.store.sqlite_connections import DATABASE
+from bridge.store.disk.sqlite import DATABASE
 from server.calls import PAIR, M
 from server.daemon import Daemon, memory, running, until
 from server.peer import Peer, frame

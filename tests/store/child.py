@@ -16,7 +16,7 @@ from pathlib import Path
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, Role
 from bridge.engine.keys.curves import curve_named
 from bridge.store import open_home
-from bridge.store.change_counter import ChangeCounter
+from bridge.store.database.change_counter import ChangeCounter
 
 
 def reply(content: object) -> None:

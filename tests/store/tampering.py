@@ -12,7 +12,7 @@ from engine.samples import code_of, new_aes, new_pair, refused
 
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
 from bridge.store import create_home, open_home
-from bridge.store.record_format import object_name
+from bridge.store.formats.records import object_name
 
 DIGEST = bytes(range(32))
 WRONG_VALUES = ("text", "", 0, -1, 10**12, -(2**63), 1.5, b"\xff")

@@ -20,9 +20,9 @@ from bridge.engine.state.membership import Membership
 from bridge.engine.strict_mode import Strictness
 from bridge.server.client import connect
 from bridge.server.listeners import SOCKET
-from bridge.store.audit_log_reader import read_audit, verify_audit
-from bridge.store.home_layout import home_strictness, set_strictness
-from bridge.store.use_counts import read_uses
+from bridge.store.disk.layout import home_strictness, set_strictness
+from bridge.store.home.audit_reader import read_audit, verify_audit
+from bridge.store.home.use_counts import read_uses
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.hsm import TemporaryHsm
 

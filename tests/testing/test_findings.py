@@ -15,9 +15,9 @@ from bridge.engine.operations.doors import Door
 from bridge.engine.strict_mode import Strictness, use_addition
 from bridge.production.report_formats import lines
 from bridge.production.twin_cluster import Production, write_production
-from bridge.store.home_layout import set_strictness
-from bridge.store.private_files import make_folder
-from bridge.store.use_counts import FOLDER, Uses
+from bridge.store.disk.layout import set_strictness
+from bridge.store.disk.private_files import make_folder
+from bridge.store.home.use_counts import FOLDER, Uses
 from bridge.testing.findings import FailOn, Judge
 from bridge.testing.run_report import build_report
 

@@ -13,7 +13,7 @@ from engine.samples import refused
 from bridge.cluster.identifiers import devices
 from bridge.engine import MechanismType, ReturnCode, Role
 from bridge.engine.model.users import new_user
-from bridge.store.home_layout import home_strictness
+from bridge.store.disk.layout import home_strictness
 from bridge.testing.hsm import TemporaryHsm
 
 

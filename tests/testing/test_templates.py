@@ -12,8 +12,8 @@ from engine.samples import refused
 from bridge.cluster import Cluster
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
-from bridge.store.audit_log_reader import verify_audit
-from bridge.store.sqlite_connections import DATABASE, connect
+from bridge.store.disk.sqlite import DATABASE, connect
+from bridge.store.home.audit_reader import verify_audit
 from bridge.testing import templates
 from bridge.testing.hsm import TemporaryHsm
 
@@ -125,7 +125,7 @@ def test_only_the_latest_templates_are_kept(tmp_path, monkeypatch, limit):
 
 def test_only_a_temporary_hsm_in_its_place_does_not_wait_for_the_disk(tmp_path, monkeypatch):
     # The suite's own connections never wait.
-    monkeypatch.setattr("bridge.store.sqlite_connections._PRAGMAS", ("PRAGMA synchronous = FULL",))
+    monkeypatch.setattr("bridge.store.disk.sqlite._PRAGMAS", ("PRAGMA synchronous = FULL",))
 
     def waits(home: Path) -> bool:
         with closing(connect(home / DATABASE)) as connection:

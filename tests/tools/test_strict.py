@@ -9,7 +9,7 @@ from bridge.engine.additions.rows import Effect
 from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
-from bridge.store.use_counts import read_uses
+from bridge.store.home.use_counts import read_uses
 from tools.conftest import STORE, STOREPASS
 from tools.stock import stock_tools
 

@@ -10,8 +10,8 @@ from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.engine.model.profiles import Mode
 from bridge.engine.strict_mode import Strictness
-from bridge.store.home_layout import home_strictness
-from bridge.store.use_counts import Use, read_uses
+from bridge.store.disk.layout import home_strictness
+from bridge.store.home.use_counts import Use, read_uses
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 

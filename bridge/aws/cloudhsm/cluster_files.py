@@ -19,19 +19,20 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.state.membership import Membership, Power
 from bridge.production.settled_uses import record_twin
-from bridge.store import Passphrase, create_unactivated_home, master_key, passphrase_from_environment
-from bridge.store.audit_log_reader import copy_audit
-from bridge.store.backup_file_format import Backup, seal, unseal
-from bridge.store.certificate_files import CERTIFICATE, IDENTITY, KEY
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import CLUSTERS, MASTER_KEY, SERVICE
-from bridge.store.home_opening import read_master_key
-from bridge.store.home_summary import Device
-from bridge.store.passphrase import KEY_BYTES
-from bridge.store.private_files import draft_of, make_folder, replace_file, sync
-from bridge.store.record_format import SETTINGS_NAME, encode
-from bridge.store.retired_uses import retire_uses
-from bridge.store.sqlite_connections import DATABASE
+from bridge.store import Passphrase, create_unactivated_home, passphrase_from_environment
+from bridge.store.backup import Backup, seal, unseal
+from bridge.store.disk.certificate_files import CERTIFICATE, IDENTITY, KEY
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import CLUSTERS, MASTER_KEY, SERVICE
+from bridge.store.disk.private_files import draft_of, make_folder, replace_file, sync
+from bridge.store.disk.sqlite import DATABASE
+from bridge.store.formats.passphrase import KEY_BYTES
+from bridge.store.formats.records import SETTINGS_NAME, encode
+from bridge.store.home import master_key
+from bridge.store.home.audit_reader import copy_audit
+from bridge.store.home.opening import read_master_key
+from bridge.store.home.retired_uses import retire_uses
+from bridge.store.home.summary import Device
 
 
 class Homes:

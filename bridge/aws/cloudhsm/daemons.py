@@ -14,8 +14,8 @@ from bridge.runtime import own_command
 from bridge.server.home_lock import is_served
 from bridge.server.listeners import Address
 from bridge.server.stop_and_wait import stop_if_on_demand, wait_until_answering
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import home_strictness, set_strictness
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import home_strictness, set_strictness
 
 _log = logging.getLogger(__name__)
 

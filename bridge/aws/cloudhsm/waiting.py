@@ -12,7 +12,7 @@ from bridge.aws.cloudhsm.limits_and_delays import DAY, REALISTIC
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM, Resources, is_changing
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
-from bridge.store.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
+from bridge.store.home.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
 
 
 def _activation(cluster: Record) -> str:

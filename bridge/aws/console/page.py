@@ -24,7 +24,7 @@ from bridge.aws.service_models import InvalidInput
 from bridge.engine import SessionRules
 from bridge.engine.operations.doors import Door
 from bridge.engine.strict_mode import Strictness
-from bridge.store.home_layout import home_strictness
+from bridge.store.disk.layout import home_strictness
 
 HOUR, DAY = 3600, 24 * 3600
 SPANS: Mapping[str, int] = {"hour": HOUR, "day": DAY, "week": 7 * DAY, "two weeks": 14 * DAY}

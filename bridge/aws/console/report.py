@@ -12,7 +12,7 @@ from bridge.engine.limits import MAX_HSMS
 from bridge.production.report import SECTIONS, collect, folders_of, report_of
 from bridge.production.report_formats import VERDICTS
 from bridge.server.home_lock import record_older_daemons
-from bridge.store.errors import translate_errors
+from bridge.store.disk.errors import translate_errors
 
 _MAX_RATE_DIGITS = 9
 

@@ -20,9 +20,9 @@ from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.model.profiles import PROFILES, HsmType, Profile
 from bridge.store import Passphrase, create_home
-from bridge.store.home_layout import SERVICE
-from bridge.store.record_encryption import Sealer
-from bridge.store.sqlite_connections import DATABASE
+from bridge.store.disk.layout import SERVICE
+from bridge.store.disk.sqlite import DATABASE
+from bridge.store.formats.sealer import Sealer
 
 KMSUSER = "kmsuser"  # KMS's crypto user in a customer's cluster
 _SERVICE = "kms"

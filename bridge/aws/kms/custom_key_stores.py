@@ -25,7 +25,7 @@ from bridge.aws.resource_database import Place, Record, public_fields
 from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import HsmError
 from bridge.pem import certificates
-from bridge.store.certificate_files import CUSTOMER_CA
+from bridge.store.disk.certificate_files import CUSTOMER_CA
 
 _CLOUDHSM = "AWS_CLOUDHSM"
 _CREDENTIAL = "XksProxyAuthenticationCredential"

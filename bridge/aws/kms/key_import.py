@@ -33,7 +33,7 @@ from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.material import Key, encode
 from bridge.engine.mechanisms import mechanism
 from bridge.engine.mechanisms.parameters import Parameter, RsaAesKeyWrap
-from bridge.store.record_encryption import SealBroken
+from bridge.store.formats.sealer import SealBroken
 
 _EXPIRES, _NEW = "KEY_MATERIAL_EXPIRES", "NEW_KEY_MATERIAL"
 _ONLY_SYMMETRIC = {"ImportType", "KeyMaterialDescription", "KeyMaterialId"}

@@ -10,8 +10,8 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.store.errors import translate_errors
-from bridge.store.private_files import require_private, write_new
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import require_private, write_new
 from bridge.text import file_bytes, json_value
 
 _KEY = re.compile(r"[A-Z2-7]{20,30}")

@@ -28,10 +28,10 @@ from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.tls import https_context
 from bridge.store import Passphrase, require_home
-from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
-from bridge.store.errors import translate_errors
-from bridge.store.home_layout import CERTIFICATES
-from bridge.store.sqlite_connections import DATABASE
+from bridge.store.disk.certificate_files import CA, SERVER, SERVER_KEY
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.sqlite import DATABASE
 from bridge.typing_override import override
 
 ADDRESS = Address("127.0.0.1", 2226)  # Next to CloudHSM's ports. It is fixed, because KMS stores it.

@@ -11,7 +11,7 @@ from bridge.client.configuration import Configuration, default_cluster, default_
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
 from bridge.quoting import for_shell, printable
-from bridge.store.private_files import replace_file
+from bridge.store.disk.private_files import replace_file
 from bridge.typing_override import override
 
 _ORDER = ("client_cert_path", "client_key_path", "hsm_ca_file", "cluster_id", "servers")

@@ -26,10 +26,10 @@ from bridge.cluster import backup_and_restore as backups
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store import require_no_home
-from bridge.store.backup_file_format import MAX_BYTES, Backup, seal, unseal
-from bridge.store.home_layout import MASTER_KEY
-from bridge.store.master_key import needs_passphrase
-from bridge.store.private_files import require_private
+from bridge.store.backup import MAX_BYTES, Backup, seal, unseal
+from bridge.store.disk.layout import MASTER_KEY
+from bridge.store.disk.private_files import require_private
+from bridge.store.home.master_key import needs_passphrase
 from bridge.text import strip_bom_and_newline
 
 _PASSPHRASE = "HSMBRIDGE_BACKUP_PASSPHRASE"  # noqa: S105 - the name of a variable

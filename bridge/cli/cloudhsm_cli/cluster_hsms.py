@@ -22,8 +22,8 @@ from bridge.cluster.fault_settings import describe_faults
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.state.membership import Membership
 from bridge.store import default_home
-from bridge.store.home_layout import CLUSTERS, SERVICE
-from bridge.store.home_summary import Device, count_contents
+from bridge.store.disk.layout import CLUSTERS, SERVICE
+from bridge.store.home.summary import Device, count_contents
 from bridge.twin.summary import log_summary
 
 if TYPE_CHECKING:

@@ -16,7 +16,7 @@ from bridge.cluster.hsm_lifecycle import start, stop
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import Attribute, KeyInfo, MechanismType, Role, SessionRules
 from bridge.store import create_home
-from bridge.store.home_creation import create_unactivated_home
+from bridge.store.home.creation import create_unactivated_home
 from cli.command import answer, run
 from cli.terminal import converse
 

@@ -12,7 +12,7 @@ from bridge.engine import Attribute, Hsm, ReturnCode, Session, SessionRules
 from bridge.engine.model.profiles import PROFILES, HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.store import open_home
-from bridge.store.use_counts import Uses, read_uses
+from bridge.store.home.use_counts import Uses, read_uses
 from engine.samples import new_aes, new_pair, refused
 
 SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=6, asymmetric_keys=4)

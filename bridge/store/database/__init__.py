@@ -1,0 +1,1 @@
+"""One HSM's SQLite database: transactions, verified records and the audit log."""

@@ -1,0 +1,223 @@
+"""Database transactions and their pool of connections, safe for threads and forks."""
+
+from __future__ import annotations
+
+import os
+import sqlite3
+import threading
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from itertools import count
+from pathlib import Path
+from weakref import WeakSet
+
+from bridge.store.disk import sqlite
+
+_MAX_IDLE = 5
+_FORK_WAIT_SECONDS = 30.0
+_LOG_CHECK_INTERVAL = 100  # in write transactions: opening the log costs as much as several of them
+
+
+class Database:
+    """An existing SQLite file, for any number of threads and forks.
+
+    Each transaction has its own connection, which is reused afterwards. A fork waits for the transactions of other
+    threads, opens its own connections, and leaves its parent's alone. Do not fork inside a transaction.
+    """
+
+    def __init__(self, path: Path, connect: Callable[[Path], sqlite3.Connection] = sqlite.connect) -> None:
+        self._path = path.absolute()
+        self._connect = connect
+        self._lock = threading.Lock()
+        self._idle: list[sqlite3.Connection] = []
+        self._in_use: set[sqlite3.Connection] = set()
+        self._closed = False
+        self._log: int | None = None  # the inode of the log that the connections have open
+        self._write_count = count()
+        _DATABASES.add(self)
+
+    def read_transaction(self) -> AbstractContextManager[sqlite3.Connection]:
+        """Begin a transaction that sees one snapshot of the database."""
+        return self._transaction("BEGIN")
+
+    @contextmanager
+    def write_transaction(self) -> Iterator[sqlite3.Connection]:
+        """Begin a transaction with the write lock; checkpoint first if the log is long, OSError if it is gone."""
+        with self._transaction("BEGIN IMMEDIATE") as connection:
+            if next(self._write_count) % _LOG_CHECK_INTERVAL == 0 and sqlite.has_long_log(self._path):
+                self._checkpoint()
+                # Only a transaction that begins after the checkpoint can restart the log.
+                connection.execute("ROLLBACK")
+                connection.execute("BEGIN IMMEDIATE")
+            yield connection
+
+    def disconnect(self) -> None:
+        """Close the idle connections; the next use opens new ones."""
+        with self._lock:
+            idle, self._idle = self._idle, []
+        for connection in idle:
+            connection.close()
+
+    def close(self) -> None:
+        """Close the connections; those in use are closed when their transactions end."""
+        self._closed = True
+        _GATES[-1].enter()
+        try:
+            self.disconnect()
+        finally:
+            _GATES[-1].leave()
+
+    @contextmanager
+    def _transaction(self, begin: str) -> Iterator[sqlite3.Connection]:
+        with self._borrow() as connection:
+            try:
+                connection.execute(begin)
+                yield connection
+                connection.execute("COMMIT")
+            except BaseException:
+                if connection.in_transaction:
+                    # The first error is more useful, and closing the connection rolls back too.
+                    with suppress(sqlite3.Error):
+                        connection.execute("ROLLBACK")
+                raise
+
+    def _checkpoint(self) -> None:
+        """Copy the log into the database, while this thread holds the write lock on another connection.
+
+        SQLite before 3.51.3 can lose commits if a writer restarts the log while a checkpoint starts
+        (https://sqlite.org/wal.html#walresetbug); the lock prevents that. The checkpoint on closing the last connection
+        is safe.
+        """
+        # If this fails, as on a full disk, a later transaction tries again.
+        with suppress(sqlite3.Error), self._borrow() as connection:
+            connection.execute("PRAGMA wal_checkpoint").fetchall()
+
+    @contextmanager
+    def _borrow(self) -> Iterator[sqlite3.Connection]:
+        gate = _GATES[-1]
+        gate.enter()
+        connection = None
+        try:
+            connection = self._acquire()
+            yield connection
+        finally:
+            # In a fork, both belong to the parent.
+            if gate is _GATES[-1]:
+                try:
+                    if connection is not None:
+                        self._release(connection)
+                finally:
+                    gate.leave()
+
+    def _acquire(self) -> sqlite3.Connection:
+        log = sqlite.log_number(self._path)
+        if self._log not in (log, None) and self._path.exists():
+            # The log was removed while in use, by hand or because locks failed. Further writes to it would be lost:
+            # https://sqlite.org/howtocorrupt.html, section 2.3
+            self.disconnect()
+        self._log = log
+        with self._lock:
+            connection = self._idle.pop() if self._idle else None
+            if connection is not None:
+                self._in_use.add(connection)
+        if connection is None:
+            connection = self._connect(self._path)
+            with self._lock:
+                self._in_use.add(connection)
+                self._log = sqlite.log_number(self._path)
+        return connection
+
+    def _release(self, connection: sqlite3.Connection) -> None:
+        with self._lock:
+            self._in_use.remove(connection)
+            keep = not (self._closed or connection.in_transaction or len(self._idle) >= _MAX_IDLE)
+            if keep:
+                self._idle.append(connection)
+        if not keep:
+            connection.close()
+
+    def _reset(self) -> None:
+        """Start over in a fork: threads of the parent may have held connections or the lock."""
+        self._lock = threading.Lock()
+        _INHERITED.extend((*self._idle, *self._in_use))
+        self._idle, self._in_use = [], set()
+
+
+class _ForkGate:
+    """Keeps transactions and forks apart: SQLite in a fork would believe that it holds the transaction's lock."""
+
+    def __init__(self) -> None:
+        self._fork = threading.Lock()
+        self._condition = threading.Condition()
+        self._inside: Counter[int] = Counter()
+        self._closed = False
+
+    def enter(self) -> None:
+        """Begin a transaction; a thread that is in one may begin another even while a fork waits."""
+        thread = threading.get_ident()
+        with self._condition:
+            while self._closed and not self._inside[thread]:
+                self._condition.wait()
+            self._inside[thread] += 1
+
+    def leave(self) -> None:
+        """End a transaction."""
+        thread = threading.get_ident()
+        with self._condition:
+            self._inside[thread] -= 1
+            if not self._inside[thread]:
+                # The garbage collector may close another database here, which enters the gate in this thread too.
+                self._inside.pop(thread, None)
+                self._condition.notify_all()
+
+    def close(self) -> None:
+        """Block new transactions and other forks, and wait for the transactions of other threads."""
+        self._fork.acquire()
+        own = {threading.get_ident()}
+        with self._condition:
+            self._closed = True
+            self._condition.wait_for(lambda: not self._inside.keys() - own, _FORK_WAIT_SECONDS)
+            # The garbage collector may close a database in this thread before the fork.
+            self._inside[threading.get_ident()] += 1
+
+    def open(self) -> None:
+        """Allow transactions again."""
+        self.leave()
+        with self._condition:
+            self._closed = False
+            self._condition.notify_all()
+        self._fork.release()
+
+
+_GATES = [_ForkGate()]  # the last one counts: a fork adds one, because its parent's threads may have held the old one
+_DATABASES: WeakSet[Database] = WeakSet()
+_INHERITED: list[sqlite3.Connection] = []  # the parent's connections in a fork, kept so that they are never closed
+
+
+def _all_databases() -> list[Database]:
+    while True:
+        try:
+            return list(_DATABASES)
+        except RuntimeError:  # another thread has opened one meanwhile
+            continue
+
+
+def _disconnect_all() -> None:
+    """Close all connections before a fork.
+
+    SQLite in the child would believe that it holds its parent's locks. Once the parent ends, nobody holds them, and the
+    next process to close the database would remove the log that the child still writes.
+    """
+    _GATES[-1].close()
+    for database in _all_databases():
+        database.disconnect()
+
+
+def _reset_all() -> None:
+    _GATES.append(_ForkGate())
+    for database in _all_databases():
+        database._reset()
+
+
+os.register_at_fork(before=_disconnect_all, after_in_parent=lambda: _GATES[-1].open(), after_in_child=_reset_all)

@@ -1,0 +1,210 @@
+"""Read the records of an HSM, and verify each one's seal and that none is missing."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+from sqlite3 import Connection
+from typing import Any
+
+from bridge.engine.lazy_property import lazy_property
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.users import Role
+from bridge.engine.state.storage import Changes, Encoded, StoredKey
+from bridge.store.database.audit_log import AUDIT_NAME, head_version
+from bridge.store.database.ledger import HsmRow, Ledger, Versions, read_hsm
+from bridge.store.disk.errors import tampering_error
+from bridge.store.formats import records as record_format
+from bridge.store.formats.masked_objects import MaskingKey
+from bridge.store.formats.records import (
+    CERTIFICATE,
+    CHECKPOINTS_NAME,
+    CLUSTER_NAME,
+    KEY,
+    MEMBERSHIP_NAME,
+    SERIAL_NAME,
+    SETTINGS_NAME,
+    TOKEN,
+    USER,
+)
+from bridge.store.formats.sealer import SealBroken, Sealer
+from bridge.typing_override import override
+
+_RECORDS = "SELECT name, generation, readable, sealed FROM records"
+_ALL = f"{_RECORDS} WHERE sealed IS NOT NULL"
+# The settings decide about permissions, so they are verified on every read.
+_NEWER = f"{_RECORDS} WHERE generation > ? OR name = ?"
+_DELETED = "SELECT name FROM records WHERE sealed IS NULL AND readable IS NULL AND name BETWEEN ? AND ?"
+
+# A value of the wrong type counts as a broken seal.
+_BROKEN = (SealBroken, TypeError, AttributeError, OverflowError, ValueError)
+
+_NOT_COPIED = frozenset({CHECKPOINTS_NAME, CLUSTER_NAME, MEMBERSHIP_NAME, SERIAL_NAME})
+
+Row = tuple[bytes, int, Any, Any]
+"""A record's name, generation, readable part and sealed part. A tombstone has no sealed part."""
+
+NEVER_HERE = b"never here"
+"""The readable part of a tombstone that does not count as a destroyed key, so that other HSMs keep their copies."""
+
+
+class SealedKey(StoredKey):
+    """The record of a token key."""
+
+    def __init__(self, sealer: Sealer, handle: int, row: Row) -> None:
+        self._sealer = sealer
+        self._handle = handle
+        self._row = row
+
+    @lazy_property
+    def label_and_class(self) -> tuple[str, int]:
+        """See :class:`StoredKey`."""
+        try:
+            return record_format.label_and_class(self._row[2])
+        except _BROKEN:
+            return "", 0  # the seal is broken too
+
+    @override
+    def has_label(self, label: str) -> bool:
+        readable = self._row[2]
+        # Searching the bytes first is ten times as fast.
+        return (
+            isinstance(readable, bytes) and record_format.label_marker(label) in readable and super().has_label(label)
+        )
+
+    @lazy_property
+    def version(self) -> int:
+        """See :class:`StoredKey`."""
+        return record_format.version_of(self._row[2])
+
+    @lazy_property
+    def _material(self) -> bytes | None:
+        try:
+            return self._sealer.open(*self._row)
+        except _BROKEN:
+            return None
+
+    @property
+    @override
+    def is_intact(self) -> bool:
+        return self._material is not None
+
+    @lazy_property
+    def key(self) -> HsmObject:
+        """See :class:`StoredKey`."""
+        if self._material is None:
+            raise AssertionError("it is not intact")
+        return record_format.decode_object(self._handle, self._row[2], self._material)
+
+
+class Records:
+    """The records of one HSM, and the ledger of those read so far."""
+
+    def __init__(self, home: Path, sealer: Sealer) -> None:
+        self._home = home
+        self._sealer = sealer
+        self.ledger = Ledger(sealer)
+        self._generation = 0
+        # Defaults for old homes, which have no records of these.
+        self._masking_key = MaskingKey.of_home(sealer)
+        self._serial = sealer.home_id
+
+    def changes(self, connection: Connection, since: int) -> Changes:
+        """Return the changes after a generation, or everything for 0; the connection is in a transaction.
+
+        Raises ``DEVICE_ERROR`` if a record is missing or was changed; a changed key raises when it is used.
+        """
+        hsm = read_hsm(connection, self._home)
+        complete = since == 0 or since != self._generation
+        rows = connection.execute(_ALL if complete else _NEWER, () if complete else (since, SETTINGS_NAME)).fetchall()
+        changes = Changes(hsm.generation, complete, record_format.decode_settings(), self._serial, self._masking_key)
+        try:
+            for row in rows:
+                self._read(row, changes)
+            intact = self._update_ledger(complete, hsm, rows, head_version(connection))
+        except _BROKEN:
+            intact = False
+        if not intact:
+            self._generation = 0
+            raise tampering_error(
+                self._home, f"a record was removed, or replaced by an older one{_broken_keys_clause(changes)}"
+            )
+        self._generation = hsm.generation
+        return changes
+
+    def _update_ledger(self, complete: bool, hsm: HsmRow, rows: Sequence[Row], audit_head: Versions) -> bool:
+        """Apply the new generations, and return whether the ledger matches."""
+        if complete:
+            self.ledger = Ledger(self._sealer)
+        versions = {name: None if sealed is None else generation for name, generation, _, sealed in rows}
+        self.ledger.record({SETTINGS_NAME: None, AUDIT_NAME: None, **versions, **audit_head})
+        return self.ledger.matches(hsm)
+
+    def destroyed_handles(self, connection: Connection) -> set[int]:
+        """Return the handles of deleted keys and certificates; handles are never reused."""
+        keys, certificates = (
+            [name.removeprefix(kind) for (name,) in connection.execute(_DELETED, (kind, kind + b"\xff" * 20))]
+            for kind in (KEY, CERTIFICATE)
+        )
+        return {*(int.from_bytes(name, "big") for name in keys), *map(int, certificates)}
+
+    def encoded(self, connection: Connection) -> list[Encoded]:
+        """Return the records for a copy of the HSM: its keys, certificates, users and settings."""
+        return [
+            self.unseal(row)
+            for row in connection.execute(_ALL).fetchall()
+            if row[0] not in _NOT_COPIED and not row[0].startswith(TOKEN)
+        ]
+
+    def unseal(self, row: Row) -> Encoded:
+        """Return the record in a row; raises ``DEVICE_ERROR`` if it was changed."""
+        return row[0], row[2], self._open(row, "a record")
+
+    @staticmethod
+    def rows_since(connection: Connection, generation: int) -> list[Row]:
+        """Return the rows that were written after a generation, tombstones too, without verifying them."""
+        return connection.execute(f"{_RECORDS} WHERE generation > ?", (generation,)).fetchall()
+
+    def _read(self, row: Row, changes: Changes) -> None:
+        """Open a record and add it to the changes; ignore kinds that only a newer hsmbridge has."""
+        name, _, readable, sealed = row
+        if name.startswith(KEY):
+            handle = int.from_bytes(name[len(KEY) :], "big")
+            changes.keys[handle] = None if sealed is None else SealedKey(self._sealer, handle, row)
+        elif name.startswith(USER):
+            role, user = name[len(USER) :].decode().split(" ")
+            changes.users[Role(role), user] = self._decode(row, f"the record of {role} {user!r}")
+        elif name.startswith(TOKEN):
+            changes.tokens[int(name[len(TOKEN) :])] = self._decode(row, "the record of a quorum token")
+        elif name.startswith(CERTIFICATE):
+            changes.certificates[int(name[len(CERTIFICATE) :])] = self._decode(row, "the record of a certificate")
+        elif name == SETTINGS_NAME:
+            changes.settings = record_format.decode_settings(readable, self._open(row, "the record of its settings"))
+        elif name == MEMBERSHIP_NAME:
+            self._open(row, "the record of its cluster")
+            changes.membership = record_format.decode_membership(readable)
+        elif name == CHECKPOINTS_NAME:
+            self._open(row, "the record of its checkpoints")
+            changes.checkpoints = record_format.decode_checkpoints(readable)
+        elif name == CLUSTER_NAME:
+            changes.masker = self._masking_key = MaskingKey(self._open(row, "the record of its cluster"), readable)
+        elif name == SERIAL_NAME:
+            self._open(row, "the record of its serial number")
+            changes.identity = self._serial = readable
+
+    def _decode(self, row: Row, description: str) -> Any:
+        name, _, readable, sealed = row
+        return None if sealed is None else record_format.decode(name, readable, self._open(row, description))
+
+    def _open(self, row: Row, description: str) -> bytes:
+        try:
+            return self._sealer.open(*row)
+        except _BROKEN:
+            raise tampering_error(self._home, f"{description} fails its integrity check") from None
+
+
+def _broken_keys_clause(changes: Changes) -> str:
+    """Name the broken keys, whose handles may themselves be the change, at the end of a message."""
+    handles = [handle for handle, key in changes.keys.items() if key is not None and not key.is_intact]
+    names = ", ".join(f"0x{handle:016x}" for handle in handles)
+    return f", and the record of key {names} is not what was written" if handles else ""

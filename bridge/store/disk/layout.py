@@ -1,0 +1,158 @@
+"""The layout of a home, the folder that holds a cluster, and checks of it."""
+
+from __future__ import annotations
+
+import os
+import pwd
+from collections.abc import Callable
+from pathlib import Path
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.strict_mode import Strictness
+from bridge.locate.default_hsm import clusters_in as clusters_in
+from bridge.locate.default_hsm import default_home as default_home
+from bridge.locate.default_hsm import platform_home
+from bridge.locate.rules import RULES
+from bridge.quoting import for_shell
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.mounts import require_local
+from bridge.store.disk.sqlite import DATABASE
+from bridge.text import path_setting, setting
+
+MASTER_KEY = "master.key"
+GENERATION = "generation"  # the change counter
+CONFIG_FILE, C_FILE = RULES["file.java_config"], RULES["file.c_config"]  # `hsmbridge configure` writes them
+LOGIN = "env.sh"  # the passwords for a shell, from `hsmbridge init --keep-login`
+AS_AWS = "as-aws"  # turns on the strict mode for all clients
+CERTIFICATES = RULES["file.certificates"]  # the folder of the CA, with the certificates of the daemon and its clients
+CLUSTERS = RULES["file.clusters"]  # the folder of the default home with the homes of named clusters
+SERVICE = "aws"  # the folder of the default home with the state of AWS's API
+
+_WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
+
+Passphrase = Callable[[], str | None]
+"""Asks for the passphrase of a home; returns None if it cannot ask."""
+
+
+def option_for_home(home: Path) -> str:
+    """Return `` --home PATH`` for a command in a message, or nothing for the platform's default home.
+
+    The user's shell may have another ``$HSMBRIDGE_HOME``, because ``--home`` sets it for one command only.
+    """
+    return "" if home == platform_home() and not path_setting("HSMBRIDGE_HOME") else f" --home {for_shell(home)}"
+
+
+def options_for_hsm(home: Path) -> str:
+    """Return the same, with ``--cluster-id`` for a named cluster."""
+    if home.parent.name != CLUSTERS:
+        return option_for_home(home)
+    return f"{option_for_home(home.parent.parent)} --cluster-id {for_shell(home.name)}"
+
+
+def passphrase_from_environment() -> str | None:
+    """Return ``$HSMBRIDGE_PASSPHRASE``, or None."""
+    return os.environ.get("HSMBRIDGE_PASSPHRASE")
+
+
+def set_strictness(home: Path, strictness: Strictness) -> None:
+    """Set the strict mode of a home for new sessions; raises OSError."""
+    if strictness is Strictness.OFF:
+        (home / AS_AWS).unlink(missing_ok=True)
+    else:
+        (home / AS_AWS).touch(0o600)
+        (home / AS_AWS).write_text(strictness)
+
+
+def home_strictness(home: Path) -> Strictness:
+    """Return the strict mode that a home sets for all its clients."""
+    with translate_errors(home):
+        try:
+            return Strictness.LIMITS if b"limits" in (home / AS_AWS).read_bytes().lower() else Strictness.ON
+        except FileNotFoundError:
+            return Strictness.OFF
+
+
+def require_no_home(home: Path) -> None:
+    """Refuse a path for a new home unless it is a local, empty or missing folder: ``ACTION_PROHIBITED``."""
+    with translate_errors(home):
+        require_local(home)
+        if home.exists() and not (home.is_dir() and is_free(home)):
+            raise not_empty_error(home)
+
+
+def is_free(folder: Path) -> bool:
+    """Return whether a folder holds only files that may precede its HSM: configuration, and other clusters."""
+    return all(entry.name in _WITHOUT_HSM for entry in folder.iterdir())
+
+
+def has_hsm(folder: Path) -> bool:
+    """Return whether a folder is the home of an HSM."""
+    return (folder / DATABASE).is_file() and (folder / MASTER_KEY).is_file()
+
+
+def home_around(file: Path) -> Path | None:
+    """Return the outermost home around a master key, an HSM's database or the database of AWS's API; or None."""
+    if file.name not in (MASTER_KEY, DATABASE, "state.db"):
+        return None
+    above = reversed((file.parent.resolve() / file.name).parents)
+    return next((each for each in above if has_hsm(each) or os.path.isfile(each / SERVICE / "state.db")), None)
+
+
+def own_parts(home: Path) -> list[Path]:
+    """Return the paths of a home that belong to hsmbridge: AWS's API also accepts a folder with other files."""
+    return [home] if has_hsm(home) or is_free(home) else [home / name for name in _WITHOUT_HSM]
+
+
+def not_empty_error(home: Path) -> HsmError:
+    """Return the error for a folder that is not empty."""
+    hint = "it may hold an HSM already"
+    if (home / LOGIN).is_file():
+        hint = f"it holds an HSM already. To go on with that, type `. {for_shell(home / LOGIN)}`"
+    elif (home / DATABASE).exists():
+        hint = "it holds an HSM already. To go on with that, use the passwords that you gave it"
+    return HsmError(
+        ReturnCode.ACTION_PROHIBITED, f"{home} is not empty: {hint}. For a new HSM choose another folder with --home."
+    )
+
+
+def require_home(home: Path) -> None:
+    """Refuse a folder that holds no HSM (``TOKEN_NOT_PRESENT``), or is another user's (``ACTION_PROHIBITED``)."""
+    with translate_errors(home):
+        if has_hsm(home):
+            _require_owner(home)
+            return
+        if home.is_dir():
+            os.listdir(home)  # an unreadable folder gets its own message
+        clusters = sorted(clusters_in(home))
+    if not clusters and (endpoint := setting("HSMBRIDGE_ENDPOINT")):
+        raise HsmError(
+            ReturnCode.TOKEN_NOT_PRESENT,
+            f"There is no HSM in {home}. HSMBRIDGE_ENDPOINT names the daemon at {endpoint}, but this needs the folder "
+            "of an HSM: run it where that daemon runs, or set HSMBRIDGE_HOME to such a folder.",
+        )
+    remedy = f"set HSMBRIDGE_HOME to the folder of another. {RULES['error.no_login']}"
+    if clusters:
+        configure = f"hsmbridge configure{option_for_home(home)} --cluster-id ID"
+        remedy = f"choose a cluster ({', '.join(clusters)}) with `{configure}`"
+    raise HsmError(
+        ReturnCode.TOKEN_NOT_PRESENT,
+        f"There is no HSM in {home}: create one with `hsmbridge init{option_for_home(home)}`, or {remedy}.",
+    )
+
+
+def _require_owner(home: Path) -> None:
+    """Refuse root: the files that root creates would lock the owner out."""
+    owner, user = (home / DATABASE).stat().st_uid, os.geteuid()
+    if owner != user:
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"The home {home} belongs to the user {_user_name(owner)}, and this runs as {_user_name(user)}: run it as "
+            "its owner, or choose a home of your own with HSMBRIDGE_HOME.",
+        )
+
+
+def _user_name(uid: int) -> str:
+    try:
+        return pwd.getpwuid(uid).pw_name
+    except KeyError:
+        return f"number {uid}"

@@ -1,0 +1,133 @@
+"""Open SQLite connections with the settings for durability and privacy, and inspect the write-ahead log."""
+
+from __future__ import annotations
+
+import os
+import sqlite3
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Protocol, TypeVar
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.rules import RULES
+from bridge.store.disk.throwaway import is_throwaway
+
+DATABASE = RULES["file.database"]
+
+_WAIT_SECONDS = 30
+_MAX_LOG_PAGES = 1000  # SQLite's own threshold for a checkpoint
+_SYNCHRONOUS_FULL = 2
+_LOG_HEADER, _PAGE_HEADER = 32, 24
+
+_PRAGMAS = (
+    "PRAGMA journal_mode = WAL",
+    "PRAGMA wal_autocheckpoint = 0",  # Database makes the checkpoints
+    "PRAGMA synchronous = FULL",  # a commit survives a power loss
+    "PRAGMA fullfsync = ON",  # on macOS too
+    "PRAGMA secure_delete = ON",
+    "PRAGMA trusted_schema = OFF",
+)
+
+
+class _Closable(Protocol):
+    def close(self) -> None: ...
+
+
+_Resource = TypeVar("_Resource", bound=_Closable)
+
+
+def connect(path: Path) -> sqlite3.Connection:
+    """Connect to an existing database, without implicit transactions, for one thread at a time.
+
+    The connection to a read-only file only reads. Raises sqlite3.Error, and as :func:`_reading_mode`.
+    """
+    if is_read_only(path):
+        return _connect(f"{path.absolute().as_uri()}?{_reading_mode(path)}")
+    with close_on_error(_connect(f"{path.absolute().as_uri()}?mode=rw")) as connection:
+        for pragma in _PRAGMAS:
+            connection.execute(pragma)
+        if is_throwaway(path):
+            connection.execute("PRAGMA synchronous = OFF")
+    return connection
+
+
+def connect_without_sync(path: Path) -> sqlite3.Connection:
+    """Open a connection whose commits do not wait for the disk, for frequent writes.
+
+    Its commits survive a killed process. A crash of the machine may lose the last ones, but never part of one. The next
+    synced commit, such as any change of keys or users, flushes them too.
+    """
+    with close_on_error(connect(path)) as connection:
+        (level,) = connection.execute("PRAGMA synchronous").fetchone()
+        if level == _SYNCHRONOUS_FULL:
+            connection.execute("PRAGMA synchronous = NORMAL")
+    return connection
+
+
+@contextmanager
+def close_on_error(resource: _Resource) -> Iterator[_Resource]:
+    """Close a new connection, database or storage if the block fails."""
+    try:
+        yield resource
+    except BaseException:
+        resource.close()
+        raise
+
+
+def _connect(uri: str) -> sqlite3.Connection:
+    return sqlite3.connect(uri, timeout=_WAIT_SECONDS, isolation_level=None, check_same_thread=False, uri=True)
+
+
+def is_read_only(path: Path) -> bool:
+    """Return whether a database is readable but not writable; SQLite needs to write its folder too."""
+    return os.access(path, os.R_OK) and not (os.access(path, os.W_OK) and os.access(path.resolve().parent, os.W_OK))
+
+
+def _reading_mode(path: Path) -> str:
+    """Return the URI option for a read-only database: https://sqlite.org/wal.html#readonly.
+
+    Raises ``TOKEN_WRITE_PROTECTED`` if the last changes are in a log that only a writer can recover.
+    """
+    log = log_of(path)
+    if not log.exists():
+        return "immutable=1"
+    if log.with_name(f"{path.resolve().name}-shm").exists():
+        return "mode=ro"
+    if not log.stat().st_size:
+        return "immutable=1"
+    raise HsmError(
+        ReturnCode.TOKEN_WRITE_PROTECTED,
+        f"The last changes of the home {path.parent} are still in {log.name}, and cannot be read where nothing can be "
+        "written: run `hsmbridge keys` once with a copy of the home that can be written, and use that.",
+    )
+
+
+def log_of(path: Path) -> Path:
+    """Return the path of a database's log; SQLite puts it beside the file itself, not beside a link."""
+    return Path(f"{path.resolve()}-wal")
+
+
+def log_number(path: Path) -> int | None:
+    """Return the inode of a database's log; None if there is none."""
+    try:
+        return os.stat(f"{path}-wal").st_ino
+    except FileNotFoundError:
+        return None
+
+
+def has_long_log(path: Path) -> bool:
+    """Return whether a checkpoint is due; the caller holds the write lock. Raises OSError.
+
+    SQLite restarts a log without truncating the file. Old pages have another salt than the header:
+    https://sqlite.org/fileformat2.html#walformat
+    """
+    file = log_of(path)
+    if path.exists() and not file.exists():
+        return False  # the disk is full, which the next statement reports
+    with file.open("rb", buffering=0) as log:
+        header = log.read(_LOG_HEADER)
+        page_size = int.from_bytes(header[8:12])
+        log.seek(_LOG_HEADER + (_MAX_LOG_PAGES - 1) * (_PAGE_HEADER + page_size))
+        page = log.read(_PAGE_HEADER)
+    return len(page) == _PAGE_HEADER and page[8:16] == header[16:24]

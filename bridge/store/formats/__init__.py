@@ -1,0 +1,1 @@
+"""The encodings and seals of stored data."""

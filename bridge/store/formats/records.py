@@ -1,0 +1,228 @@
+"""Encode keys, users and settings as records: a readable part in canonical JSON, and a secret part.
+
+The functions that decode expect that the record's seal was verified.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+from collections.abc import Mapping
+from enum import StrEnum
+from functools import lru_cache
+from typing import Any
+
+from bridge.engine.keys.attribute_rules import RULES
+from bridge.engine.keys.attributes import Attribute, Value
+from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.passwords import PasswordHash
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum, Service, Timeouts, Token
+from bridge.engine.model.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
+from bridge.engine.model.users import Role, User
+from bridge.engine.state.checkpoints import CheckpointStack, Level
+from bridge.engine.state.membership import Faults, Membership, Power
+from bridge.engine.state.storage import Record
+from bridge.store.formats.passphrase import from_base64, to_base64
+
+_RECORDS: Mapping[str, type[QuorumValues] | type[Timeouts]] = {"quorum_values": QuorumValues, "timeouts": Timeouts}
+_ENUMS: Mapping[str, type[StrEnum]] = {"mode": Mode, "hsm_type": HsmType, "mtls_enforcement": MtlsEnforcement}
+
+# Attributes by name, and those whose values have no JSON type; precomputed, because a home has very many.
+_BY_NAME = {name.name: name for name in Attribute}
+_BYTES = frozenset(name.name for name in Attribute if RULES[name].kind is bytes)
+_TEMPLATES = frozenset(name.name for name in Attribute if RULES[name].kind is tuple)
+
+# Markers in a key's JSON. Names are sorted and quotes in texts are escaped, so the first label is the key's own, unless
+# a template precedes it.
+_LABEL, _CLASS, _VERSION, _INNER_LABELS = b'"LABEL":"', b'"CLASS":', b',"version":', b'"DERIVE_TEMPLATE":{"'
+
+# Prefixes of record names, and the names of single records.
+KEY, USER, TOKEN, CERTIFICATE = b"key", b"user ", b"token ", b"certificate "
+SETTINGS_NAME, SERIAL_NAME, MEMBERSHIP_NAME = b"settings", b"serial number", b"membership"
+CLUSTER_NAME = b"cluster"  # the masking key, with its lineage in clear
+CHECKPOINTS_NAME = b"checkpoints"
+
+
+def object_name(handle: int) -> bytes:
+    """Return the name of a key's record."""
+    return KEY + handle.to_bytes(8, "big")
+
+
+def user_name(role: str, name: str) -> bytes:
+    """Return the name of a user's record."""
+    return USER + f"{role} {name}".encode()
+
+
+def token_name(number: int) -> bytes:
+    """Return the name of a quorum token's record."""
+    return TOKEN + str(number).encode()
+
+
+def encode(record: Record) -> tuple[bytes, bytes, bytes]:
+    """Return a record's name, its readable part, and the part to be sealed."""
+    match record:
+        case HsmObject():
+            return object_name(record.handle), encode_object(record), record.material
+        case User():
+            return user_name(record.role, record.name), b"", encode_user(record)
+        case Token():
+            return token_name(record.number), _dump(dataclasses.asdict(record)), b""
+        case Certificate():
+            return CERTIFICATE + str(record.handle).encode(), _dump(dataclasses.asdict(record)), b""
+        case Membership():
+            return MEMBERSHIP_NAME, _dump(dataclasses.asdict(record)), b""
+        case CheckpointStack():
+            return CHECKPOINTS_NAME, _dump(vars(record)), b""
+        case Settings():
+            return SETTINGS_NAME, *encode_settings(record)
+
+
+def decode(name: bytes, readable: bytes, secret: bytes) -> Record:
+    """Decode a record; raises KeyError, TypeError or ValueError for an unknown kind or field."""
+    if name.startswith(KEY):
+        return decode_object(int.from_bytes(name[len(KEY) :], "big"), readable, secret)
+    if name.startswith(USER):
+        role, user = name[len(USER) :].decode().split(" ")
+        return decode_user(role, user, secret)
+    if name.startswith(TOKEN):
+        content = json.loads(readable)
+        typed = {"service": Service(content["service"]), "role": Role(content["role"])}
+        return Token(**content | typed | {"nonce": bytes.fromhex(content["nonce"])})
+    if name.startswith(CERTIFICATE):
+        content = json.loads(readable)
+        binary = content.keys() - {"handle", "label"}
+        return Certificate(**content | {field: bytes.fromhex(content[field]) for field in binary})
+    if name == MEMBERSHIP_NAME:
+        return decode_membership(readable)
+    if name == SETTINGS_NAME:
+        return decode_settings(readable, secret)
+    raise KeyError(name)
+
+
+def encode_object(obj: HsmObject) -> bytes:
+    """Return the readable part of a key: everything but its value."""
+    content: dict[str, Any] = {
+        "owner": obj.owner,
+        "shared_with": sorted(obj.shared_with),
+        "attributes": {name.name: _to_json(value) for name, value in obj.attributes.items()},
+    }
+    if obj.quorum != NO_QUORUM:
+        content["quorum"] = obj.quorum._asdict()
+    if obj.version:
+        content["version"] = obj.version
+    return _dump(content)
+
+
+def decode_object(handle: int, readable: bytes, material: bytes) -> HsmObject:
+    """Decode a key from its readable part and its value."""
+    content = json.loads(readable.decode())
+    attributes = _parse_attributes(content["attributes"])
+    quorum = KeyQuorum(**content["quorum"]) if "quorum" in content else NO_QUORUM
+    shared_with, version = frozenset(content["shared_with"]), content.get("version", 0)
+    return HsmObject(handle, content["owner"], attributes, material, shared_with, quorum, version)
+
+
+@lru_cache(maxsize=1)
+def label_marker(label: str) -> bytes:
+    """Return the bytes that the readable part of a key with this label contains."""
+    return b'"LABEL":' + json.dumps(label, ensure_ascii=False).encode(errors="surrogatepass")
+
+
+def label_and_class(readable: bytes) -> tuple[str, int]:
+    """Return a key's label and class without parsing the JSON, which takes ten times as long.
+
+    For a damaged record it returns garbage, or raises ValueError.
+    """
+    at = readable.index(_LABEL)
+    start = at + len(_LABEL)
+    label = readable[start : readable.index(b'"', start)]
+    if b"\\" in label or readable.find(_INNER_LABELS, 0, at + 1) >= 0:
+        obj = decode_object(0, readable, b"")
+        return obj.label, obj.object_class
+    return label.decode(), readable[readable.index(_CLASS, 0, at) + len(_CLASS)] - ord("0")
+
+
+def version_of(readable: bytes) -> int:
+    """Return a key's version without parsing the JSON."""
+    return int(readable.partition(_VERSION)[2].removesuffix(b"}") or 0)
+
+
+def decode_membership(readable: bytes) -> Membership:
+    """Decode an HSM's place in its cluster."""
+    content = json.loads(readable)
+    faults = Faults(**content.pop("faults", {}))
+    return Membership(**content | {"power": Power(content["power"]), "faults": faults})
+
+
+def decode_checkpoints(readable: bytes) -> CheckpointStack:
+    """Decode the checkpoints of a test's cluster."""
+    content = json.loads(readable)
+    return CheckpointStack(content["revision"], tuple(Level(*level) for level in content["levels"]))
+
+
+def encode_user(user: User) -> bytes:
+    """Encode a user; the whole record is sealed."""
+    password, key = user.password, user.approver_key
+    cost = {"memory_kib": password.memory_kib, "iterations": password.iterations}
+    argon2 = {"salt": to_base64(password.salt), "digest": to_base64(password.digest), **cost}
+    factor = {"mfa": user.mfa, "approver_key": None if key is None else to_base64(key)}
+    return _dump({"failures": user.failures, "number": user.number, "argon2id": argon2, **factor})
+
+
+def decode_user(role: str, name: str, record: bytes) -> User:
+    """Decode a user; old records have no number, approver's key or second factor."""
+    content = json.loads(record)
+    argon2, key = content["argon2id"], content.get("approver_key")
+    salt, digest = from_base64(argon2["salt"]), from_base64(argon2["digest"])
+    password = PasswordHash(salt, argon2["memory_kib"], argon2["iterations"], digest)
+    number, mfa = content.get("number", 0), content.get("mfa", False)
+    return User(Role(role), name, password, content["failures"], number, None if key is None else from_base64(key), mfa)
+
+
+def encode_settings(settings: Settings) -> tuple[bytes, bytes]:
+    """Return the readable and the sealed part of the settings.
+
+    Newer settings are in the sealed part: an older hsmbridge that has the home open ignores it, but fails on unknown
+    names in the readable part. If it changes the settings, the newer ones fall back to their defaults.
+    """
+    content = dict(vars(settings))
+    later = {"ecdh_without_kdf": content.pop("ecdh_without_kdf")}
+    if content.pop("weak_hash"):  # only if set: some older versions refuse unknown names in both parts
+        later["weak_hash"] = True
+    for name in _RECORDS:
+        content[name] = content[name]._asdict()
+    return _dump(content | {"trust_anchors": [anchor._asdict() for anchor in settings.trust_anchors]}), _dump(later)
+
+
+def decode_settings(readable: bytes = b"{}", later: bytes = b"") -> Settings:
+    """Decode the settings; without arguments, return those of old homes, which have no such record."""
+    content = json.loads(readable)
+    # Before this setting existed, it was on in non-FIPS mode with clear extraction.
+    is_non_fips = content.get("mode", Mode.NON_FIPS) == Mode.NON_FIPS
+    content["ecdh_without_kdf"] = is_non_fips and content.get("clear_extraction", False)
+    content |= json.loads(later or b"{}")
+    # Fields that an older record lacks get their defaults.
+    typed: dict[str, Any] = {name: kind(content[name]) for name, kind in _ENUMS.items() if name in content}
+    typed |= {name: record(**content[name]) for name, record in _RECORDS.items() if name in content}
+    if "trust_anchors" in content:
+        typed["trust_anchors"] = tuple(TrustAnchor(**anchor) for anchor in content["trust_anchors"])
+    return Settings(**content | typed)
+
+
+def _dump(content: dict[str, Any]) -> bytes:
+    return json.dumps(content, sort_keys=True, separators=(",", ":"), ensure_ascii=False, default=bytes.hex).encode()
+
+
+def _to_json(value: Value) -> object:
+    return {name.name: _to_json(inner) for name, inner in value} if isinstance(value, tuple) else value
+
+
+def _parse_attributes(values: Mapping[str, Any]) -> dict[Attribute, Value]:
+    attributes: dict[Attribute, Value] = {_BY_NAME[name]: value for name, value in values.items()}
+    for name in _BYTES.intersection(values):
+        attributes[_BY_NAME[name]] = bytes.fromhex(values[name])
+    for name in _TEMPLATES.intersection(values):
+        inner = values[name]
+        attributes[_BY_NAME[name]] = tuple(sorted(_parse_attributes(inner).items())) if inner else ()
+    return attributes

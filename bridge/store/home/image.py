@@ -1,0 +1,114 @@
+"""A new home in memory, from which tests get copies in a time that hardly depends on its keys.
+
+A copy has its own passwords, masking key, serial numbers and identifiers, so no copy is a clone of another. All copies
+share the master key, the values of the keys, and the first records of the audit log.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections import ChainMap
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from bridge.engine.model.passwords import PasswordHash
+from bridge.engine.model.users import Role, User
+from bridge.engine.state.membership import Membership
+from bridge.engine.state.storage import Encoded, Masker
+from bridge.store.database.database import Database
+from bridge.store.database.ledger import read_hsm
+from bridge.store.database.records import Row
+from bridge.store.database.schema import INSERT
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import MASTER_KEY
+from bridge.store.disk.mounts import require_local
+from bridge.store.disk.private_files import make_folder, write_new
+from bridge.store.disk.sqlite import DATABASE
+from bridge.store.formats.masked_objects import MaskingKey
+from bridge.store.formats.records import CLUSTER_NAME, SERIAL_NAME, encode
+from bridge.store.formats.sealer import Sealer
+from bridge.store.home.hsms import HSMS, hsm_folders
+from bridge.store.home.opening import open_storage, read_master_key
+from bridge.store.home.snapshots import Snapshot
+
+Renaming = Callable[[Membership, bytes], Membership]
+"""Returns a membership with a new identifier, given the HSM's new serial number."""
+
+
+class _HsmImage(NamedTuple):
+    database: bytes
+    generation: int
+    rows: dict[bytes, Row]
+    users: list[User]
+    membership: Membership | None
+
+
+class HomeImage:
+    """The content of a home without a passphrase. ``size`` is in bytes."""
+
+    def __init__(self, home: Path) -> None:
+        """Read a home that no process has open; raises as :func:`bridge.store.open_home`."""
+        with translate_errors(home):
+            self._master_key = read_master_key(home, lambda: None)
+            self._hsms = [self._read_hsm(folder) for folder in hsm_folders(home)]
+            files = (file for file in home.iterdir() if file.is_file() and file.name != DATABASE)
+            self._files = {file.name: file.read_bytes() for file in files}
+        self.size = sum(len(hsm.database) for hsm in self._hsms)
+
+    def _read_hsm(self, folder: Path) -> _HsmImage:
+        with closing(open_storage(folder, self._master_key)) as storage:
+            content = storage.changes_since(0)
+            rows = {row[0]: row for row in storage.rows_since(0)}
+        # Closing the last connection has moved the write-ahead log into the file.
+        users = [user for user in content.users.values() if user is not None]
+        return _HsmImage((folder / DATABASE).read_bytes(), content.generation, rows, users, content.membership)
+
+    def write(self, home: Path, passwords: Mapping[Role, PasswordHash], rename: Renaming) -> dict[Path, Snapshot]:
+        """Write a copy into an existing folder, with one password for all users of each role; return its HSMs.
+
+        Raises as :func:`bridge.store.home.creation.create_home`; the caller then removes the folder.
+        """
+        masking = MaskingKey.new()
+        snapshots = {}
+        with translate_errors(home):
+            require_local(home)
+            for number, hsm in enumerate(self._hsms):
+                serial = secrets.token_bytes(16)
+                membership = hsm.membership and rename(hsm.membership, serial)
+                folder = home / HSMS / membership.identifier if number and membership else home
+                make_folder(folder)
+                write_new(folder / DATABASE, hsm.database)
+                records = _own_records(hsm._replace(membership=membership), serial, masking, passwords)
+                rows = ChainMap(self._overwrite(folder, records, hsm.rows), hsm.rows)
+                snapshots[folder] = Snapshot(hsm.generation, rows, membership or Membership())
+
+            # The master key makes it a home, so it comes last.
+            for name in sorted(self._files, key=MASTER_KEY.__eq__):
+                write_new(home / name, self._files[name])
+        return snapshots
+
+    def _overwrite(self, folder: Path, records: Iterator[Encoded], old: Mapping[bytes, Row]) -> dict[bytes, Row]:
+        """Replace the content of records, and return their rows. Their generations stay, and so the ledger does."""
+        rows = {}
+        with closing(Database(folder / DATABASE)) as database, database.write_transaction() as connection:
+            sealer = Sealer(self._master_key, read_hsm(connection, folder).home_id)
+            for name, readable, secret in records:
+                generation = old[name][1]
+                rows[name] = name, generation, readable, sealer.seal(name, generation, readable, secret)
+            connection.executemany(INSERT, rows.values())
+        return rows
+
+
+def _own_records(
+    hsm: _HsmImage, serial: bytes, masking: Masker, passwords: Mapping[Role, PasswordHash]
+) -> Iterator[Encoded]:
+    yield SERIAL_NAME, serial, b""
+    yield CLUSTER_NAME, masking.lineage, masking.key
+    if hsm.membership is not None:
+        yield encode(hsm.membership)
+    for user in hsm.users:
+        if user.role in passwords:
+            yield encode(replace(user, password=passwords[user.role]))

@@ -1,0 +1,60 @@
+"""Keep the counts of a cluster whose home is deleted, so that the report still covers it.
+
+The counts of the latest such clusters have a folder each. Those of all earlier ones are added up in one folder.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+from contextlib import closing
+from pathlib import Path
+
+from bridge.store.disk.layout import CLUSTERS, SERVICE
+from bridge.store.disk.private_files import make_folder
+from bridge.store.home.use_counts import Uses, clear_uses, read_uses
+
+KEPT_APART = 16
+"""The number of clusters whose counts ``report --cluster-id`` still finds."""
+
+_RETIRED = Path(SERVICE, "retired")
+_EARLIER = "earlier"
+
+
+def retire_uses(cluster_home: Path) -> None:
+    """Move the counts out of a named cluster's home, which is about to be deleted; raises OSError."""
+    home = cluster_home.parents[1]
+    _move_uses(cluster_home, home / _RETIRED / cluster_home.name)
+
+    oldest_first = sorted(retired_clusters(home).values(), key=lambda folder: folder.stat().st_mtime_ns)
+    for folder in oldest_first[:-KEPT_APART]:
+        _move_uses(folder, home / _RETIRED / _EARLIER)
+        shutil.rmtree(folder)
+
+
+def retired_clusters(home: Path) -> dict[str, Path]:
+    """Return the folders of the counts that are kept apart, by the identifier of their cluster."""
+    return {folder.name: folder for folder in (home / _RETIRED).glob("*/") if folder.name != _EARLIER}
+
+
+def retired_folders(home: Path) -> list[Path]:
+    """Return the folders with retired counts: those of a home's clusters, or for a cluster's home its own."""
+    folders = list((home / _RETIRED).glob("*/"))
+    if home.parent.name == CLUSTERS:
+        folders.append(home.parents[1] / _RETIRED / home.name)
+    return folders
+
+
+def _move_uses(source: Path, target: Path) -> None:
+    counts = read_uses(source)
+    if not counts:
+        return
+
+    make_folder(target)
+    os.utime(target)
+    with closing(Uses(target)) as uses:
+        for use, count in counts.items():
+            uses.counter(*use)[0] += count
+
+    # If the process is killed before the source is deleted, the next attempt must not count them again.
+    clear_uses(source)

@@ -1,0 +1,125 @@
+"""Remember the records of an HSM, and write them back later, in time proportional to what has changed.
+
+Going back is a transaction like any other: the generation grows, the ledger follows, and the audit log and the next
+free handle stay as they are.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from bridge.engine.model.users import Role
+from bridge.engine.state.checkpoints import CheckpointStack
+from bridge.engine.state.membership import Membership
+from bridge.engine.state.storage import Record
+from bridge.store.database.records import NEVER_HERE, Row
+from bridge.store.database.storage import SqlTransaction
+from bridge.store.disk.sqlite import close_on_error
+from bridge.store.formats.records import CHECKPOINTS_NAME, MEMBERSHIP_NAME
+from bridge.store.home.opening import open_storage
+
+_NOT_REWOUND = frozenset({CHECKPOINTS_NAME, MEMBERSHIP_NAME})
+"""Records with numbers that must only grow."""
+
+
+class Snapshot(NamedTuple):
+    """An HSM at a generation. ``rows`` has its records, still sealed, and the tombstones of deleted ones, by name."""
+
+    generation: int
+    rows: Mapping[bytes, Row]
+    membership: Membership
+
+
+class Snapshots:
+    """Takes the snapshots of the HSM in a folder. Its writes do not wait for the disk. Not thread-safe.
+
+    Attributes:
+        membership: as of the last call.
+        stack: the stored checkpoints, as of the last call.
+        users: their roles and names, as of the last call.
+    """
+
+    def __init__(self, folder: Path, master_key: bytes) -> None:
+        """Open the HSM; this and all methods raise as :func:`bridge.store.open_home`."""
+        self._storage = open_storage(folder, master_key, durable=False)
+        self._generation = 0
+        self.membership = Membership()
+        self.stack = CheckpointStack()
+        self.users: set[tuple[Role, str]] = set()
+        # The rows that the HSM had, or had again, at a generation. Snapshots share them.
+        self._rows: Mapping[bytes, Row] = {}
+        self._rows_generation = 0
+        with close_on_error(self._storage):
+            self._catch_up()
+
+    def refresh(self) -> None:
+        """Read the changes of other processes."""
+        if not self._storage.is_current(self._generation):
+            self._catch_up()
+
+    def take(self) -> Snapshot:
+        """Return the HSM as it is now."""
+        self.refresh()
+        if self._rows_generation != self._generation and (changed := self._rows_since(self._rows_generation)):
+            self._rows = {name: row for name, row in {**self._rows, **changed}.items() if row[2] != NEVER_HERE}
+        self._rows_generation = self._generation
+        return Snapshot(self._generation, self._rows, self.membership)
+
+    def rewind(self, snapshot: Snapshot) -> None:
+        """Give the HSM the keys, certificates, users, quorum tokens and settings of a snapshot."""
+        self.refresh()
+        last_equal = self._rows_generation if self._rows is snapshot.rows else snapshot.generation
+        if last_equal == self._generation:
+            return
+
+        with self._storage.transaction() as transaction:
+            self.refresh()
+            for name, row in self._rows_since(last_equal).items():
+                self._write_back(transaction, name, snapshot.rows.get(name), row)
+        self._rows = snapshot.rows
+        self._rows_generation = transaction.generation if transaction.versions else self._generation
+        self.refresh()
+
+    def _write_back(self, transaction: SqlTransaction, name: bytes, old: Row | None, new: Row) -> None:
+        if old is None:
+            if new[2] != NEVER_HERE:
+                transaction.delete_named(name, NEVER_HERE)
+        elif old[3] is None:
+            if new[2:] != old[2:]:
+                transaction.delete_named(name)
+        else:
+            record = self._storage.unseal(old)
+            if new[3] is None or self._storage.unseal(new) != record:
+                transaction.put_encoded(*record)
+
+    def put(self, record: Record) -> None:
+        """Write a stack of checkpoints, or a membership."""
+        with self._storage.transaction() as transaction:
+            self.refresh()
+            transaction.put(record)
+        if self._rows_generation == self._generation:
+            self._rows_generation = transaction.generation
+        self._catch_up()
+
+    def change_membership(self, membership: Membership, last: int) -> None:
+        """Write a membership with the next revision, which makes programs reload the cluster."""
+        self.put(replace(membership, revision=self.membership.revision + 1, last=last))
+
+    def close(self) -> None:
+        """Close the HSM's files."""
+        self._storage.close()
+
+    def _rows_since(self, generation: int) -> dict[bytes, Row]:
+        return {row[0]: row for row in self._storage.rows_since(generation) if row[0] not in _NOT_REWOUND}
+
+    def _catch_up(self) -> None:
+        changes = self._storage.changes_since(self._generation)
+        self._generation = changes.generation
+        self.membership = changes.membership or self.membership
+        self.stack = changes.checkpoints or self.stack
+
+        unchanged = set() if changes.complete else self.users - changes.users.keys()
+        self.users = unchanged | {name for name, user in changes.users.items() if user is not None}

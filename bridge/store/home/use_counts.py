@@ -1,0 +1,225 @@
+"""Count the operations and additions that programs use, for the report.
+
+The counts are in memory-mapped files, which costs no system call and survives a killed process. Each process has its
+own file, which a later one reuses. A file is a row of slots: a count of 8 bytes, then name, detail and place in UTF-8,
+separated by tabs and padded with zeros. The last slot has no count, and ends with the number of times that the file
+was cleared.
+"""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import itertools
+import mmap
+import os
+import sys
+import threading
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from bridge.engine.fork_safety import Locking, renew_locks_in_forks
+from bridge.engine.strict_mode import NO_TALLY, Tally
+from bridge.store.disk.free_space import has_spare_room
+from bridge.store.disk.private_files import open_shared
+from bridge.store.home.accepted_rows import is_accepted
+from bridge.typing_override import override
+
+FOLDER = "uses"
+
+_SLOT = 256
+_COUNT = 8
+_SIZE = 256 * 1024  # files from before version 0.4.0 have half of it, and grow when they are used
+_CLEARED_AT = _SIZE - _COUNT
+
+_FREE_AFTER_CLEARING = 896
+"""With fewer free slots, a process whose counts were cleared starts with empty slots again."""
+
+_FREE_FOR_PLACES = 512
+_FREE_FOR_DETAILS = 256
+"""With fewer free slots, uses are counted without details or places, so that there is room for every name."""
+
+
+class Use(NamedTuple):
+    """An operation with its kind of key, or the arguments of :func:`use_addition`."""
+
+    name: str
+    detail: str = ""
+    place: str = ""
+
+
+class Uses(Tally, Locking):
+    """The counters of this process in a home; in a read-only home, or on a nearly full disk, they are not saved."""
+
+    def __init__(self, home: Path) -> None:
+        self._home = home
+        self._round = 0
+        renew_locks_in_forks(self)
+
+    @override
+    def renew_locks(self) -> None:
+        # A fork takes a file of its own.
+        self._lock = threading.Lock()
+        self._drop_file()
+
+    def _drop_file(self) -> None:
+        self._memory: mmap.mmap | None = None
+        self._counters: dict[bytes, memoryview] = {}
+        self._free: list[int] = []
+        self._times_cleared = NO_TALLY.counter("")
+        self._times_seen = 0
+
+    @override
+    def accepts(self, name: str) -> bool:
+        return is_accepted(self._home, name)
+
+    @override
+    def round(self) -> int:
+        with self._lock:
+            if self._times_cleared[0] != self._times_seen:
+                self._begin_round()
+            return self._round
+
+    def _begin_round(self) -> None:
+        self._round += 1
+        self._times_seen = self._times_cleared[0]
+        if len(self._free) < _FREE_AFTER_CLEARING:
+            # A slot cannot get another name while anybody holds its counter. The file stays locked just as long.
+            self._drop_file()
+            self._open()
+
+    @override
+    def counter(self, name: str, detail: str = "", place: str = "") -> memoryview:
+        with self._lock:
+            if self._times_cleared[0] != self._times_seen:
+                self._begin_round()
+            memory = self._memory or self._open()
+            for parts, room in ((name, detail, place), _FREE_FOR_PLACES), ((name, detail), _FREE_FOR_DETAILS):
+                key = _slot_key(*parts)
+                if key in self._counters or len(self._free) > room:
+                    break
+            else:
+                key = _slot_key(name)
+            if key not in self._counters:
+                if not self._free:  # closed, or a damaged file
+                    return super().counter(name)
+                at = self._free.pop()
+                memory[at : at + _SLOT] = bytes(_COUNT) + key
+                self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
+            return self._counters[key]
+
+    def _open(self) -> mmap.mmap:
+        try:
+            memory = _map_free_file(self._home / FOLDER)
+        except OSError:
+            memory = mmap.mmap(-1, _SIZE)
+        used = _used_slots(memory)
+        for at in reversed(used):
+            self._counters[memory[at + _COUNT : at + _SLOT]] = memoryview(memory)[at : at + _COUNT].cast("Q")
+        self._free = sorted(set(range(0, _SIZE - _SLOT, _SLOT)).difference(used), reverse=True)
+        self._memory = memory
+        self._times_cleared = memoryview(memory)[_CLEARED_AT:].cast("Q")
+        self._times_seen = self._times_cleared[0]
+        return memory
+
+    def close(self) -> None:
+        """Stop counting. Other threads may still hold counters: the file is free when the last one is gone."""
+        with self._lock:
+            self._drop_file()
+            self._memory = mmap.mmap(-1, _SLOT)
+
+
+def _count(slot: bytes) -> int:
+    return int.from_bytes(slot[:_COUNT], sys.byteorder)
+
+
+def _used_slots(content: bytes | mmap.mmap) -> list[int]:
+    """Return the offsets of the slots with a count, unless it is so high that the file must be damaged."""
+    counts = memoryview(content)[: len(content) - len(content) % _COUNT].cast("Q")[:: _SLOT // _COUNT]
+    return [number * _SLOT for number, count in enumerate(counts.tolist()) if 0 < count < 2**56]
+
+
+def _slot_key(name: str, detail: str = "", place: str = "") -> bytes:
+    text = "\t".join(" ".join(part.split()) for part in (name, detail[:64], place[-180:]))
+    return text.encode(errors="replace")[: _SLOT - _COUNT].ljust(_SLOT - _COUNT, b"\0")
+
+
+def _map_free_file(folder: Path) -> mmap.mmap:
+    """Map the first file that no process has locked; the lock lasts as long as the mapping."""
+    folder.mkdir(mode=0o700, exist_ok=True)
+    for number in itertools.count():
+        with open(open_shared(folder / str(number), os.O_CREAT), "r+b") as file, suppress(BlockingIOError):
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            _grow(folder, file.fileno())
+            return mmap.mmap(file.fileno(), _SIZE)
+    raise AssertionError("the numbers have no end")
+
+
+def _grow(folder: Path, descriptor: int) -> None:
+    """Give a file its full size, or raise OSError and leave it as it was."""
+    size = os.fstat(descriptor).st_size
+    missing = _SIZE - size
+    if missing <= 0:
+        return
+
+    try:
+        # No holes: on a full disk, writing into one through the mapping would kill the process.
+        if not has_spare_room(folder, missing) or os.pwrite(descriptor, bytes(missing), size) < missing:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+    except OSError:
+        os.ftruncate(descriptor, size)
+        raise
+
+
+def read_uses(home: Path) -> Counter[Use]:
+    """Return the counts of all processes in a home; raises OSError."""
+    found = Counter[Use]()
+    for path in _files(home):
+        with path.open("rb") as file:
+            content = file.read(_SIZE)
+        for _, use, count in _slots(content):
+            found[use] += count
+    return found
+
+
+def take_uses(home: Path) -> Counter[Use]:
+    """Return the counts and set them to zero, in place, because processes keep counting there; raises OSError.
+
+    Each of these processes begins a new :meth:`Tally.round`.
+    """
+    found = Counter[Use]()
+    for path in _files(home):
+        with open(open_shared(path), "r+b", buffering=0) as file:
+            content = file.read(_SIZE)
+            for at, use, count in _slots(content):
+                os.pwrite(file.fileno(), bytes(_COUNT), at)
+                found[use] += count
+
+            if len(content) == _SIZE:
+                times_cleared = (_count(content[_CLEARED_AT:]) + 1) % 2**64
+                os.pwrite(file.fileno(), times_cleared.to_bytes(_COUNT, sys.byteorder), _CLEARED_AT)
+    return found
+
+
+def has_room_for_uses(home: Path) -> bool:
+    """Return whether a home's disk has room for the counters of another process. Raises OSError."""
+    return has_spare_room(home, _SIZE)
+
+
+def clear_uses(home: Path) -> None:
+    """Set all counts to zero, as :func:`take_uses` does."""
+    take_uses(home)
+
+
+def _files(home: Path) -> Iterator[Path]:
+    return (home / FOLDER).glob("[0-9]*")
+
+
+def _slots(content: bytes) -> Iterator[tuple[int, Use, int]]:
+    """Yield the position, the use and the count of each slot that has counted something."""
+    for at in _used_slots(content):
+        parts = content[at + _COUNT : at + _SLOT].rstrip(b"\0").decode(errors="ignore").split("\t")
+        yield at, Use(*parts[:3]), _count(content[at : at + _COUNT])
