@@ -30,7 +30,7 @@ MAX_KEY_SHARES = 7  # users that a key is shared with; only strict mode refuses 
 MAX_LABEL_LENGTH = 127  # characters ("cloudhsm_cli-key-attributes")
 MAX_ATTRIBUTE_NUMBER = 2**63 - 1  # fits CK_ULONG, SQLite and Java's long
 
-# Key sizes. curves.py lists the curves, post_quantum_parameter_sets.py the sets of ML-DSA and ML-KEM.
+# Key sizes. keys/curves.py lists the curves, keys/parameter_sets.py the sets of ML-DSA and ML-KEM.
 AES_KEY_BITS = (128, 192, 256)
 DES3_KEY_BYTES = 24
 MAX_GENERIC_SECRET_BYTES = 800  # to generate, derive or use one; longer ones can be imported ("ki-all")

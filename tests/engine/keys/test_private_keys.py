@@ -159,4 +159,4 @@ def test_only_one_module_parses_foreign_private_keys():
         if re.search("load_(der|pem)_private_key", source.read_text(encoding="utf-8"))
     }
     # The last two read what the engine has just made or written itself.
-    assert readers == {"engine/private_key_parsing.py", "engine/key_material.py", "engine/mechanisms/rsa.py"}
+    assert readers == {"engine/keys/private_keys.py", "engine/keys/material.py", "engine/mechanisms/rsa.py"}
