@@ -17,10 +17,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.errors import AwsError
-from bridge.aws.resource_database import Place
-from bridge.aws.service_interface import Call, Caller, Outcome, Session, unique_identifier
-from bridge.aws.wire_formats import QUERY_CODES
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Place
+from bridge.aws.core.service import Call, Caller, Outcome, Session, unique_identifier
+from bridge.aws.http.wire_formats import QUERY_CODES
 from bridge.server.log_rotation import SharedFile
 
 _log = logging.getLogger(__name__)

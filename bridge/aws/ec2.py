@@ -9,13 +9,13 @@ from ipaddress import IPv4Network
 from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
+from bridge.aws.cloudhsm.subnets import SUBNET, VPC, ZONES, Subnets, no_subnet, zone_id
 from bridge.aws.cloudhsm.waiting import check_cluster, check_hsms_gone
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import regions
+from bridge.aws.core.records import Record, Records, public_fields, tag_dict, tag_list
+from bridge.aws.core.service import Call, Resource, Service
 from bridge.aws.kms.key_records import CONNECTED, STORE
-from bridge.aws.resource_database import Record, Records, public_fields, tag_dict, tag_list
-from bridge.aws.service_interface import Call, Resource, Service
-from bridge.aws.service_models import regions
-from bridge.aws.subnets import SUBNET, VPC, ZONES, Subnets, no_subnet, zone_id
 
 _FILTER_ALIASES = {"cidr": "cidrblock"}  # filters whose name differs from their member's
 

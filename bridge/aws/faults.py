@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from bridge.aws.errors import AwsError
-from bridge.aws.resource_database import GLOBAL, Record, Records
-from bridge.aws.service_models import description, service_model
-from bridge.aws.service_names import SERVICES
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import description, service_model
+from bridge.aws.core.names import SERVICES
+from bridge.aws.core.records import GLOBAL, Record, Records
 from bridge.spellings import member_of
 
 FAULT = "fault"  # the kind of record

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from bridge.aws import cloudwatch_logs, faults, subnets
+from bridge.aws import faults
+from bridge.aws.cloudhsm import subnets
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, HSM
+from bridge.aws.cloudwatch import logs
+from bridge.aws.core.records import Place, Record, Records
 from bridge.aws.kms.key_records import ALIAS, DISCARDED, GRANT, KEY, STORE
-from bridge.aws.resource_database import Place, Record, Records
 
 _WITH_FILES = (CLUSTER, HSM, BACKUP)
 _KINDS = (
@@ -18,7 +20,7 @@ _KINDS = (
     subnets.VPC,
     subnets.SUBNET,
     subnets.DELETED_SUBNET,
-    cloudwatch_logs.LOG_GROUP,
+    logs.LOG_GROUP,
     faults.FAULT,
 )
 

@@ -14,32 +14,32 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.aws import jar_downloads
-from bridge.aws.addition_reporting import Additions
-from bridge.aws.clock import Clock
+from bridge.aws.api import Api, error_response
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Daemons, Homes
 from bridge.aws.cloudtrail import TrailFile
-from bridge.aws.cloudwatch import CloudWatch
-from bridge.aws.cloudwatch_logs import Logs
-from bridge.aws.cloudwatch_metrics import FILE as METRICS
-from bridge.aws.cloudwatch_metrics import Samples
+from bridge.aws.cloudwatch.logs import Logs
+from bridge.aws.cloudwatch.samples import FILE as METRICS
+from bridge.aws.cloudwatch.samples import Samples
+from bridge.aws.cloudwatch.service import CloudWatch
 from bridge.aws.console.routes import Console
-from bridge.aws.credentials_file import PROFILE, Profiles, first_place
+from bridge.aws.core.additions import Additions
+from bridge.aws.core.clock import Clock
+from bridge.aws.core.models import is_region
+from bridge.aws.core.names import endpoint_variables
+from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.core.service import Service
 from bridge.aws.ec2 import Ec2
 from bridge.aws.faults import Faults
-from bridge.aws.host_origin_rate_checks import RequestFilter, is_private
-from bridge.aws.http_app import application
-from bridge.aws.http_server import HttpServer, Launcher
-from bridge.aws.iam import Iam
-from bridge.aws.identities import FIRST_REGION, Identities
+from bridge.aws.http.app import application
+from bridge.aws.http.published_address import is_loopback, published_address
+from bridge.aws.http.server import HttpServer, Launcher
+from bridge.aws.http.server_files import CREDENTIALS, DATABASE, TRAIL, ServerInfo, aws_folder, new_server_info
+from bridge.aws.iam.credentials_file import PROFILE, Profiles, first_place
+from bridge.aws.iam.identities import FIRST_REGION, Identities
+from bridge.aws.iam.service import Iam
+from bridge.aws.iam.sts import Sts
 from bridge.aws.kms import Kms
-from bridge.aws.published_address import is_loopback, published_address
-from bridge.aws.request_handling import Api, error_response
-from bridge.aws.resource_database import GLOBAL, Records
-from bridge.aws.server_files import CREDENTIALS, DATABASE, TRAIL, ServerInfo, aws_folder, new_server_info
-from bridge.aws.service_interface import Service
-from bridge.aws.service_models import is_region
-from bridge.aws.service_names import endpoint_variables
-from bridge.aws.sts import Sts
+from bridge.aws.request_filter import RequestFilter, is_private
 from bridge.engine import HsmError
 from bridge.engine.strict_mode import Strictness
 from bridge.process_privacy import forget_secrets

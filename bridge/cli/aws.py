@@ -13,12 +13,12 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from bridge.aws.addition_reporting import ANY_PRINCIPAL, allows_any_principal
-from bridge.aws.clock import Clock
-from bridge.aws.identities import region_variable, twin_place
-from bridge.aws.published_address import published_address, published_url
-from bridge.aws.server_files import ServerInfo, aws_folder, container_hint, read_server_info
-from bridge.aws.service_names import SERVICES
+from bridge.aws.core.additions import ANY_PRINCIPAL, allows_any_principal
+from bridge.aws.core.clock import Clock
+from bridge.aws.core.names import SERVICES
+from bridge.aws.http.published_address import published_address, published_url
+from bridge.aws.http.server_files import ServerInfo, aws_folder, container_hint, read_server_info
+from bridge.aws.iam.identities import region_variable, twin_place
 from bridge.cli.aws_control import control
 from bridge.cli.aws_identities import aws_records, identities
 from bridge.cli.aws_login_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to

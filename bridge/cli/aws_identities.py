@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from bridge.aws.addition_reporting import Additions, allows_any_principal
-from bridge.aws.errors import AwsError
-from bridge.aws.identities import FIRST_ACCOUNT, PROVIDER, ROLE, Identities
-from bridge.aws.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
-from bridge.aws.resource_database import Records
-from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder, container_hint, read_server_info
+from bridge.aws.core.additions import Additions, allows_any_principal
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Records
+from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder, container_hint, read_server_info
+from bridge.aws.iam.identities import FIRST_ACCOUNT, PROVIDER, ROLE, Identities
+from bridge.aws.iam.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
 from bridge.cli.file_io import read
 from bridge.cli.help import CommandGroup
 from bridge.cli.hsm_selection import home_command
@@ -28,7 +28,7 @@ from bridge.store.home.use_counts import Uses
 from bridge.text import json_value, setting
 
 if TYPE_CHECKING:
-    from bridge.aws.credentials_file import Profiles
+    from bridge.aws.iam.credentials_file import Profiles
 
 _MAX_POLICY_SIZES = {"user": 6144, "role": 10240, "trust": 2048}
 """AWS's limits for one policy. With AWS a user or role can have several; here one policy stands for all."""
@@ -58,7 +58,7 @@ def _account(option: str | None) -> str:
 
 @contextmanager
 def _profiles() -> Iterator[Profiles]:
-    from bridge.aws.credentials_file import Profiles
+    from bridge.aws.iam.credentials_file import Profiles
 
     with aws_records() as records:
         profiles = Profiles(records, aws_folder(default_home()) / CREDENTIALS)

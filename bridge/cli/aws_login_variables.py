@@ -13,11 +13,11 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from bridge.aws.identities import FIRST_REGION
-from bridge.aws.published_address import published_address, published_url
-from bridge.aws.resource_database import GLOBAL, Records
-from bridge.aws.server_files import ServerInfo
-from bridge.aws.service_names import SERVICES, endpoint_variables
+from bridge.aws.core.names import SERVICES, endpoint_variables
+from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.http.published_address import published_address, published_url
+from bridge.aws.http.server_files import ServerInfo
+from bridge.aws.iam.identities import FIRST_REGION
 from bridge.cli.cluster_addresses import aws_records, customer_ca
 from bridge.cli.file_io import base64_text, read
 from bridge.cli.login_file import first_login

@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.service_names import CONFIGURE_AGENT
+from bridge.aws.core.names import CONFIGURE_AGENT
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
@@ -69,7 +69,7 @@ def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
     with suppress(HsmError):
         file = default_home() / SERVICE / "state.db"
         if os.path.exists(file):
-            from bridge.aws.resource_database import Records  # few commands need it
+            from bridge.aws.core.records import Records  # few commands need it
 
             with closing(Records(file)) as records:
                 return {name: found for _, name, found in records.scan(kind)}

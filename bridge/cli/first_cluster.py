@@ -11,13 +11,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.clock import Clock
 from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, abandon_cluster, begin_cluster, finish_cluster
-from bridge.aws.credentials_file import first_place
+from bridge.aws.core.clock import Clock
+from bridge.aws.core.records import Records
+from bridge.aws.http.server_files import DATABASE, aws_folder
+from bridge.aws.iam.credentials_file import first_place
 from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
-from bridge.aws.resource_database import Records
-from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_login_variables import FIRST_CLUSTER
 from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.prompts import encode_password

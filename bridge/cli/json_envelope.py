@@ -17,7 +17,7 @@ from bridge.engine.errors import HsmError
 from bridge.engine.notations import with_cli_names
 from bridge.typing_override import override
 
-_REFUSALS = {"bridge.jvm.jdk": "NoJdk", "bridge.aws.errors": "AwsError"}
+_REFUSALS = {"bridge.jvm.jdk": "NoJdk", "bridge.aws.core.errors": "AwsError"}
 
 
 def message_of(error: Exception) -> str | None:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from contextlib import closing
 from pathlib import Path
 
-from bridge.aws.clock import Clock
 from bridge.aws.cloudhsm import CloudHsm, Homes
-from bridge.aws.credentials_file import first_place
+from bridge.aws.core.clock import Clock
+from bridge.aws.core.records import Records
+from bridge.aws.http.server_files import DATABASE, aws_folder
+from bridge.aws.iam.credentials_file import first_place
 from bridge.aws.kms.twin_keys import add_twin_keys
-from bridge.aws.resource_database import Records
-from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.twin.plan import Plan
 
 

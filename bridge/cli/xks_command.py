@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from bridge.aws.server_files import ServerInfo, read_server_info
+from bridge.aws.http.server_files import ServerInfo, read_server_info
 from bridge.cli.aws import NOT_RUNNING, require_extra
 from bridge.cli.help import CommandGroup, environment
 from bridge.cli.hsm_selection import home_command, hsm_home, hsm_options

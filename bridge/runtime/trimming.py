@@ -55,7 +55,7 @@ _UNUSED_IN_SITE_PACKAGES = (
 
 def trim(runtime: Path) -> None:
     """Leave one program, the shared libraries and the modules in use. ``libraries`` chooses among the libraries."""
-    served = list(runpy.run_path(str(runtime / SITE_PACKAGES / "bridge/aws/service_names.py"))["SERVICES"])
+    served = list(runpy.run_path(str(runtime / SITE_PACKAGES / "bridge/aws/core/names.py"))["SERVICES"])
     _trim_models(runtime / SITE_PACKAGES / "botocore/data", served)
 
     (runtime / PYTHON).resolve().replace(runtime / PYTHON)

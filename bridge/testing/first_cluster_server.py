@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import TextIO
 
 from bridge.aws.cloudhsm.cluster_files import Homes
+from bridge.aws.core.records import Records
 from bridge.aws.first_state import FirstState
-from bridge.aws.resource_database import Records
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE

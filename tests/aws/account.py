@@ -13,14 +13,14 @@ from botocore.awsrequest import AWSPreparedRequest, AWSResponse
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
+from bridge.aws.api import Api
+from bridge.aws.core.records import Records
+from bridge.aws.core.service import Call, Client, Outcome, Service
 from bridge.aws.faults import Faults
-from bridge.aws.iam import Iam
-from bridge.aws.identities import ADMINISTRATOR, FIRST_ACCOUNT, Identities
-from bridge.aws.request_handling import Api
-from bridge.aws.request_signatures import HttpRequest
-from bridge.aws.resource_database import Records
-from bridge.aws.service_interface import Call, Client, Outcome, Service
-from bridge.aws.sts import Sts
+from bridge.aws.http.signatures import HttpRequest
+from bridge.aws.iam.identities import ADMINISTRATOR, FIRST_ACCOUNT, Identities
+from bridge.aws.iam.service import Iam
+from bridge.aws.iam.sts import Sts
 
 REGION = "eu-central-1"
 DAY = 24 * 60 * 60

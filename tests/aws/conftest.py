@@ -11,12 +11,12 @@ from cli.command import run
 from engine.samples import software_rsa
 
 from aws.account import Account
-from aws.container import Container
+from aws.console.visitor import Visitor, logged_in
+from aws.container.server import Container
 from aws.customer import Customer
-from aws.kms import encrypt, new_key
-from aws.proxy import Running
+from aws.kms.calls import encrypt, new_key
 from aws.served import Served
-from aws.visitor import Visitor, logged_in
+from aws.xks.proxy import Running
 from bridge.ca.certificates import private_pem
 
 

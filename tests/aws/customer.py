@@ -19,15 +19,15 @@ from cryptography.x509.oid import NameOID
 from aws.account import REGION, Account, Clock
 from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.cloudtrail import TrailFile
-from bridge.aws.cloudwatch import CloudWatch
-from bridge.aws.cloudwatch_logs import Logs
-from bridge.aws.cloudwatch_metrics import Samples
+from bridge.aws.cloudwatch.logs import Logs
+from bridge.aws.cloudwatch.samples import Samples
+from bridge.aws.cloudwatch.service import CloudWatch
+from bridge.aws.core.records import Place, Records
 from bridge.aws.ec2 import Ec2
-from bridge.aws.identities import FIRST_ACCOUNT
+from bridge.aws.http.server_files import DATABASE, aws_folder
+from bridge.aws.iam.identities import FIRST_ACCOUNT
 from bridge.aws.kms import Kms
-from bridge.aws.resource_database import Place, Records
 from bridge.aws.server import Options, create_services
-from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cluster import Cluster
 from bridge.engine import Role, Session
 from bridge.engine.model.profiles import HsmType

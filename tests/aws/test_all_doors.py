@@ -10,9 +10,9 @@ from engine.samples import refused
 from server.daemon import until
 from server.door import make_certificate
 
+from aws.console.visitor import logged_in, text
 from aws.customer import ADMIN_PASSWORD, Authority, session_in
 from aws.place import Place, served_cluster
-from aws.visitor import logged_in, text
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.settings import MtlsEnforcement

@@ -14,14 +14,14 @@ from cli.command import process, run
 from facts import doors
 from facts.fact import Door, facts_of
 
-from aws.container import Container
+from aws.container.remote import TEST_KEY, login_variables, sign
+from aws.container.server import Container
 from aws.customer import services_of_server
-from aws.remote import TEST_KEY, login_variables, sign
 from aws.served import Served
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
-from bridge.aws.resource_database import Records
-from bridge.aws.server_files import DATABASE, aws_folder
+from bridge.aws.core.records import Records
+from bridge.aws.http.server_files import DATABASE, aws_folder
 from bridge.cli.aws_login_variables import FIRST_CLUSTER
 from bridge.cli.first_cluster import make_ready
 from bridge.cli.login_file import read_login

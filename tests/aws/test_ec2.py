@@ -6,7 +6,7 @@ import pytest
 
 from aws.account import REGION, code_of
 from aws.customer import Customer
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
 
 
 @pytest.fixture(scope="module")

@@ -15,7 +15,7 @@ _PROGRAM = """
 import os, signal, sys
 from pathlib import Path
 from bridge.aws.cloudhsm import CloudHsm, Homes
-from bridge.aws.resource_database import Place, Records
+from bridge.aws.core.records import Place, Records
 
 folder, left = Path(sys.argv[1]), int(sys.argv[2])
 

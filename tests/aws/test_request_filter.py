@@ -11,10 +11,10 @@ from starlette.applications import Starlette
 from starlette.responses import Response
 from starlette.testclient import TestClient
 
-from bridge.aws.errors import AwsError
-from bridge.aws.host_origin_rate_checks import BURST, RATE, RequestFilter, is_private
-from bridge.aws.service_models import service_model
-from bridge.aws.wire_formats import Cbor, Json, Query, parse_fields
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import service_model
+from bridge.aws.http.wire_formats import Cbor, Json, Query, parse_fields
+from bridge.aws.request_filter import BURST, RATE, RequestFilter, is_private
 
 
 def test_requests_above_the_rate_limit_are_throttled():
@@ -69,7 +69,7 @@ def test_cross_site_link_gets_an_intermediate_page():
 )
 def test_throttling_error_is_readable_in_every_protocol(protocol, headers, monkeypatch):
     """Otherwise the client would not retry."""
-    monkeypatch.setattr("bridge.aws.host_origin_rate_checks.BURST", 0)
+    monkeypatch.setattr("bridge.aws.request_filter.BURST", 0)
     answer = TestClient(RequestFilter(Starlette()), "http://localhost").post("/", headers=headers)
     content = {"status_code": answer.status_code, "headers": answer.headers, "body": answer.content, "context": {}}
     assert create_parser(protocol).parse(content, None)["Error"]["Code"] in ("Throttling", "ThrottlingException")

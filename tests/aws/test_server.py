@@ -24,17 +24,18 @@ from httpx2 import Client
 from server.daemon import until
 
 from aws.customer import services_of_server
-from aws.kms import policy
+from aws.kms.calls import policy
 from aws.served import Served
-from bridge.aws import server, service_interface
+from bridge.aws import server
 from bridge.aws.console.sessions import Sessions
-from bridge.aws.credentials_file import Profiles
-from bridge.aws.errors import AwsError
-from bridge.aws.http_app import MAX_BODY_BYTES
-from bridge.aws.identities import ADMINISTRATOR, Identities
-from bridge.aws.resource_database import Records
-from bridge.aws.server_files import aws_folder
-from bridge.aws.service_names import SERVICES
+from bridge.aws.core import service as service_interface
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.names import SERVICES
+from bridge.aws.core.records import Records
+from bridge.aws.http.app import MAX_BODY_BYTES
+from bridge.aws.http.server_files import aws_folder
+from bridge.aws.iam.credentials_file import Profiles
+from bridge.aws.iam.identities import ADMINISTRATOR, Identities
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 

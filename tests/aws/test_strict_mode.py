@@ -8,16 +8,16 @@ import pytest
 
 from aws.account import REGION
 from aws.customer import NEW, Customer
-from aws.key_store import KeyStore
-from aws.kms import NOTHING, new_key, refused
+from aws.kms.calls import NOTHING, new_key, refused
+from aws.kms.key_store import KeyStore
 from aws.strict import recording, refused_if
-from bridge.aws.addition_reporting import Additions
 from bridge.aws.cloudhsm import REALISTIC
-from bridge.aws.identities import FIRST_ACCOUNT, Identities
+from bridge.aws.core.additions import Additions
+from bridge.aws.core.models import service_model
+from bridge.aws.core.records import Place
+from bridge.aws.core.service import Call, Caller
+from bridge.aws.iam.identities import FIRST_ACCOUNT, Identities
 from bridge.aws.kms import quotas
-from bridge.aws.resource_database import Place
-from bridge.aws.service_interface import Call, Caller
-from bridge.aws.service_models import service_model
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import report_of
 from bridge.store.home.use_counts import Use, Uses, clear_uses, read_uses

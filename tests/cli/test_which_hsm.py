@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from conftest import PASSWORDS
 
-from bridge.aws.resource_database import Place, Records
+from bridge.aws.core.records import Place, Records
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import Role
 from bridge.server.home_lock import AlreadyServed

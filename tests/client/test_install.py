@@ -7,7 +7,7 @@ import socket
 from pathlib import Path
 
 import pytest
-from aws.container import Container
+from aws.container.server import Container
 from aws.served import Served
 from cli.command import process, run
 

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from aws.container import Container
+from aws.container.server import Container
 from cli.command import ADMIN, ALICE, run
 from short_lived import QUICK_START
 

@@ -30,7 +30,7 @@ ELSEWHERE = {
     "examples/pkcs11/README.md": "tests/examples/test_pkcs11.py runs the programs, tests/pkcs11/test_tools.py SSH",
     "examples/spring-boot/README.md": "tests/examples/test_projects.py builds it",
     "examples/systemd/README.md": "needs root and systemd",
-    "examples/terraform/README.md": "tests/aws/test_terraform.py runs it",
+    "examples/terraform/README.md": "tests/aws/clients/test_terraform.py runs it",
     "examples/tls-server/README.md": "tests/examples/test_servers.py builds and runs it",
     "examples/tomcat/README.md": "tests/examples/test_servers.py runs it",
 }

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from aws.container import Container
+from aws.container.server import Container
 from cli.command import run
 from mounting import mount_namespace
 from needs import needs

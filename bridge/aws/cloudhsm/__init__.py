@@ -2,7 +2,7 @@
 
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.daemons import Daemons
-from bridge.aws.cloudhsm.limits_and_delays import AT_ONCE, REALISTIC, Delays
+from bridge.aws.cloudhsm.delays import AT_ONCE, REALISTIC, Delays
 from bridge.aws.cloudhsm.service import CloudHsm
 
 __all__ = ["AT_ONCE", "REALISTIC", "CloudHsm", "Daemons", "Delays", "Homes"]

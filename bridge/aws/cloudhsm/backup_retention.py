@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from bridge.aws.cloudhsm.limits_and_delays import DAY
+from bridge.aws.cloudhsm.delays import DAY
 from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, Resources, invalid
-from bridge.aws.resource_database import Place, Record
+from bridge.aws.core.records import Place, Record
 
 RETENTION_DAYS = range(7, 380)
 DEFAULT_RETENTION = {"Type": "DAYS", "Value": "90"}

@@ -11,12 +11,12 @@ from bridge.aws.cloudhsm.backup_retention import (
 from bridge.aws.cloudhsm.describe_filters import filter_backups
 from bridge.aws.cloudhsm.resource_records import BACKUP, invalid, missing, require_ready
 from bridge.aws.cloudhsm.tags import new_tags
-from bridge.aws.errors import AwsError
-from bridge.aws.pagination import cloudhsm_page
-from bridge.aws.policies import BACKUP_POLICY, POLICY_FORMAT, read_policy
-from bridge.aws.resource_database import Place, Record, public_fields
-from bridge.aws.service_interface import Call
-from bridge.aws.service_models import is_region
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import is_region
+from bridge.aws.core.pagination import cloudhsm_page
+from bridge.aws.core.records import Place, Record, public_fields
+from bridge.aws.core.service import Call
+from bridge.aws.iam.policies import BACKUP_POLICY, POLICY_FORMAT, read_policy
 from bridge.cluster.identifiers import new_identifier
 
 _PAGE_SIZE = 50

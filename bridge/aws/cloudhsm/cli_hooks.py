@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
-from bridge.aws.clock import Clock
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.clusters import not_activated
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.cloudhsm.service import CloudHsm
-from bridge.aws.errors import AwsError
-from bridge.aws.resource_database import Place, Record, Records
+from bridge.aws.core.clock import Clock
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Place, Record, Records
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.state.membership import Membership
 from bridge.store import Passphrase

@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.resource_database import Place
+from bridge.aws.core.records import Place
 from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.cluster.interprocess_lock import InterProcessLock

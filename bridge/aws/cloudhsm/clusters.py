@@ -8,15 +8,14 @@ from datetime import UTC, datetime
 from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
-from bridge.aws.authorization import is_permitted
 from bridge.aws.cloudhsm.backup_retention import (
     DEFAULT_RETENTION,
     BackupRetention,
     validate_retention,
 )
 from bridge.aws.cloudhsm.certificates import require_signed
+from bridge.aws.cloudhsm.delays import REALISTIC, ROLLBACK_SECONDS
 from bridge.aws.cloudhsm.describe_filters import filter_clusters
-from bridge.aws.cloudhsm.limits_and_delays import REALISTIC, ROLLBACK_SECONDS
 from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     CLUSTER,
@@ -29,15 +28,16 @@ from bridge.aws.cloudhsm.resource_records import (
     named_backup,
     require_ready,
 )
+from bridge.aws.cloudhsm.subnets import block_of
 from bridge.aws.cloudhsm.tags import new_tags
 from bridge.aws.cloudhsm.waiting import Waiting, check_active, check_cluster, check_hsms_gone
-from bridge.aws.errors import AwsError
-from bridge.aws.pagination import cloudhsm_page
-from bridge.aws.published_address import published_host
-from bridge.aws.resource_database import Place, Record, public_fields
-from bridge.aws.service_interface import HEADERS, Call, Resource
-from bridge.aws.service_names import CONFIGURE_AGENT
-from bridge.aws.subnets import block_of
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.names import CONFIGURE_AGENT
+from bridge.aws.core.pagination import cloudhsm_page
+from bridge.aws.core.records import Place, Record, public_fields
+from bridge.aws.core.service import HEADERS, Call, Resource
+from bridge.aws.http.published_address import published_host
+from bridge.aws.iam.authorization import is_permitted
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType

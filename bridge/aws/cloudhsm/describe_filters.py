@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import invalid
-from bridge.aws.resource_database import Record
+from bridge.aws.core.records import Record
 
 _Filter = Callable[[Record], Any]
 

@@ -13,10 +13,10 @@ from botocore import xform_name
 
 from bridge.aws.cloudhsm.backup_retention import DEFAULT_RETENTION
 from bridge.aws.cloudhsm.certificates import sign_with_new_ca
-from bridge.aws.cloudhsm.limits_and_delays import AT_ONCE
+from bridge.aws.cloudhsm.delays import AT_ONCE
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.cloudhsm.service import CloudHsm
-from bridge.aws.service_interface import Call, Caller
+from bridge.aws.core.service import Call, Caller
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import Role, SessionRules
 from bridge.engine.model.users import FIRST_ADMIN

@@ -11,15 +11,15 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.authorization import is_permitted
-from bridge.aws.cloudhsm import limits_and_delays as quotas
+from bridge.aws.cloudhsm import delays as quotas
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.daemons import Daemons
-from bridge.aws.errors import AwsError
-from bridge.aws.policies import upgrade_policy
-from bridge.aws.resource_database import Place, Record, Records, tag_dict
-from bridge.aws.service_interface import Call, Resource
-from bridge.aws.subnets import Subnets
+from bridge.aws.cloudhsm.subnets import Subnets
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Place, Record, Records, tag_dict
+from bridge.aws.core.service import Call, Resource
+from bridge.aws.iam.authorization import is_permitted
+from bridge.aws.iam.policies import upgrade_policy
 from bridge.engine import HsmError
 from bridge.engine.state.membership import Membership
 from bridge.server.listeners import Address

@@ -9,9 +9,9 @@ from bridge.aws.cloudhsm.clusters import Clusters
 from bridge.aws.cloudhsm.resource_records import CLUSTER, named_backup, tags
 from bridge.aws.cloudhsm.state_transitions import StateTransitions
 from bridge.aws.cloudhsm.tags import Tags
-from bridge.aws.errors import AwsError
-from bridge.aws.resource_database import Place
-from bridge.aws.service_interface import Call, Resource, Service
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Place
+from bridge.aws.core.service import Call, Resource, Service
 from bridge.engine import HsmError, ReturnCode
 
 _RETRYABLE_FAILURES = (ReturnCode.DEVICE_ERROR, ReturnCode.DEVICE_MEMORY, ReturnCode.FUNCTION_FAILED)

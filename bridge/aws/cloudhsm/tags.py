@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bridge.aws.cloudhsm.limits_and_delays import MAX_TAGS
+from bridge.aws.cloudhsm.delays import MAX_TAGS
 from bridge.aws.cloudhsm.resource_records import Resources, tags
-from bridge.aws.errors import AwsError
-from bridge.aws.pagination import cloudhsm_page
-from bridge.aws.resource_database import Record, tag_dict, tag_list
-from bridge.aws.service_interface import Call
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import cloudhsm_page
+from bridge.aws.core.records import Record, tag_dict, tag_list
+from bridge.aws.core.service import Call
 
 _PAGE_SIZE = 100
 

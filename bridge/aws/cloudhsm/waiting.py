@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bridge.aws.cloudhsm.limits_and_delays import DAY, REALISTIC
+from bridge.aws.cloudhsm.delays import DAY, REALISTIC
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM, Resources, is_changing
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
 from bridge.store.home.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
 
 

@@ -6,9 +6,9 @@ import time
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from bridge.aws.cloudwatch_logs import PREFIX
+from bridge.aws.cloudwatch.logs import PREFIX
 from bridge.aws.console.page import HOUR, SPANS, Page, Visit
-from bridge.aws.pagination import parse_token
+from bridge.aws.core.pagination import parse_token
 
 _PAGE_SIZE = 100
 _SEARCH_SECONDS = 2.0  # per page; the next page continues the search

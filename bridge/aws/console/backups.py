@@ -8,7 +8,7 @@ from typing import Any
 
 from bridge.aws.cloudhsm.backup_retention import expiry_time
 from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
 
 
 def _list(visit: Visit) -> Mapping[str, Any]:

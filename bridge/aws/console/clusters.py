@@ -12,7 +12,7 @@ from bridge.aws.cloudhsm.clusters import CREATABLE
 from bridge.aws.cloudhsm.resource_records import is_changing
 from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
 from bridge.aws.console.responses import download
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
 from bridge.engine.model.profiles import HsmType
 
 _FILES: Mapping[str, tuple[str, str]] = {

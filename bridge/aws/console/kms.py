@@ -9,9 +9,9 @@ from typing import Any
 
 from bridge.aws.console.page import Done, Form, Page, Visit, kms_form
 from bridge.aws.console.responses import for_display
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import parse_token
 from bridge.aws.kms.key_specs import AGREE, ENCAPSULATE, ENCRYPT, MAC, SIGN, SPECS, SYMMETRIC
-from bridge.aws.pagination import parse_token
 
 _PAGE_SIZE = 50
 _USES = {

@@ -8,8 +8,8 @@ from datetime import UTC, datetime
 from itertools import count
 from typing import Any
 
-from bridge.aws.cloudwatch import NAMESPACE, OWN_NAMESPACE
-from bridge.aws.cloudwatch_metrics import MINUTE, REQUESTS
+from bridge.aws.cloudwatch.samples import MINUTE, REQUESTS
+from bridge.aws.cloudwatch.service import NAMESPACE, OWN_NAMESPACE
 from bridge.aws.console.page import SPANS, Page, Visit
 
 _MAX_POINTS = 360

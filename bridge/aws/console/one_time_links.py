@@ -6,9 +6,9 @@ import secrets
 import time
 from hashlib import sha256
 
-from bridge.aws.credentials_file import FIRST_USER
-from bridge.aws.identities import Identities
-from bridge.aws.resource_database import GLOBAL, Records
+from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.iam.credentials_file import FIRST_USER
+from bridge.aws.iam.identities import Identities
 
 PATH = "/console"
 _KIND = "console-link"

@@ -10,17 +10,17 @@ from typing import Any, NamedTuple
 
 from starlette.responses import Response
 
-from bridge.aws.authorization import authorize
+from bridge.aws.api import Api
 from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.cloudhsm.clusters import PORTS
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.console.responses import Fields
 from bridge.aws.console.sessions import Login, Session
-from bridge.aws.errors import AwsError
-from bridge.aws.request_handling import Api
-from bridge.aws.resource_database import Place
-from bridge.aws.service_interface import HEADERS, Call, Caller, Client
-from bridge.aws.service_models import InvalidInput
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import InvalidInput
+from bridge.aws.core.records import Place
+from bridge.aws.core.service import HEADERS, Call, Caller, Client
+from bridge.aws.iam.authorization import authorize
 from bridge.engine import SessionRules
 from bridge.engine.operations.doors import Door
 from bridge.engine.strict_mode import Strictness

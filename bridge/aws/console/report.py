@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.aws.console.page import Page, Visit
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.report import SECTIONS, collect, folders_of, report_of
 from bridge.production.report_formats import VERDICTS

@@ -20,9 +20,9 @@ from bridge import __version__
 from bridge.aws.cloudhsm.backup_retention import RETENTION_DAYS
 from bridge.aws.console.assets import TEMPLATES
 from bridge.aws.console.one_time_links import PATH
-from bridge.aws.errors import AwsError
-from bridge.aws.http_app import read_body
-from bridge.aws.service_models import InvalidInput
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import InvalidInput
+from bridge.aws.http.app import read_body
 from bridge.engine import HsmError, limits
 from bridge.quoting import printable
 

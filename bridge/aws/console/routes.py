@@ -12,6 +12,7 @@ from starlette.requests import Request
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Mount, Route
 
+from bridge.aws.api import Api
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.console import audit_log, backups, clusters, kms, metrics, report, users
 from bridge.aws.console.assets import send_file
@@ -19,12 +20,11 @@ from bridge.aws.console.one_time_links import PATH, redeem
 from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, for_display, redirect, render, with_form_fields
 from bridge.aws.console.sessions import Sessions
-from bridge.aws.credentials_file import first_place
-from bridge.aws.errors import AwsError
-from bridge.aws.http_app import client_of
-from bridge.aws.request_handling import Api
-from bridge.aws.resource_database import Records
-from bridge.aws.service_models import regions
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import regions
+from bridge.aws.core.records import Records
+from bridge.aws.http.app import client_of
+from bridge.aws.iam.credentials_file import first_place
 from bridge.engine import HsmError
 
 _MOVED_CLOCK_SECONDS = 60.0  # a clock that is further ahead than this was moved

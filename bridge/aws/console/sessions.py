@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import NamedTuple
 
-from bridge.aws.credentials_file import usual_region
+from bridge.aws.iam.credentials_file import usual_region
 from bridge.cluster import Cluster
 from bridge.engine import Role
 from bridge.engine import Session as HsmSession

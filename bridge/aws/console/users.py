@@ -13,8 +13,8 @@ from starlette.responses import Response
 from bridge.aws.console.page import Done, Form, Page, Visit
 from bridge.aws.console.responses import redirect
 from bridge.aws.console.sessions import Login
-from bridge.aws.errors import AwsError
-from bridge.aws.pagination import parse_token
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import parse_token
 from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role, Session
 from bridge.engine.keys.attributes import number
 from bridge.engine.keys.material import size_name

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
-from bridge.aws.authorization import require_permission
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import kms_page, kms_page_bounds
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call, Resource
+from bridge.aws.iam.authorization import require_permission
 from bridge.aws.kms.condition_keys import call_conditions, key_conditions
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
 from bridge.aws.kms.key_policies import parse_key_policy, service_policy
@@ -13,9 +16,6 @@ from bridge.aws.kms.key_state_checks import require_not_deleted
 from bridge.aws.kms.keys import KmsKeys
 from bridge.aws.kms.quotas import MAX_ALIASES_PER_KEY
 from bridge.aws.kms.rotation import new_rotation
-from bridge.aws.pagination import kms_page, kms_page_bounds
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call, Resource
 
 _PAGE_SIZE = 50
 _AWS_PREFIX = "alias/aws/"

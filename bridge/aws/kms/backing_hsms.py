@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any, cast
 
 from bridge.aws.cloudhsm import Homes
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
 from bridge.aws.kms.key_specs import BackingKey, Spec, usage_attributes
 from bridge.aws.kms.quotas import MAX_HSM_KEYS
 from bridge.aws.kms.xks_client import Proxy
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.model.profiles import PROFILES, HsmType, Profile

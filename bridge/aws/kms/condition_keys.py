@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
 from bridge.aws.kms.key_deletion import DEFAULT_DELETION_DAYS
 from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
 
 Conditions = dict[str, str | list[str]]
 

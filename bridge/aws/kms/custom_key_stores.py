@@ -7,9 +7,12 @@ from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.cloudhsm.waiting import check_active
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import kms_page
+from bridge.aws.core.records import Place, Record, public_fields
+from bridge.aws.core.service import EVENT, Call
+from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, unsupported
-from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import CONNECTED, EXTERNAL, KEY, STORE
 from bridge.aws.kms.key_specs import ENCAPSULATE, SPECS, SYMMETRIC
 from bridge.aws.kms.key_store_checks import (
@@ -20,9 +23,6 @@ from bridge.aws.kms.key_store_checks import (
 )
 from bridge.aws.kms.quotas import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_ready
 from bridge.aws.kms.xks_client import ExternalKey, ProxyError
-from bridge.aws.pagination import kms_page
-from bridge.aws.resource_database import Place, Record, public_fields
-from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import HsmError
 from bridge.pem import certificates
 from bridge.store.disk.certificate_files import CUSTOMER_CA

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
-from bridge.aws.errors import AwsError
-from bridge.aws.resource_database import Record
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Record
 
 invalid_input = partial(AwsError, "ValidationException")
 invalid_state = partial(AwsError, "KMSInvalidStateException")

@@ -9,20 +9,20 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from bridge.aws.addition_reporting import PROPAGATION_SECONDS
-from bridge.aws.authorization import account_names, require_permission
-from bridge.aws.errors import AwsError
+from bridge.aws.core.additions import PROPAGATION_SECONDS
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import kms_page
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call, Resource
+from bridge.aws.iam.authorization import account_names, require_permission
+from bridge.aws.iam.policies import is_principal
+from bridge.aws.kms.base import KmsBase, stop_if_dry_run
 from bridge.aws.kms.condition_keys import call_conditions, constraint_conditions, constraints_of, key_conditions
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
-from bridge.aws.kms.key_lookup import KmsBase, stop_if_dry_run
 from bridge.aws.kms.key_records import GRANT, place_of, without
 from bridge.aws.kms.key_specs import AGREE, DATA_KEY_OPERATIONS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_enabled
 from bridge.aws.kms.quotas import MAX_CONSTRAINT_PAIRS, MAX_CONSTRAINT_VALUE, MAX_GRANTS_PER_KEY
-from bridge.aws.pagination import kms_page
-from bridge.aws.policies import is_principal
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call, Resource
 
 _BY_USAGE = {
     ENCRYPT: {"Encrypt", "Decrypt", "ReEncryptFrom", "ReEncryptTo"},

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import json
 
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Place, Record
+from bridge.aws.core.service import EVENT, Call
+from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_input, invalid_state
-from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import (
     ALIAS,
     DAY,
@@ -19,8 +21,6 @@ from bridge.aws.kms.key_records import (
     with_event,
 )
 from bridge.aws.kms.key_state_checks import PENDING_DELETION, check_replica_ready
-from bridge.aws.resource_database import Place, Record
-from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import HsmError
 
 _DELETION_DAYS = range(7, 31)  # the waiting period

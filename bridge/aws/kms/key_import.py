@@ -10,10 +10,12 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Any
 
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
 from bridge.aws.kms.backing_hsms import public_key
+from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_input, invalid_state, not_found, unsupported, wrong_origin
-from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas, without
 from bridge.aws.kms.key_specs import (
     OAEP,
@@ -26,8 +28,6 @@ from bridge.aws.kms.key_specs import (
 )
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_not_deleted
 from bridge.aws.kms.quotas import MAX_IMPORT_DAYS
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.material import Key, encode

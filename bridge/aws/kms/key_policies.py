@@ -7,15 +7,12 @@ from collections.abc import Mapping
 from functools import lru_cache, partial
 from typing import Any
 
-from bridge.aws.authorization import is_permitted
-from bridge.aws.errors import AwsError
-from bridge.aws.kms.condition_keys import call_conditions
-from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
-from bridge.aws.kms.key_lookup import KmsBase
-from bridge.aws.kms.key_sharing import share_statements
-from bridge.aws.kms.quotas import MAX_POLICY_SIZE
-from bridge.aws.pagination import kms_page
-from bridge.aws.policies import (
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import kms_page
+from bridge.aws.core.records import Place, Record
+from bridge.aws.core.service import Call, Resource
+from bridge.aws.iam.authorization import is_permitted
+from bridge.aws.iam.policies import (
     KEY_POLICY,
     POLICY_FORMAT,
     as_list,
@@ -24,8 +21,11 @@ from bridge.aws.policies import (
     read_policy,
     upgrade_policy,
 )
-from bridge.aws.resource_database import Place, Record
-from bridge.aws.service_interface import Call, Resource
+from bridge.aws.kms.base import KmsBase
+from bridge.aws.kms.condition_keys import call_conditions
+from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
+from bridge.aws.kms.key_sharing import share_statements
+from bridge.aws.kms.quotas import MAX_POLICY_SIZE
 
 _DEFAULT, _RAM_POLICY = "default", "AWS_RAM"
 

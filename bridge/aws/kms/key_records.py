@@ -6,9 +6,9 @@ import math
 from collections.abc import Mapping
 from typing import Any
 
+from bridge.aws.core.records import Place, Record
+from bridge.aws.core.service import EVENT
 from bridge.aws.kms.key_specs import SYMMETRIC, BackingKey
-from bridge.aws.resource_database import Place, Record
-from bridge.aws.service_interface import EVENT
 
 DAY = 24 * 60 * 60.0
 KEY, ALIAS, GRANT, STORE = "kms-key", "kms-alias", "kms-grant", "kms-store"  # kinds of records

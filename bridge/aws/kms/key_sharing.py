@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from bridge.aws.identities import ACCOUNT
+from bridge.aws.core.records import Record, Records
+from bridge.aws.iam.identities import ACCOUNT
 from bridge.aws.kms.errors import invalid_input, not_found
 from bridge.aws.kms.key_records import KEY
-from bridge.aws.resource_database import Record, Records
 
 # The actions of RAM's default permission, AWSRAMPermissionKMSKeySymmetricEncryption.
 _ACTIONS = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey", "kms:ListGrants"]

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Record
 from bridge.aws.kms.errors import invalid_input, unsupported
-from bridge.aws.resource_database import Record
 from bridge.engine import Attribute, MechanismType, ObjectClass
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.curves import curve_named

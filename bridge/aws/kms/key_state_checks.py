@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
 from bridge.aws.kms.errors import invalid_state
 from bridge.aws.kms.key_records import IMPORTED
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
 
 PENDING_DELETION = {"PendingDeletion": "pending deletion", "PendingReplicaDeletion": "pending replica deletion"}
 _REFUSED_WHILE_UPDATING = (

@@ -5,8 +5,8 @@ from __future__ import annotations
 from contextlib import closing, suppress
 
 from bridge.aws.cloudhsm import Homes
+from bridge.aws.core.service import Call
 from bridge.aws.kms.backing_hsms import KMSUSER
-from bridge.aws.service_interface import Call
 from bridge.engine import HsmError, Role
 from bridge.engine.model.passwords import password_is_right
 from bridge.engine.model.settings import MtlsEnforcement

@@ -8,7 +8,10 @@ from functools import partial
 
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.cloudhsm.subnets import SUBNET
 from bridge.aws.cloudhsm.waiting import check_active
+from bridge.aws.core.records import Place, Record
+from bridge.aws.core.service import Call
 from bridge.aws.kms.backing_hsms import KMSUSER, BackingHsm
 from bridge.aws.kms.custom_key_stores import KeyStores, inactive_cluster, is_external, require_store_state, store_event
 from bridge.aws.kms.key_records import CONNECTED, STORE
@@ -20,9 +23,6 @@ from bridge.aws.kms.key_store_checks import (
     disconnection,
 )
 from bridge.aws.kms.xks_client import ProxyError
-from bridge.aws.resource_database import Place, Record
-from bridge.aws.service_interface import Call
-from bridge.aws.subnets import SUBNET
 from bridge.engine import HsmError, ReturnCode, Role
 
 _log = logging.getLogger(__name__)

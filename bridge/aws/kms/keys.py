@@ -7,7 +7,12 @@ import uuid
 from datetime import datetime
 from functools import partialmethod
 
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import service_model
+from bridge.aws.core.pagination import kms_marker, kms_page, kms_page_bounds
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import EVENT, Call
+from bridge.aws.iam.policies import POLICY_FORMAT
 from bridge.aws.kms.custom_key_stores import KeyStores
 from bridge.aws.kms.errors import invalid_input, unsupported
 from bridge.aws.kms.key_policies import requested_policy
@@ -23,11 +28,6 @@ from bridge.aws.kms.key_records import (
 from bridge.aws.kms.key_specs import ALGORITHM_FIELDS, parse_key_type, validate_spec
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_material
 from bridge.aws.kms.tags import merge_tags
-from bridge.aws.pagination import kms_marker, kms_page, kms_page_bounds
-from bridge.aws.policies import POLICY_FORMAT
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import EVENT, Call
-from bridge.aws.service_models import service_model
 
 _OWN, _SHARED = "SELF", "OTHER_ACCOUNTS_VIA_RAM"
 

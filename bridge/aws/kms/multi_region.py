@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from bridge.aws.addition_reporting import PROPAGATION_SECONDS
-from bridge.aws.errors import AwsError
+from bridge.aws.core.additions import PROPAGATION_SECONDS
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.models import is_region
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import EVENT, Call
+from bridge.aws.iam.policies import POLICY_FORMAT
+from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_input, invalid_state, unsupported
-from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_policies import requested_policy
 from bridge.aws.kms.key_records import KEY, is_replica, replicas, with_event, without
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_enabled
 from bridge.aws.kms.tags import merge_tags
-from bridge.aws.policies import POLICY_FORMAT
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import EVENT, Call
-from bridge.aws.service_models import is_region
 
 
 class MultiRegion(KmsBase):

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
 from bridge.aws.kms.key_specs import ENCAPSULATE
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
 
 MAX_ALIASES_PER_KEY = 50
 MAX_GRANTS_PER_KEY = 50_000

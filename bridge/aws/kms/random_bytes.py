@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
 from bridge.aws.kms.custom_key_stores import KeyStores, is_external, require_store_state, store_event
 from bridge.aws.kms.errors import invalid_input, unsupported
 from bridge.aws.kms.key_records import CONNECTED
 from bridge.aws.kms.quotas import count_use
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
 
 
 class RandomBytes(KeyStores):

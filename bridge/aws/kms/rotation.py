@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import secrets
 
+from bridge.aws.core.pagination import kms_page
+from bridge.aws.core.records import Record, public_fields
+from bridge.aws.core.service import Call
+from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_state, limit_exceeded, unsupported, wrong_origin
-from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas
 from bridge.aws.kms.key_specs import ENCRYPT, SPECS, SYMMETRIC
 from bridge.aws.kms.key_state_checks import PENDING_DELETION, require_enabled
 from bridge.aws.kms.quotas import MAX_ROTATIONS_ON_DEMAND
-from bridge.aws.pagination import kms_page
-from bridge.aws.resource_database import Record, public_fields
-from bridge.aws.service_interface import Call
 
 _DEFAULT_PERIOD = 365
 

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Place, Record
+from bridge.aws.core.service import Call, Resource, Service
+from bridge.aws.iam.policies import upgrade_policy
 from bridge.aws.kms.aliases import Aliases
 from bridge.aws.kms.condition_keys import Conditions, alias_conditions, call_conditions, key_conditions
-from bridge.aws.kms.encryption_and_data_keys import Encryption
+from bridge.aws.kms.encryption import Encryption
 from bridge.aws.kms.grants import Grants, parse_grant_token
 from bridge.aws.kms.key_deletion import KeyDeletion
 from bridge.aws.kms.key_import import KeyImport
@@ -21,11 +24,8 @@ from bridge.aws.kms.multi_region import MultiRegion
 from bridge.aws.kms.quotas import count_request
 from bridge.aws.kms.random_bytes import RandomBytes
 from bridge.aws.kms.rotation import Rotation
-from bridge.aws.kms.signing_mac_agreement import Signing
+from bridge.aws.kms.signing import Signing
 from bridge.aws.kms.tags import Tags, requested_tags
-from bridge.aws.policies import upgrade_policy
-from bridge.aws.resource_database import Place, Record
-from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError
 
 _WITH_CONTEXT = DATA_KEY_OPERATIONS | {"Encrypt"}

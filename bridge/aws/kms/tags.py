@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from bridge.aws.errors import AwsError
-from bridge.aws.kms.key_lookup import KmsBase
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import kms_page
+from bridge.aws.core.records import Record
+from bridge.aws.core.service import Call
+from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.quotas import MAX_TAGS
-from bridge.aws.pagination import kms_page
-from bridge.aws.resource_database import Record
-from bridge.aws.service_interface import Call
 
 
 class Tags(KmsBase):

@@ -9,17 +9,17 @@ from contextlib import closing
 from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.cloudtrail import TrailFile
-from bridge.aws.identities import Identities, set_first_place
+from bridge.aws.core.records import Place, Record, Records
+from bridge.aws.http.server_files import TRAIL, aws_folder
+from bridge.aws.iam.identities import Identities, set_first_place
+from bridge.aws.iam.policies import POLICY_FORMAT
+from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.key_deletion import DEFAULT_DELETION_DAYS
 from bridge.aws.kms.key_import import store_material
-from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_policies import default_policy, service_policy
 from bridge.aws.kms.key_records import ALIAS, DAY, IMPORTED, KEY, backing_key, origin_arn, place_of
 from bridge.aws.kms.key_specs import ALGORITHM_FIELDS, SPECS, Spec
 from bridge.aws.kms.rotation import new_rotation
-from bridge.aws.policies import POLICY_FORMAT
-from bridge.aws.resource_database import Place, Record, Records
-from bridge.aws.server_files import TRAIL, aws_folder
 from bridge.engine import Attribute
 from bridge.engine.keys.material import Key, describe
 from bridge.engine.mechanisms import mechanism

@@ -18,9 +18,9 @@ from botocore.exceptions import BotoCoreError, ReadTimeoutError, SSLError
 from botocore.httpsession import URLLib3Session
 
 from bridge.aws.cloudhsm import Homes
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.service import Call
 from bridge.aws.kms.errors import invalid_state
-from bridge.aws.service_interface import Call
 from bridge.aws.xks import errors
 from bridge.aws.xks.fields import Fields
 from bridge.aws.xks.operations import SPEC, TAG_BYTES, Sealed, parse_sealed

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bridge.aws.errors import AwsError
+from bridge.aws.core.errors import AwsError
 from bridge.engine import ReturnCode
 
 VALIDATION = "ValidationException"

@@ -13,10 +13,10 @@ from datetime import UTC, datetime
 from typing import Any
 from urllib.parse import urlsplit
 
-from bridge.aws.errors import AwsError
-from bridge.aws.request_signatures import HttpRequest, verify_signature
-from bridge.aws.service_interface import Client
-from bridge.aws.wire_formats import Response
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.service import Client
+from bridge.aws.http.signatures import HttpRequest, verify_signature
+from bridge.aws.http.wire_formats import Response
 from bridge.aws.xks.credentials import PATH
 from bridge.aws.xks.errors import AUTHENTICATION, BY_RETURN_CODE, INTERNAL, NO_PATH, UNSUPPORTED, VALIDATION, XksError
 from bridge.aws.xks.fields import Fields

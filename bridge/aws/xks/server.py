@@ -14,9 +14,9 @@ from typing import NamedTuple
 from cryptography import x509
 from cryptography.x509.oid import NameOID
 
-from bridge.aws.http_app import application
-from bridge.aws.http_server import Connection, HttpServer, Launcher
-from bridge.aws.server_files import ServerInfo, new_server_info
+from bridge.aws.http.app import application
+from bridge.aws.http.server import Connection, HttpServer, Launcher
+from bridge.aws.http.server_files import ServerInfo, new_server_info
 from bridge.aws.xks.credentials import PATH, Credentials
 from bridge.aws.xks.operations import ExternalKeys, check_health
 from bridge.aws.xks.request_handling import Proxy
@@ -93,7 +93,7 @@ def create_launcher(
 
 
 class _Server:
-    """See :class:`bridge.aws.http_server.Server`."""
+    """See :class:`bridge.aws.http.server.Server`."""
 
     def __init__(
         self, home: Path, folder: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options

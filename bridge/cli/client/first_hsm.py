@@ -10,7 +10,7 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.aws.published_address import is_loopback, published_address
+from bridge.aws.http.published_address import is_loopback, published_address
 from bridge.cli.client.editor import Editor
 from bridge.cli.cluster_addresses import aws_records, customer_ca, local_addresses
 from bridge.cli.configure_options import apply_changes, server_entry

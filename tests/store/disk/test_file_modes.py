@@ -10,8 +10,8 @@ import pytest
 from engine.samples import refused
 from locate.conftest import short_copy
 
-from bridge.aws.resource_database import Records
-from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder
+from bridge.aws.core.records import Records
+from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 from bridge.store import open_home

@@ -1,0 +1,1 @@
+"""CloudWatch and CloudWatch Logs, for the HSMs' metrics and audit logs."""

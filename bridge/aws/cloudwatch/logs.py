@@ -1,0 +1,332 @@
+"""CloudWatch Logs' API for the audit logs: one log group per cluster, one stream per HSM.
+
+CloudHSM user guide, "understand-audit-logs"; CloudWatch Logs API reference. Times are milliseconds of real time.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, closing, suppress
+from functools import partial
+from heapq import merge
+from itertools import islice
+from pathlib import Path
+from shutil import rmtree
+from typing import Any
+
+from bridge.aws.cloudhsm import Homes
+from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import next_token, offset_of
+from bridge.aws.core.records import Place, Record, Records
+from bridge.aws.core.service import Call, Resource, Service
+from bridge.engine import HsmError
+from bridge.engine.model import audit
+from bridge.engine.model.audit_text import format_record
+from bridge.store.home.audit_reader import AuditReader
+
+PREFIX = "/aws/cloudhsm/"  # of log group names
+
+_LIST_PAGE_SIZE = 50  # groups or streams
+_MAX_PAGE_EVENTS = 2500  # about AWS's 1 MB
+_MAX_SEARCHED_EVENTS = 10_000  # per call; the next page continues the search
+_READ_BATCH = 500
+
+_TERM = re.compile(r'\s*(?P<kind>[?-]?)(?:"(?P<quoted>(?:[^"\\]|\\.)*)"|(?P<plain>[^\s"]+))')
+_NEEDS_QUOTES = re.compile(r"[*:@\[`\\]+")  # AWS was seen to refuse these outside quotation marks
+
+_NEWEST_FIRST_SINCE = 1_704_067_200_000  # FilterLogEvents goes backward only with a startTime in 2024 or later
+
+LOG_GROUP = "log-group"  # the kind of record
+_DAY = 24 * 60 * 60 * 1000
+_YEARS = (365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288, 3653)
+_RETENTION_DAYS = (1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, *_YEARS)
+
+_invalid = partial(AwsError, "InvalidParameterException")
+_wrong_token = partial(_invalid, "The specified nextToken is invalid.")
+
+
+class Logs(Service):
+    """The service ``logs``. Only HSMs write events."""
+
+    source = "logs.amazonaws.com"
+
+    def __init__(self, records: Records, homes: Homes) -> None:
+        self._records = records
+        self._homes = homes
+
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """Return the permissions, as the service authorization reference lists them.
+
+        It has no resource for DescribeLogGroups; AWS's denials name a group with an empty name. Actions on a whole
+        group were seen to be allowed by its ARN with and without a final ``:*``.
+        """
+        params, group = call.params, _arn(call, _group_name(call.params) or "")
+        stream = "" if "resourceArn" in params else f":log-stream:{params.get('logStreamName', '')}"
+        whole = call.operation not in ("DescribeLogGroups", "GetLogEvents")
+        yield f"logs:{call.operation}", Resource(group if whole else group + stream, legacy_arn=group + stream)
+
+    def describe_log_groups(self, call: Call) -> Record:
+        params, place = call.params, call.place
+        available = self._homes.all() & self._records.all(CLUSTER, place).keys()
+        names = [f"{PREFIX}{cluster}" for cluster in sorted(available | self._homes.clusters_with_logs(place))]
+        if (prefix := params.get("logGroupNamePrefix")) and params.get("logGroupNamePattern"):
+            raise _invalid("LogGroup name prefix and LogGroup name pattern are mutually exclusive parameters.")
+        named = {identifier.rpartition(":log-group:")[2] for identifier in params.get("logGroupIdentifiers") or ()}
+        chosen = [
+            name
+            for name in names
+            if name.startswith(prefix or "")
+            and (params.get("logGroupNamePattern") or "") in name
+            and params.get("logGroupClass") in (None, "STANDARD")
+            and (not named or name in named)
+        ]
+        page, token_member = _page(chosen, params)
+        return {"logGroups": [self._describe_group(call, name) for name in page], **token_member}
+
+    def describe_log_streams(self, call: Call) -> Record:
+        params = call.params
+        by_time = params.get("orderBy") == "LastEventTime"
+        if by_time and params.get("logStreamNamePrefix"):
+            raise _invalid("Cannot order by LastEventTime with a logStreamNamePrefix.")
+        name, folders = self._require_group(call)
+        streams = [
+            _describe_stream(f"{_arn(call, name)}:log-stream:{stream}", stream, folder)
+            for stream, folder in folders.items()
+            if stream.startswith(params.get("logStreamNamePrefix") or "")
+        ]
+        order = "lastEventTimestamp" if by_time else "logStreamName"
+        streams.sort(key=lambda stream: stream.get(order, 0), reverse=bool(params.get("descending")))
+        page, token_member = _page(streams, params)
+        return {"logStreams": page, **token_member}
+
+    def get_log_events(self, call: Call) -> Record:
+        """Return a stream's events. A token holds the direction and the position."""
+        params = call.params
+        group, folders = self._require_group(call)
+        folder = folders.get(params["logStreamName"])
+        if folder is None:
+            raise AwsError("ResourceNotFoundException", "The specified log stream does not exist.")
+        limit = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS)
+        with closing(AuditReader(folder)) as log:
+            available = _window(log, self._oldest_time(call, group), params.get("endTime"))
+            forward, at = _get_position(params, available)
+            at = _clamp(at, available)
+            first, last = (at, min(at + limit, available.stop)) if forward else (max(at - limit, available.start), at)
+            records = log.read(first, last - first)
+        return {
+            "events": [_event(record) for record in records],
+            "nextForwardToken": f"f/{last}",
+            "nextBackwardToken": f"b/{first}",
+        }
+
+    def filter_log_events(self, call: Call) -> Record:
+        """Search events. A token holds the direction and the position in each stream."""
+        params = call.params
+        group, folders = self._require_group(call)
+        names, matches = _select_streams(folders, params), _compile_filter(params.get("filterPattern") or "")
+        limit, events = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS), list[Record]()
+        (forward, positions), until, streams = _filter_positions(params), params.get("endTime"), []
+        with ExitStack() as stack:
+            for name in names if forward else names[::-1]:
+                log = stack.enter_context(closing(AuditReader(folders[name])))
+                available = _window(log, self._oldest_time(call, group), None if until is None else until + 1)
+                at = positions[name] = _clamp(positions.get(name, 0 if forward else available.stop), available)
+                remaining = range(at, available.stop) if forward else range(available.start, at)[::-1]
+                streams.append(_read_events(name, log, remaining))
+            merged = merge(*streams, key=lambda found: found[2].event.time, reverse=not forward)
+            for name, place, record in islice(merged, _MAX_SEARCHED_EVENTS):
+                positions[name] = place + forward
+                if matches(format_record(record)):
+                    identifier = f"{record.event.time:020}{record.sequence:012}"
+                    events.append({**_event(record), "logStreamName": name, "eventId": identifier})
+                    if len(events) == limit:
+                        break
+            has_more = next(merged, None) is not None
+        token = ("" if forward else "b;") + ";".join(f"{name}={positions[name]}" for name in names)
+        return {"events": events, "searchedLogStreams": [], **({"nextToken": token} if has_more else {})}
+
+    def put_retention_policy(self, call: Call) -> None:
+        group, days = self._require_group(call)[0], call.params["retentionInDays"]
+        if days not in _RETENTION_DAYS:
+            raise _invalid(f"Invalid retention value. Valid values are: {list(_RETENTION_DAYS)}")
+        self._update_settings(call.place, group, retentionInDays=days)
+
+    def delete_retention_policy(self, call: Call) -> None:
+        self._update_settings(call.place, self._require_group(call)[0], retentionInDays=None)
+
+    def delete_log_group(self, call: Call) -> None:
+        """Delete a group. If its cluster has HSMs, the group reappears at once without the old events."""
+        name, _ = self._require_group(call)
+        self._update_settings(call.place, name, _since=_now() + 1, retentionInDays=None)
+        for folder in self._homes.logs(call.place, name.removeprefix(PREFIX)).values():
+            rmtree(folder, ignore_errors=True)
+
+    def _oldest_time(self, call: Call, group: str) -> int:
+        """Return the time of the oldest event that a call may see. The HSMs' own logs are never cut."""
+        stored = self._settings(call.place, group)
+        days = stored.get("retentionInDays")
+        retained_since = 0 if days is None else _now() - int(days) * _DAY
+        return max(call.params.get("startTime") or 0, int(stored.get("_since", 0)), retained_since)
+
+    def _settings(self, place: Place, group: str) -> Record:
+        return self._records.get(LOG_GROUP, place, group) or {}
+
+    def _update_settings(self, place: Place, group: str, **members: int | None) -> None:
+        with self._records.transaction():
+            self._records.put(LOG_GROUP, place, group, self._settings(place, group) | members)
+
+    def list_tags_for_resource(self, call: Call) -> Record:
+        """Return no tags: log groups have none."""
+        return {"tags": {}}
+
+    def _describe_group(self, call: Call, name: str) -> Record:
+        arn, begins, days = _arn(call, name), [], self._settings(call.place, name).get("retentionInDays")
+        # A damaged log must not hide the other groups.
+        with suppress(HsmError):
+            for folder in self._log_folders(call.place, name).values():
+                with closing(AuditReader(folder)) as log:
+                    begins += [_event(record)["timestamp"] for record in log.read(0, 1)]
+        stored = {"storedBytes": 0, **({} if days is None else {"retentionInDays": days})}
+        return {
+            "logGroupName": name,
+            "arn": f"{arn}:*",
+            "logGroupArn": arn,
+            "logGroupClass": "STANDARD",
+            "creationTime": min(begins, default=0),
+            "metricFilterCount": 0,
+            **({} if call.params.get("logGroupNamePattern") else stored),
+        }
+
+    def _log_folders(self, place: Place, group: str) -> Mapping[str, Path]:
+        """Return the audit log folders of a group's HSMs by HSM ID; empty if the cluster does not exist."""
+        cluster = group.removeprefix(PREFIX)
+        stored = self._records.get(CLUSTER, place, cluster) and cluster in self._homes.all()
+        available = self._homes.devices(cluster) if stored else ()
+        return {**self._homes.logs(place, cluster), **{hsm.membership.identifier: hsm.folder for hsm in available}}
+
+    def _require_group(self, call: Call) -> tuple[str, Mapping[str, Path]]:
+        name = _group_name(call.params)
+        if name is None:
+            raise _invalid("Either logGroupName or logGroupIdentifier is required.")
+        if call.params.get("logGroupName") and call.params.get("logGroupIdentifier"):
+            raise AwsError("ValidationException", "LogGroup name and LogGroup ARN are mutually exclusive parameters.")
+        folders = self._log_folders(call.place, name) if name.startswith(PREFIX) else {}
+        if not folders:
+            raise AwsError("ResourceNotFoundException", "The specified log group does not exist.")
+        return name, folders
+
+
+def _now() -> int:
+    return int(time.time() * 1000)
+
+
+def _group_name(params: Mapping[str, Any]) -> str | None:
+    identifier = params.get("logGroupName") or params.get("logGroupIdentifier") or params.get("resourceArn")
+    return identifier and str(identifier).rpartition(":log-group:")[2].removesuffix(":*")
+
+
+def _arn(call: Call, group: str) -> str:
+    return call.place.arn("logs", f"log-group:{group}")
+
+
+def _select_streams(folders: Mapping[str, Path], params: Mapping[str, Any]) -> Sequence[str]:
+    wanted, prefix = params.get("logStreamNames"), params.get("logStreamNamePrefix") or ""
+    if wanted and prefix:
+        raise _invalid("logStreamNames and logStreamNamePrefix are mutually exclusive parameters.")
+    if unknown := set(wanted or ()) - folders.keys():
+        raise AwsError("ResourceNotFoundException", f"The specified log stream does not exist: {min(unknown)}")
+    return [name for name in wanted or folders if name.startswith(prefix)]
+
+
+def _describe_stream(arn: str, name: str, folder: Path) -> Record:
+    with closing(AuditReader(folder)) as log:
+        length = log.length()
+        ends = [_event(record)["timestamp"] for at in (0, length - 1) for record in log.read(at, 1)] if length else []
+    names = ("creationTime", "firstEventTimestamp"), ("lastEventTimestamp", "lastIngestionTime")
+    times = {name: end for end, each in zip(ends, names, strict=False) for name in each}
+    return {"logStreamName": name, "arn": arn, "storedBytes": 0, **times}
+
+
+def _page(items: Sequence[Any], params: Mapping[str, Any]) -> tuple[Sequence[Any], dict[str, str]]:
+    start = offset_of(params.get("nextToken"), _wrong_token())
+    end = start + (params.get("limit") or _LIST_PAGE_SIZE)
+    return items[start:end], next_token("nextToken", end, len(items))
+
+
+def _event(record: audit.Record) -> Record:
+    moment = record.event.time // 1000
+    return {"timestamp": moment, "message": format_record(record), "ingestionTime": moment}
+
+
+def _window(log: AuditReader, since: int, until: int | None) -> range:
+    """Return the positions of the events from ``since`` up to but excluding ``until``."""
+    length = log.length()
+
+    def first(moment: int) -> int:
+        return bisect_left(range(length), moment, key=lambda place: log.read(place, 1)[0].event.time // 1000)
+
+    start = first(since) if since else 0
+    return range(start, max(start, length if until is None else first(until)))
+
+
+def _clamp(position: int, window: range) -> int:
+    return min(max(position, window.start), window.stop)
+
+
+def _get_position(params: Mapping[str, Any], available: range) -> tuple[bool, int]:
+    """Return whether GetLogEvents goes forward, and its start position."""
+    token = params.get("nextToken")
+    if token is None:
+        return (True, available.start) if params.get("startFromHead") else (False, available.stop)
+    found = re.fullmatch(r"([fb])/([0-9]{1,18})", token)
+    if found is None:
+        raise _wrong_token()
+    return found[1] == "f", int(found[2])
+
+
+def _filter_positions(params: Mapping[str, Any]) -> tuple[bool, dict[str, int]]:
+    """Return whether FilterLogEvents goes forward, and its start position in each stream."""
+    token = params.get("nextToken")
+    if token is None:
+        forward = params.get("startFromHead") is not False
+        if not forward and (params.get("startTime") or 0) < _NEWEST_FIRST_SINCE:
+            raise _invalid("startFromHead can be false only with a startTime on or after Jan 1, 2024 00:00:00 UTC.")
+        return forward, {}
+    if "=" not in token:
+        raise _wrong_token()
+    positions = re.findall(r"([^;=]+)=([0-9]{1,18})(?=;|$)", token)
+    return not token.startswith("b;"), {name: int(place) for name, place in positions}
+
+
+def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[tuple[str, int, audit.Record]]:
+    """Yield the stream's name, the position and the record for each position. The range may descend."""
+    for start in range(0, len(available), _READ_BATCH):
+        part = available[start : start + _READ_BATCH]
+        for place, record in list(enumerate(log.read(min(part), len(part)), min(part)))[:: available.step]:
+            yield stream, place, record
+
+
+def _compile_filter(pattern: str) -> Callable[[str], bool]:
+    """Compile a filter pattern of terms (CloudWatch Logs user guide, "FilterAndPatternSyntax").
+
+    A message matches if it has all plain terms, no ``-term``, and one of the ``?terms`` if there are any. Patterns for
+    JSON or columns raise ``InvalidParameterException``.
+    """
+    terms: dict[str, list[str]] = {"": [], "-": [], "?": []}
+    whole = pattern.strip()
+    if whole.startswith(("{", "[", "%")) or _TERM.sub("", whole):
+        raise _invalid("Invalid filter pattern: hsmbridge supports only terms.")
+    for found in _TERM.finditer(whole):
+        quoted = found["quoted"]
+        if wrong := _NEEDS_QUOTES.search(found["plain"] or ""):
+            raise _invalid(f"Invalid character(s) in term '{wrong[0]}'. Put the term in quotation marks.")
+        terms[found["kind"]].append(found["plain"] if quoted is None else re.sub(r"\\(.)", r"\1", quoted))
+    return lambda message: (
+        all(term in message for term in terms[""])
+        and not any(term in message for term in terms["-"])
+        and (not terms["?"] or any(term in message for term in terms["?"]))
+    )

@@ -1,0 +1,200 @@
+"""CloudWatch's API for the HSMs' metrics (CloudHSM user guide, "hsm-metrics-cw"; CloudWatch API reference)."""
+
+from __future__ import annotations
+
+import re
+import threading
+import time
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from math import ceil
+from pathlib import Path
+from typing import Any
+
+from bridge.aws.cloudhsm import Homes
+from bridge.aws.cloudwatch.samples import MINUTE, REQUESTS, Samples, take_samples
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.pagination import next_token, offset_of
+from bridge.aws.core.records import Place, Record, Records
+from bridge.aws.core.service import Call, Resource, Service
+
+NAMESPACE, OWN_NAMESPACE = "AWS/CloudHSM", "hsmbridge"  # the second has the metrics that AWS lacks
+
+_UNIT = "Count"
+_LIST_PAGE_SIZE = 500
+_MAX_STATISTICS_POINTS = 1440
+_MAX_DATA_POINTS = 100_800  # per page of GetMetricData
+_TWO_WEEKS, _THREE_HOURS = 14 * 24 * 3600, 3 * 3600
+
+_STATISTICS: Mapping[str, Callable[[Sequence[float]], float]] = {
+    "SampleCount": len,
+    "Average": lambda values: sum(values) / len(values),
+    "Sum": sum,
+    "Minimum": min,
+    "Maximum": max,
+}
+
+_Periods = Sequence[tuple[int, Sequence[float]]]  # each period's start time and values
+_Result = tuple[str, str, Sequence[tuple[int, float]]]  # a query's ID, label and points
+
+
+class CloudWatch(Service):
+    """The service ``cloudwatch``. ``clock`` is the real time. Other namespaces are empty."""
+
+    source = "monitoring.amazonaws.com"
+    denied = "AccessDenied"
+
+    def __init__(
+        self, records: Records, homes: Homes, samples: Samples, clock: Callable[[], float] = time.time
+    ) -> None:
+        self._records = records
+        self._homes = homes
+        self._samples = samples
+        self._request_totals: dict[Path, int] = {}
+        self._clock = clock
+        self._sampling = threading.Lock()
+        self._next_sample = 0.0
+
+    def run_due_tasks(self, now: float) -> None:
+        """Take samples once per minute of real time, since clients query by real time."""
+        if self._clock() >= self._next_sample and self._sampling.acquire(blocking=False):
+            try:
+                timestamp = self._clock()
+                self._next_sample = timestamp // MINUTE * MINUTE + MINUTE
+                take_samples(self._records, self._homes, self._samples, self._request_totals, timestamp)
+            finally:
+                self._sampling.release()
+
+    def close(self) -> None:
+        self._samples.close()
+
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        yield f"cloudwatch:{call.operation}", Resource()
+
+    def list_metrics(self, call: Call) -> Record:
+        """List each metric once per HSM, and once for the whole cluster."""
+        params, found = call.params, set[tuple[str, str, tuple[tuple[str, str], ...]]]()
+        since = self._clock() - (_THREE_HOURS if params.get("RecentlyActive") else _TWO_WEEKS)
+        for sample in self._samples.newest(call.place, since):
+            cluster = ("ClusterId", sample.cluster)
+            variants = ((cluster,), (cluster, ("HsmId", sample.hsm))) if sample.hsm else ((cluster,),)
+            found |= {(_namespace(name), name, dimensions) for name in sample.values for dimensions in variants}
+        wanted = [(each["Name"], each.get("Value")) for each in params.get("Dimensions") or ()]
+        metrics = [
+            {"Namespace": namespace, "MetricName": name, "Dimensions": [{"Name": k, "Value": v} for k, v in dimensions]}
+            for namespace, name, dimensions in sorted(found)
+            if params.get("Namespace") in (None, namespace)
+            and params.get("MetricName") in (None, name)
+            and all(key in dict(dimensions) and value in (None, dict(dimensions)[key]) for key, value in wanted)
+        ]
+        start = _offset(params)
+        return {
+            "Metrics": metrics[start : start + _LIST_PAGE_SIZE],
+            **next_token("NextToken", start + _LIST_PAGE_SIZE, len(metrics)),
+        }
+
+    def get_metric_statistics(self, call: Call) -> Record:
+        params, period = call.params, _period(call.params["Period"])
+        names, extended = params.get("Statistics") or [], params.get("ExtendedStatistics") or []
+        if not names and not extended:
+            raise AwsError("MissingParameter", "The request must have Statistics or ExtendedStatistics.")
+        start, end = _time_range(params)
+        if (end - start) / period > _MAX_STATISTICS_POINTS:
+            raise AwsError(
+                "InvalidParameterCombination",
+                f"You have requested up to {ceil((end - start) / period)} datapoints, which exceeds the limit of "
+                f"{_MAX_STATISTICS_POINTS}. Ask for a longer period or a shorter time.",
+            )
+        points, functions = [], {name: _statistic(name) for name in (*names, *extended)}
+        for timestamp, values in self._points(call.place, params, period, start, end):
+            point = {"Timestamp": timestamp, "Unit": _UNIT, **{name: functions[name](values) for name in names}}
+            if extended:
+                point["ExtendedStatistics"] = {name: functions[name](values) for name in extended}
+            points.append(point)
+        return {"Label": params["MetricName"], "Datapoints": points}
+
+    def get_metric_data(self, call: Call) -> Record:
+        """Return metric data. Expressions are not supported."""
+        params, results = call.params, list[_Result]()
+        start, end = _time_range(params)
+        for query in params["MetricDataQueries"]:
+            metric_stat = query.get("MetricStat")
+            if metric_stat is None:
+                raise AwsError("ValidationError", f"Query {query['Id']}: hsmbridge does not support expressions.")
+            statistic = _statistic(metric_stat["Stat"])
+            metric = metric_stat["Metric"] | {"Unit": metric_stat.get("Unit")}
+            points = self._points(call.place, metric, _period(metric_stat["Period"]), start, end)
+            if params.get("ScanBy") != "TimestampAscending":
+                points = points[::-1]
+            if query.get("ReturnData", True):
+                label = query.get("Label") or metric["MetricName"]
+                results.append((query["Id"], label, [(timestamp, statistic(values)) for timestamp, values in points]))
+        limit = min(params.get("MaxDatapoints") or _MAX_DATA_POINTS, _MAX_DATA_POINTS)
+        return _data_page(results, _offset(params), limit)
+
+    def _points(self, place: Place, metric: Mapping[str, Any], period: int, start: float, end: float) -> _Periods:
+        dimensions = {each["Name"]: each["Value"] for each in metric.get("Dimensions") or ()}
+        in_region = dimensions.pop("Region", place.region) == place.region
+        name = str(metric.get("MetricName"))
+        if (
+            metric.get("Namespace") != _namespace(name)
+            or metric.get("Unit") not in (None, _UNIT)
+            or not in_region
+            or dimensions.keys() not in ({"ClusterId"}, {"ClusterId", "HsmId"})
+        ):
+            return []
+        found = defaultdict[int, list[float]](list)
+        first, cluster = start // period * period, dimensions["ClusterId"]
+        for sample in self._samples.between(place, cluster, first, end, dimensions.get("HsmId", "")):
+            if name in sample.values:
+                found[sample.time // period * period].append(sample.values[name])
+        return list(found.items())
+
+
+def _namespace(metric: str) -> str:
+    return OWN_NAMESPACE if metric == REQUESTS else NAMESPACE
+
+
+def _time_range(params: Mapping[str, Any]) -> tuple[float, float]:
+    start, end = params["StartTime"].timestamp(), params["EndTime"].timestamp()
+    if start >= end:
+        raise AwsError("ValidationError", "The parameter StartTime must be less than the parameter EndTime.")
+    return start, end
+
+
+def _period(seconds: int) -> int:
+    if seconds < MINUTE or seconds % MINUTE:
+        raise AwsError("InvalidParameterValue", f"The period {seconds} is not a multiple of {MINUTE}.")
+    return seconds
+
+
+def _statistic(name: str) -> Callable[[Sequence[float]], float]:
+    if name in _STATISTICS:
+        return _STATISTICS[name]
+    found = re.fullmatch(r"p(\d{1,2}(?:\.\d{1,10})?|100)", name)
+    if found is None:
+        raise AwsError("InvalidParameterValue", f"hsmbridge does not support the statistic {name!r}.")
+    share = float(found[1]) / 100
+    return lambda values: sorted(values)[max(ceil(share * len(values)) - 1, 0)]
+
+
+def _offset(params: Mapping[str, Any]) -> int:
+    return offset_of(params.get("NextToken"), AwsError("InvalidNextToken", "The NextToken is invalid."))
+
+
+def _data_page(results: Sequence[_Result], start: int, limit: int) -> Record:
+    """Return up to ``limit`` points from offset ``start``, counted across all queries. Each page lists every query."""
+    page, before = [], 0
+    for identifier, label, points in results:
+        part = points[max(start - before, 0) : max(start + limit - before, 0)]
+        before += len(points)
+        page.append(
+            {
+                "Id": identifier,
+                "Label": label,
+                "Timestamps": [timestamp for timestamp, _ in part],
+                "Values": [value for _, value in part],
+                "StatusCode": "Complete" if before <= start + limit else "PartialData",
+            }
+        )
+    return {"MetricDataResults": page, "Messages": [], **next_token("NextToken", start + limit, before)}

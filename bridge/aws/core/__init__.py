@@ -1,0 +1,1 @@
+"""What all services share: their interface, AWS's models, stored records and errors."""

@@ -1,0 +1,83 @@
+"""Record uses of features that AWS does not have, and refuse them in strict mode."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable, Hashable
+from dataclasses import dataclass
+
+from bridge.aws.core.errors import AwsError
+from bridge.engine import HsmError
+from bridge.engine.strict_mode import NO_TALLY, Strictness, Tally, use_addition
+from bridge.text import TRUE_WORDS, setting
+
+ANY_PRINCIPAL = "HSMBRIDGE_ANY_PRINCIPAL"
+PROPAGATION_SECONDS = 5.0  # until a new grant or policy works everywhere; AWS's guides say "a few seconds"
+
+
+def allows_any_principal() -> bool:
+    """Return whether the environment allows policies and grants to name users and roles that do not exist."""
+    return setting(ANY_PRINCIPAL).strip().lower() in TRUE_WORDS
+
+
+@dataclass(eq=False)
+class Additions:
+    """One server's uses of the additions in :mod:`bridge.engine.additions`. Thread-safe."""
+
+    tally: Tally = NO_TALLY
+    strictness: Strictness = Strictness.OFF
+    clock: Callable[[], float] = time.time
+    any_principal: bool = False
+
+    def __post_init__(self) -> None:
+        self._lock = threading.Lock()
+        self._windows: dict[Hashable, tuple[float, int]] = {}
+        self._ready_times: dict[str, float] = {}
+
+    @property
+    def is_reported(self) -> bool:
+        """Whether the calls reach the report; hsmbridge's own do not."""
+        return self.tally is not NO_TALLY
+
+    def use(self, name: str, detail: str = "", code: str = "", text: str = "") -> None:
+        """Record a use. If AWS has an error ``code`` for it, strict mode raises AwsError."""
+        try:
+            use_addition(self.tally, self.strictness if code else Strictness.OFF, name, detail)
+        except HsmError as error:
+            raise AwsError(code, f"{text}. {error.message}" if text else error.message) from None
+
+    def check_unknown_principal(self, principal: str, code: str, text: str) -> None:
+        """Refuse a nonexistent user or role with AWS's code and text, unless any principal is allowed."""
+        if not self.any_principal:
+            remedy = "add it first with `hsmbridge aws add-role` or `add-user`"
+            if self.strictness is Strictness.OFF:
+                remedy += f", or start the server with --any-principal or {ANY_PRINCIPAL}=true"
+            raise AwsError(code, f"{text}. There is no {principal}: {remedy}.")
+        self.use("any-principal", principal.partition("::")[2], code, text)
+
+    def expect(self, change: str, seconds: float) -> None:
+        """Note a change that ends at once here, and takes AWS this long. Its name is often the resource's ID."""
+        now = self.clock()
+        with self._lock:
+            self._ready_times = {name: end for name, end in self._ready_times.items() if end > now}
+            self._ready_times[change] = now + seconds
+
+    def forget(self, *changes: str) -> None:
+        """Note that the program has seen the end of changes."""
+        with self._lock:
+            for change in changes:
+                self._ready_times.pop(change, None)
+
+    def is_early(self, change: str) -> bool:
+        """Return whether AWS would still be making a change whose end the program has not seen."""
+        return self.clock() < self._ready_times.get(change, 0)
+
+    def count(self, name: str, detail: str, quota: Hashable, limit: int) -> None:
+        """Count a request against a quota of ``limit`` per second, and record a use of ``name`` above it."""
+        now = self.clock()
+        with self._lock:
+            start, count = self._windows.get(quota, (now, 0))
+            start, count = self._windows[quota] = (start, count + 1) if 0 <= now - start < 1 else (now, 1)
+        if count > limit:
+            self.use(name, detail, "ThrottlingException")

@@ -1,0 +1,188 @@
+"""AWS's published service models, as botocore ships them, and input validation against them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from functools import cache
+from typing import Any
+
+from botocore.loaders import Loader
+from botocore.model import OperationModel, ServiceModel, Shape
+from botocore.regions import EndpointResolver
+
+from bridge.aws.core.errors import AwsError
+
+_SECRET_SHAPES = {"tokenType"}  # session tokens are secret, though the model does not mark them
+_MAX_QUOTED_LENGTH = 1024
+
+_SEPARATORS = r" \u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000"
+_SIGNS = r"!-/:-@\[-`{-~\u00a1-\u00bf\u2010-\u27ff"
+_JAVA_CLASSES: Mapping[str, str] = {
+    **dict.fromkeys((r"\p{L}", r"\p{N}"), r"\w"),
+    **dict.fromkeys((r"\p{Z}", r"\p{Zs}"), _SEPARATORS),
+    **dict.fromkeys((r"\p{P}", r"\p{S}"), _SIGNS),
+    r"\p{M}": r"\u0300-\u036f",
+    r"\w-_": r"\w\-_",
+}
+"""Python's spelling of the Java character classes in the models' patterns."""
+
+_PATTERN_OVERRIDES = {"XksProxyUriEndpointType": r"https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?"}
+"""Replacements for the patterns of shapes: local proxies need a port."""
+
+
+@cache
+def description(name: str) -> Mapping[str, Any]:
+    """Return a service's model as raw JSON."""
+    return dict(Loader().load_service_model(name, "service-2"))
+
+
+@cache
+def service_model(name: str) -> ServiceModel:
+    """Return the model of a service."""
+    return ServiceModel(description(name), name)
+
+
+@cache
+def mirror_operation(operation: OperationModel) -> OperationModel:
+    """Return a mirror operation whose input is this operation's output, so botocore can serialize it."""
+    name, raw = operation.name, description(operation.service_model.service_name)
+    output = raw["operations"][name]["output"]
+    result = {"locationName": output.get("resultWrapper", f"{name}Result"), **output}
+    metadata = {"targetPrefix": "", "jsonVersion": "", **raw["metadata"]}
+    operations = {name: {"http": {"requestUri": "/"}, "input": result}}
+    model = ServiceModel({"metadata": metadata, "operations": operations, "shapes": raw["shapes"]})
+    return model.operation_model(name)
+
+
+@cache
+def _endpoints() -> EndpointResolver:
+    """Load botocore's regions without a session, which would need the user's profile to exist."""
+    return EndpointResolver(Loader().load_data("endpoints"))
+
+
+@cache
+def regions() -> Sequence[str]:
+    """Return the regions that have CloudHSM."""
+    return tuple(_endpoints().get_available_endpoints("cloudhsmv2"))
+
+
+@cache
+def _all_regions() -> Collection[str]:
+    return {name for each in ("aws", "aws-us-gov") for name in _endpoints().get_available_endpoints("ec2", each)}
+
+
+def is_region(name: str) -> bool:
+    """Return whether AWS has a region. New regions have CloudHSM before botocore lists them for it."""
+    return name in _all_regions()
+
+
+class InvalidInput(AwsError):
+    """An error for input that violates the model, at ``paths`` such as ``tagList.1.member.key``."""
+
+    def __init__(self, violations: Mapping[str, str], service_name: str) -> None:
+        errors = "error" if len(violations) == 1 else "errors"
+        code = "InvalidParameterException" if service_name == "logs" else "ValidationException"
+        super().__init__(code, f"{len(violations)} validation {errors} detected: {'; '.join(violations)}")
+        self.paths = tuple(violations.values())
+
+
+def validate(operation: OperationModel, params: Mapping[str, Any]) -> None:
+    """Raise InvalidInput, with AWS's words for each violation, unless the model allows the input."""
+    shape = operation.input_shape
+    if shape is not None and (violations := dict(_violations(shape, params, ""))):
+        raise InvalidInput(violations, operation.service_model.service_name)
+
+
+_TYPES: Mapping[str, tuple[type, ...]] = {
+    **dict.fromkeys(("structure", "map"), (dict,)),
+    **dict.fromkeys(("integer", "long"), (int,)),
+    **dict.fromkeys(("float", "double"), (int, float)),
+    "list": (list,),
+    "string": (str,),
+    "boolean": (bool,),
+    "blob": (bytes,),
+}
+
+
+def _violations(shape: Shape, value: Any, path: str) -> Iterator[tuple[str, str]]:
+    """Yield a message and the path for each violation in a value."""
+    types = _TYPES.get(shape.type_name)
+    if types is not None and (not isinstance(value, types) or (bool not in types and isinstance(value, bool))):
+        yield f"Value at '{path}' failed to satisfy constraint: Member must be of type {shape.type_name}", path
+        return
+    for rule in _broken_rules(shape, value):
+        quoted = "" if _is_secret(shape) else f"'{_shorten(value)}' "
+        yield f"Value {quoted}at '{path}' failed to satisfy constraint: Member must {rule}", path
+    if shape.type_name == "structure":
+        for name in shape.required_members:
+            if value.get(name) is None:
+                absent = _member_path(path, name)
+                yield f"Value null at '{absent}' failed to satisfy constraint: Member must not be null", absent
+        for name, inner in value.items():
+            if name in shape.members and inner is not None:
+                yield from _violations(shape.members[name], inner, _member_path(path, name))
+    elif shape.type_name == "list":
+        for number, inner in enumerate(value, 1):
+            yield from _violations(shape.member, inner, f"{path}.{number}.member")
+    elif shape.type_name == "map":
+        for key, inner in value.items():
+            yield from _violations(shape.key, key, path)
+            yield from _violations(shape.value, inner, f"{path}.{key}.member")
+
+
+def _broken_rules(shape: Shape, value: Any) -> Iterator[str]:
+    rules = shape.metadata
+    sized = isinstance(value, str | bytes | list | dict)
+    size, what = (len(value), "have length") if sized else (value, "have value")
+    if "max" in rules and size > rules["max"]:
+        yield f"{what} less than or equal to {rules['max']}"
+    if "min" in rules and size < rules["min"]:
+        yield f"{what} greater than or equal to {rules['min']}"
+    if isinstance(value, str):
+        wanted = _PATTERN_OVERRIDES.get(shape.name, rules.get("pattern"))
+        if wanted and not pattern(wanted).fullmatch(value):
+            yield f"satisfy regular expression pattern: {wanted}"
+        if rules.get("enum") and value not in rules["enum"]:
+            yield f"satisfy enum value set: [{', '.join(rules['enum'])}]"
+
+
+def _is_secret(shape: Shape) -> bool:
+    return shape.type_name == "blob" or shape.name in _SECRET_SHAPES or bool(shape.metadata.get("sensitive"))
+
+
+def for_log(shape: Shape | None, value: Any) -> Any:
+    """Return an input or output with CloudTrail's field names, without bytes and sensitive members."""
+    if shape is None or value is None:
+        return value
+    if shape.type_name == "list":
+        return [for_log(shape.member, inner) for inner in value] if isinstance(value, list | tuple) else None
+    if shape.type_name != "structure" or not isinstance(value, Mapping):
+        return value
+    return {
+        lower_first(name): for_log(shape.members[name], inner)
+        for name, inner in value.items()
+        if name in shape.members and not _is_secret(shape.members[name])
+    }
+
+
+@cache
+def pattern(text: str) -> re.Pattern[str]:
+    """Compile a model's pattern."""
+    for java, python in _JAVA_CLASSES.items():
+        text = text.replace(java, python)
+    return re.compile(text)
+
+
+def _shorten(value: Any) -> str:
+    text = str(value)
+    return text if len(text) <= _MAX_QUOTED_LENGTH else f"{text[:_MAX_QUOTED_LENGTH]}..."
+
+
+def lower_first(name: str) -> str:
+    """Return a member's name as errors and CloudTrail spell it."""
+    return name[:1].lower() + name[1:]
+
+
+def _member_path(path: str, name: str) -> str:
+    return f"{path}.{lower_first(name)}" if path else lower_first(name)

@@ -1,0 +1,1 @@
+"""HTTP as AWS's clients speak it: servers, signatures and wire formats."""

@@ -1,0 +1,115 @@
+"""The ASGI application for signed requests: routes, and limits for the body's size and time."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import Callable
+from urllib.parse import urlsplit
+
+from starlette.applications import Starlette
+from starlette.concurrency import run_in_threadpool
+from starlette.datastructures import Headers
+from starlette.requests import ClientDisconnect, Request
+from starlette.responses import PlainTextResponse, Response
+from starlette.routing import BaseRoute, Match, Route
+from starlette.types import Scope
+
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.service import Client
+from bridge.aws.http.signatures import HttpRequest
+from bridge.aws.http.wire_formats import Response as ApiResponse
+from bridge.typing_override import override
+from bridge.upgrades import explain_failure
+
+MAX_BODY_BYTES = 1024 * 1024  # the limit of CloudWatch and CloudWatch Logs
+_BODY_TIMEOUT_SECONDS = 30.0
+
+_HEAD_START_SECONDS = 0.025
+"""The longest time that a request delays the next one. Short ones run 10 % faster in sequence than in parallel."""
+
+
+class _QueryRoute(Route):
+    """A route for URLs with an action or a signature. Browsers request the same path without them."""
+
+    @override
+    def matches(self, scope: Scope) -> tuple[Match, Scope]:
+        is_call = re.search(rb"(?:^|&)(?:Action=|X-Amz-)", scope["query_string"])
+        return super().matches(scope) if is_call else (Match.NONE, {})
+
+
+def application(
+    handle: Callable[[HttpRequest, Client], ApiResponse],
+    refuse: Callable[[HttpRequest, AwsError], ApiResponse],
+    *others: BaseRoute,
+) -> Starlette:
+    """Return an application for every POST, and for a GET with a call in its query. ``others`` match first.
+
+    ``handle`` runs in a worker thread. ``refuse`` responds to a request whose body cannot be read.
+    """
+    last = asyncio.Event()
+    last.set()
+
+    async def endpoint(request: Request) -> Response:
+        nonlocal last
+        # The signature covers the path before it is decoded.
+        scope, host = request.scope, request.headers.get("host", "")
+        path, query = scope["raw_path"].decode("latin-1"), scope["query_string"].decode("latin-1")
+        headers = {name: value.strip() for name, value in request.headers.items()}
+        received = HttpRequest(request.method, f"http://{host}{path}{'?' if query else ''}{query}", headers, b"")
+        try:
+            received = received._replace(body=await read_body(request))
+        except AwsError as error:
+            response = refuse(received, error)
+        except ClientDisconnect:
+            return Response()
+        else:
+            previous, last = last, (done := asyncio.Event())
+            asyncio.get_running_loop().call_later(_HEAD_START_SECONDS, done.set)
+            await previous.wait()
+            response = await run_in_threadpool(handle, received, client_of(request))
+            done.set()
+        return Response(response.body, response.status, response.headers)
+
+    routes = [_QueryRoute("/", endpoint), *others, Route("/{path:path}", endpoint, methods=["POST"])]
+    return Starlette(routes=routes, exception_handlers={500: _explain})
+
+
+def _explain(_: Request, error: Exception) -> Response:
+    """Answer for a page or download that has failed. Starlette then raises the error again, for the log."""
+    return PlainTextResponse(explain_failure("The request failed", error), 500)
+
+
+def client_of(request: Request) -> Client:
+    """Describe the sender of a request."""
+    agent, referer = (request.headers.get(name, "") for name in ("user-agent", "referer"))
+    address = request.client.host if request.client else ""
+    # An IPv6 listener sees IPv4 clients with this prefix.
+    address = address.removeprefix("::ffff:") if "." in address else address
+    return Client(address, agent, referer, host_of(request.headers))
+
+
+def host_of(headers: Headers) -> str:
+    """Return the host name or address in the Host header, or an empty string."""
+    try:
+        return urlsplit(f"//{headers.get('host', '')}").hostname or ""
+    except ValueError:
+        return ""
+
+
+async def read_body(request: Request) -> bytes:
+    """Read a request's body; raise AwsError if it is too long or arrives too slowly."""
+    too_long = AwsError("RequestEntityTooLargeException", f"A request has at most {MAX_BODY_BYTES} bytes.", 413)
+    # h11 has already refused a length that is not a number.
+    if int(request.headers.get("content-length", 0)) > MAX_BODY_BYTES:
+        raise too_long
+    body = bytearray()
+    try:
+        async with asyncio.timeout(_BODY_TIMEOUT_SECONDS):
+            async for part in request.stream():
+                body += part
+                if len(body) > MAX_BODY_BYTES:
+                    raise too_long
+    except TimeoutError:
+        raise AwsError("RequestTimeout", "The request took too long to arrive.", 408) from None
+    return bytes(body)

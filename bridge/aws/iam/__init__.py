@@ -1,0 +1,1 @@
+"""IAM and STS: identities, credentials and policies."""

@@ -1,0 +1,249 @@
+"""The base of all KMS operations: find a key by ID, ARN or alias, check that it is usable, and use it in its HSM."""
+
+from __future__ import annotations
+
+import logging
+import re
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+from bridge.aws.cloudhsm import CloudHsm
+from bridge.aws.cloudtrail import TrailFile
+from bridge.aws.core.errors import AwsError
+from bridge.aws.core.records import Place, Record, Records, public_fields
+from bridge.aws.core.service import Call
+from bridge.aws.iam.authorization import concealed_denial
+from bridge.aws.kms.backing_hsms import BackingHsm, BackingHsms
+from bridge.aws.kms.errors import invalid_ciphertext, invalid_input, invalid_state, not_found, unsupported
+from bridge.aws.kms.key_records import (
+    ALIAS,
+    CONNECTED,
+    KEY,
+    STORE,
+    backing_key,
+    derive_fields,
+    origin_arn,
+    place_of,
+    replicas,
+    sync_replica,
+)
+from bridge.aws.kms.key_specs import key_class
+from bridge.aws.kms.key_state_checks import (
+    PENDING_DELETION,
+    check_replica_ready,
+    has_material,
+    require_enabled,
+    require_material,
+    require_not_deleted,
+)
+from bridge.aws.kms.quotas import count_use
+from bridge.aws.kms.xks_client import ExternalKey
+from bridge.engine import HsmError, ReturnCode
+
+_Result = TypeVar("_Result")
+
+_RETRY_SECONDS = 10.0
+_log = logging.getLogger(__name__)
+
+_IDENTIFIER = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
+_ARN = re.compile(r"arn:aws[a-z-]*:kms:([a-z0-9-]+):([0-9]{12}):(key|alias)/(.+)")
+
+_BAD_DATA = {ReturnCode.AEAD_DECRYPT_FAILED, ReturnCode.ENCRYPTED_DATA_INVALID, ReturnCode.ENCRYPTED_DATA_LEN_RANGE}
+_BAD_INPUT = {ReturnCode.PUBLIC_KEY_INVALID, ReturnCode.SIGNATURE_INVALID, ReturnCode.SIGNATURE_LEN_RANGE}
+
+
+@dataclass(eq=False)
+class KmsBase:
+    """The state that all operations share. ``asymmetric`` allows key pairs in custom key stores, unlike AWS."""
+
+    records: Records
+    clusters: CloudHsm
+    trail: TrailFile
+    asymmetric: bool = False
+
+    source = "kms.amazonaws.com"
+
+    def __post_init__(self) -> None:
+        self.hsms = BackingHsms(self.clusters.homes)
+        self._keys_lock, self._stores_lock = threading.Lock(), threading.Lock()
+
+    def find(self, call: Call, name: str, *, alias: bool = False) -> Record:
+        """Return a key by ID or ARN, or with ``alias`` also by alias."""
+        place, kind, identifier = call.place, "key", name
+        if name.startswith("arn:"):
+            found = _ARN.fullmatch(name)
+            if found is None:
+                raise AwsError("InvalidArnException", f"Invalid arn {name}")
+            if found[1] != place.region:
+                raise not_found(f"Invalid arn {found[1]}")
+            place, kind, identifier = Place(found[2], found[1]), found[3], found[4]
+        elif name.startswith("alias/"):
+            kind, identifier = "alias", name.removeprefix("alias/")
+        if kind == "alias" and alias:
+            target = self.records.get(ALIAS, place, f"alias/{identifier}")
+            if target is None:
+                raise not_found(f"Alias {place.arn('kms', f'alias/{identifier}')} is not found.")
+            identifier = target["TargetKeyId"]
+        elif kind == "alias" and "TargetKeyId" in call.params:
+            raise invalid_input("Aliases must refer to keys. Not aliases")
+        elif kind == "alias":
+            raise AwsError("InvalidArnException", "Key Aliases are not supported for this operation.")
+        elif not _IDENTIFIER.fullmatch(identifier):
+            raise not_found(f"Invalid keyId '{name}'")
+        key = self.records.get(KEY, place, identifier)
+        if key is None and place.account != call.caller.account:
+            action = f"kms:{call.operation}"
+            if call.operation == "ReEncrypt":
+                action += "From" if name == call.params.get("SourceKeyId") else "To"
+            raise AwsError("AccessDeniedException", concealed_denial(call, action))
+        if key is None:
+            raise not_found(f"Key '{place.arn('kms', f'key/{identifier}')}' does not exist")
+        return key
+
+    def reload(self, key: Record) -> Record:
+        """Read a key again; raises ``NotFoundException`` if it was deleted."""
+        found = self.records.get(KEY, place_of(key), key["KeyId"])
+        if found is None:
+            raise not_found(f"Key '{key['Arn']}' does not exist")
+        return found
+
+    def save(self, key: Record) -> None:
+        """Write a key, and update the shared fields of its replicas."""
+        self.records.put(KEY, place_of(key), key["KeyId"], derive_fields(key))
+        for each in replicas(key):
+            self.save(sync_replica(self.reload(each), key))
+
+    @contextmanager
+    def modify_key(self, call: Call) -> Iterator[Record]:
+        """Yield the call's key in a transaction and save it. Reject a key that is pending deletion."""
+        with self.records.transaction():
+            key = self.find(call, call.params["KeyId"])
+            require_not_deleted(key)
+            yield key
+            self.save(key)
+
+    def process_due(self, kind: str, change: Callable[[Place, Record, float], None], now: float) -> None:
+        """Apply a change to each record that is due, and retry later if it fails."""
+        for place, name, record in list(self.records.due(kind, now)):
+            try:
+                change(place, record, now)
+            except Exception:
+                # One broken record must not block the others.
+                _log.exception("a change of KMS failed", extra={"what": name})
+                with self.records.transaction():
+                    if current := self.records.get(kind, place, name):
+                        self.records.put(kind, place, name, current | {"_due": now + _RETRY_SECONDS})
+
+    def state(self, key: Record) -> str:
+        """Return the state of a key. A key in a disconnected store is unavailable."""
+        state = str(key["KeyState"])
+        if state in PENDING_DELETION:
+            return state
+        if not has_material(key):
+            return "PendingImport"
+        if identifier := key.get("CustomKeyStoreId"):
+            store = self.records.get(STORE, place_of(key), identifier)
+            if store is None or store["ConnectionState"] != CONNECTED:
+                return "Unavailable"
+        return state
+
+    def key_metadata(self, key: Record) -> Any:
+        state = self.state(key)
+        if "CloudHsmClusterId" in key and state in ("Enabled", "Disabled") and self._is_lost(key):
+            state = "Unavailable"
+        return public_fields(key) | {"KeyState": state, "Enabled": state == "Enabled"}
+
+    def _is_lost(self, key: Record) -> bool:
+        """Return whether the key was deleted directly in the customer's cluster."""
+        try:
+            return not self.hsm_of(key).has_key(backing_key(key))
+        except (AwsError, HsmError):
+            return False  # unknown while no HSM can be reached
+
+    def hsm_of(self, key: Record) -> BackingHsm:
+        """Return the HSM with a key's material. For an external key, this is the material of the inner layer."""
+        if "CloudHsmClusterId" in key:
+            return self.hsms.store_hsm(self._connected_store(key))
+        return self.hsms.region_hsm(place_of({"Arn": origin_arn(key)}).region)
+
+    def external_key(self, call: Call, key: Record) -> ExternalKey:
+        proxy = self.hsms.proxy(self._connected_store(key), place_of(key).region, call)
+        return ExternalKey(proxy, key["XksKeyConfiguration"]["Id"])
+
+    def _connected_store(self, key: Record) -> Record:
+        store = self.records.get(STORE, place_of(key), key["CustomKeyStoreId"])
+        if store is None or store["ConnectionState"] != CONNECTED:
+            raise invalid_state(f"The custom key store {key['CustomKeyStoreId']} is not connected.")
+        return store
+
+    def find_and_use(self, call: Call, usage: str) -> Record:
+        """Find the call's key, also by alias, and call :meth:`begin_use`."""
+        key = self.find(call, call.params["KeyId"], alias=True)
+        self.begin_use(call, key, usage)
+        return key
+
+    def begin_use(self, call: Call, key: Record, usage: str) -> None:
+        """Check that a key is usable, stop a dry run, and count the use for the quotas."""
+        self.require_usable(call, key, usage)
+        stop_if_dry_run(call)
+        if call.operation != "GetPublicKey":
+            count_use(call, key)
+
+    def require_usable(self, call: Call, key: Record, usage: str) -> None:
+        """Reject a key whose state or usage does not allow the operation."""
+        state, name = self.state(key), key["Arn"]
+        (require_material if call.operation == "GetPublicKey" else require_enabled)(key | {"KeyState": state})
+        if state == "Unavailable":
+            raise invalid_state(f"{name} is unavailable.")
+        check_replica_ready(call, key)
+        if key["KeyUsage"] != usage:
+            message = f"{name} key usage is {key['KeyUsage']} which is not valid for {call.operation}."
+            raise AwsError("InvalidKeyUsageException", message)
+        if call.params.get("Recipient"):
+            raise unsupported("hsmbridge does not support enclaves.")
+
+    def use(self, key: Record, operation: str, *arguments: Any, material: str = "") -> Any:
+        """Call a session method with the handle of a key's material (by default the newest) and the arguments.
+
+        Raises AwsError, but HsmError for a wrong signature or a failure of the region's HSM.
+        """
+        kind = key_class(key["KeySpec"], public=operation in ("encrypt", "verify"))
+        try:
+            return self.run_in_hsm(key, lambda hsm: hsm.use(operation, backing_key(key, material), kind, *arguments))
+        except HsmError as error:
+            if error.code in _BAD_DATA:
+                raise invalid_ciphertext() from None
+            if error.code is ReturnCode.PUBLIC_KEY_INVALID:
+                raise invalid_input("") from None
+            raise
+
+    def run_in_hsm(self, key: Record, work: Callable[[BackingHsm], _Result]) -> _Result:
+        """Call a function with the HSM of a key; see :meth:`run_in_store` for a key in a customer's cluster."""
+        if "CloudHsmClusterId" not in key:
+            return work(self.hsm_of(key))
+        return self.run_in_store(key["CustomKeyStoreId"], lambda: work(self.hsm_of(key)))
+
+    def run_in_store(self, identifier: str, work: Callable[[], _Result]) -> _Result:
+        """Call a function that uses a store. If the cluster fails, log in again and retry once."""
+        login = self.hsms.opened.get(identifier)
+        try:
+            return work()
+        except HsmError as error:
+            if error.code in _BAD_INPUT | _BAD_DATA:
+                raise
+        try:
+            # The cluster may have different HSMs since KMS logged in.
+            self.hsms.log_out(identifier, login)
+            return work()
+        except HsmError as error:
+            raise invalid_state(f"KMS cannot communicate with your CloudHSM cluster. {error.message}") from None
+
+
+def stop_if_dry_run(call: Call) -> None:
+    """End a dry run that has passed all checks, with ``DryRunOperationException``."""
+    if call.params.get("DryRun"):
+        message = "The request would have succeeded, but the DryRun option is set."
+        raise AwsError("DryRunOperationException", message)
