@@ -9,10 +9,10 @@ from typing import Any
 import click
 
 from bridge import __version__
-from bridge.cli.command_table import Verbs
-from bridge.cli.help import SETTINGS, Help, environment
-from bridge.cli.hsm_selection import hsm_options, strict_options
-from bridge.cli.output_errors import readable_usage, watched_output
+from bridge.cli.session.selection import hsm_options, strict_options
+from bridge.cli.terminal.help import SETTINGS, Help, environment
+from bridge.cli.terminal.output import readable_usage, watched_output
+from bridge.cli.terminal.verbs import Verbs
 from bridge.process_privacy import hide_variables
 from bridge.typing_override import override
 
@@ -54,7 +54,7 @@ class _Command(Verbs):
             raise
         except Exception as error:
             # Imported late, so that help and usage errors load neither the engine nor JPype.
-            from bridge.cli.json_envelope import message_of
+            from bridge.cli.session.envelope import message_of
 
             message = message_of(error)
             if message is None:

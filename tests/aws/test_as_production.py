@@ -22,9 +22,9 @@ from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import DATABASE, aws_folder
-from bridge.cli.aws_login_variables import FIRST_CLUSTER
-from bridge.cli.first_cluster import make_ready
-from bridge.cli.login_file import read_login
+from bridge.cli.commands.aws.first_cluster import make_ready
+from bridge.cli.commands.aws.login import FIRST_CLUSTER
+from bridge.cli.session.login_file import read_login
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session
 from bridge.engine.strict_mode import Strictness

@@ -10,10 +10,10 @@ from conftest import PASSWORDS
 from once import make_once
 
 from bridge.engine import Session
+from cli.cloudhsm_cli.shapes import Tutorial
 from cli.command import ADMIN, ALICE, Cli
+from cli.commands.importer import Importer
 from cli.dialogue import dialogue
-from cli.importer import Importer
-from cli.shapes import Tutorial
 from cli.stock import make_stock
 
 

@@ -6,7 +6,7 @@ import shlex
 import pytest
 from aws.served import Served
 
-from bridge.cli.command_table import _OTHER_WORDS
+from bridge.cli.terminal.verbs import _OTHER_WORDS
 from bridge.engine.model.profiles import Mode
 from bridge.store import open_home
 from cli.command import ADMIN, ALICE, answer, run

@@ -13,7 +13,7 @@ from engine.samples import P256, new_aes, new_pair, refused
 from server.shell import SOURCES
 from short_lived import compile_java_once
 
-from bridge.cli.fault_command import fault, parse_fault_options
+from bridge.cli.commands.fault import fault, parse_fault_options
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.engine.limits import MAX_FAILED_LOGINS

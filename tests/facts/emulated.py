@@ -15,7 +15,7 @@ from pathlib import Path
 from click.testing import CliRunner
 
 from bridge.cli import cli
-from bridge.cli.config_editor import ConfigEditor
+from bridge.cli.configuration.editor import ConfigEditor
 from bridge.engine.additions.rows import Effect
 from bridge.engine.additions.table import DOORS
 from bridge.store.home.use_counts import read_uses

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, mldsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from engine.samples import private_info, public_info, software_rsa
 
-from bridge.cli.config_editor import ConfigEditor
+from bridge.cli.configuration.editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.additions.table import ADDITIONS

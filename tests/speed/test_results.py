@@ -10,7 +10,7 @@ from unittest.mock import ANY, Mock
 import pytest
 from click.testing import CliRunner
 
-from bridge.cli.speed_command import speed
+from bridge.cli.commands.speed import speed
 from bridge.engine import HsmError, ReturnCode
 from bridge.speed import comparison, measurement, profiling, speed_limits
 from bridge.speed.contenders import parse_rate

@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 from cli.command import clean_environment, process, run
+from cli.commands.importer import QUICK_JVM, der, public_key
 from cli.conftest import reader, stock  # noqa: F401 - fixtures
-from cli.importer import QUICK_JVM, der, public_key
 from cli.stock import KEY_PASSWORD, KEYSTORES, PASSWORD, shell
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 
 import bridge.runtime
-from bridge.cli.first_cluster import make_ready
+from bridge.cli.commands.aws.first_cluster import make_ready
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, MechanismType
 from bridge.testing.hsm import TemporaryHsm

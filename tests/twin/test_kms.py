@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
 from bridge.aws.kms.key_specs import SPECS
-from bridge.cli.first_cluster import make_ready
+from bridge.cli.commands.aws.first_cluster import make_ready
 from bridge.engine import HsmError
 from bridge.testing.aws import AwsEndpoint
 from bridge.twin.plan import plan_of

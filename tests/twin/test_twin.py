@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from cli.command import answer, process, run
-from cli.terminal import converse
+from cli.pseudo_terminal import converse
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role

@@ -4,7 +4,7 @@ import sys
 import warnings
 from pathlib import Path
 
-from bridge.cli.output_errors import watched_output
+from bridge.cli.terminal.output import watched_output
 from bridge.client.tree import Component, Tree
 from bridge.process_privacy import hide_variables
 

@@ -7,10 +7,10 @@ from typing import Any
 
 import click
 
-from bridge.cli.command_table import COMMANDS, Verbs
-from bridge.cli.help import SETTINGS
-from bridge.cli.hsm_selection import TREE_OPTIONS, in_tree
-from bridge.cli.output_errors import readable_usage
+from bridge.cli.session.selection import TREE_OPTIONS, in_tree
+from bridge.cli.terminal.help import SETTINGS
+from bridge.cli.terminal.output import readable_usage
+from bridge.cli.terminal.verbs import COMMANDS, Verbs
 from bridge.client.tree import Component
 from bridge.typing_override import override
 

@@ -8,8 +8,7 @@ from typing import Any
 import click
 
 from bridge.cli.client.editor import Editor
-from bridge.cli.cluster_addresses import describe_addresses
-from bridge.cli.configure_options import (
+from bridge.cli.configuration.options import (
     SWITCHES,
     apply_changes,
     c_options,
@@ -20,10 +19,11 @@ from bridge.cli.configure_options import (
     server_entry,
     switch,
 )
-from bridge.cli.help import SETTINGS
-from bridge.cli.hsm_selection import cluster_id
-from bridge.cli.option_helpers import Decorator, options, repeat_variadic_options
-from bridge.cli.output_errors import readable_usage
+from bridge.cli.session.cluster_addresses import describe_addresses
+from bridge.cli.session.selection import cluster_id
+from bridge.cli.terminal.help import SETTINGS
+from bridge.cli.terminal.options import Decorator, options, repeat_variadic_options
+from bridge.cli.terminal.output import readable_usage
 from bridge.client.configuration import has_address
 from bridge.client.tree import Component
 from bridge.engine.errors import HsmError, ReturnCode

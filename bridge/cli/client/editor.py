@@ -6,7 +6,7 @@ import stat
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.cli.config_editor import ConfigEditor
+from bridge.cli.configuration.editor import ConfigEditor
 from bridge.client.configuration import Configuration, default_cluster, default_logging, has_address
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry

@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 from bridge.aws.http.published_address import is_loopback, published_address
 from bridge.cli.client.editor import Editor
-from bridge.cli.cluster_addresses import aws_records, customer_ca, local_addresses
-from bridge.cli.configure_options import apply_changes, server_entry
-from bridge.cli.file_io import read
-from bridge.cli.hsm_selection import ENDPOINT
+from bridge.cli.configuration.options import apply_changes, server_entry
+from bridge.cli.session.cluster_addresses import aws_records, customer_ca, local_addresses
+from bridge.cli.session.selection import ENDPOINT
+from bridge.cli.terminal.files import read
 from bridge.client.installation import Installation
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine.errors import HsmError, ReturnCode

@@ -12,7 +12,7 @@ import click
 
 import bridge
 from bridge.cli.client.first_hsm import configure_for, hsm_of_home, hsm_of_variables
-from bridge.cli.help import Command, environment
+from bridge.cli.terminal.help import Command, environment
 from bridge.client.installation import BOOT_JAR, ENGINES, SDK_VERSION, Installation
 from bridge.client.tree import Tree
 from bridge.engine.errors import HsmError, ReturnCode

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from bridge.cli.client_sdk3.syntax import CommandError
-from bridge.cli.file_io import read
+from bridge.cli.terminal.files import read
 from bridge.engine import HsmError, KeyInfo, ReturnCode, Role, Session
 from bridge.engine.model.users import FIRST_ADMIN, UserInfo
 from bridge.store.disk.certificate_files import CA, CERTIFICATE, CUSTOMER_CA, HARDWARE, HSM, IDENTITY, MAKER, SERVER

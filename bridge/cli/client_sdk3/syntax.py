@@ -13,7 +13,7 @@ from typing import Generic, TypeVar
 
 import click
 
-from bridge.cli.file_io import read, write
+from bridge.cli.terminal.files import read, write
 from bridge.engine import HsmError
 from bridge.quoting import message_line
 from bridge.text import decode_text, lines

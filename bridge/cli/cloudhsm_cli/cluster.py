@@ -6,13 +6,13 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli import cluster_backups, cluster_hsms
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
-from bridge.cli.file_io import read
-from bridge.cli.login_sessions import aws_login_role, new_password, session_with_login, session_without_login
-from bridge.cli.option_helpers import choice_option, file_option
+from bridge.cli.session.additions import note_addition
+from bridge.cli.session.login import aws_login_role, new_password, session_with_login, session_without_login
+from bridge.cli.terminal.files import read
+from bridge.cli.terminal.options import choice_option, file_option
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.model.quorum import Approval
 from bridge.engine.model.settings import MtlsEnforcement, TrustAnchor

@@ -12,15 +12,15 @@ import click
 
 from bridge.cli.cloudhsm_cli.cluster_hsms import chosen_home, new_home
 from bridge.cli.cloudhsm_cli.command_classes import HomeCommand
-from bridge.cli.file_io import read, write
-from bridge.cli.help import environment
-from bridge.cli.login_file import write_command
-from bridge.cli.login_sessions import open_cluster
-from bridge.cli.new_home import new_passphrase, passphrase_option
-from bridge.cli.option_helpers import AnySpelling, file_option
-from bridge.cli.progress import exit_on_signals, progress_line
-from bridge.cli.prompts import ask_passphrase, ask_secret
-from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
+from bridge.cli.session.explanation import warn_if_hsm_changes
+from bridge.cli.session.login import open_cluster
+from bridge.cli.session.login_file import write_command
+from bridge.cli.session.new_home import new_passphrase, passphrase_option
+from bridge.cli.session.prompts import ask_passphrase, ask_secret
+from bridge.cli.terminal.files import read, write
+from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.options import AnySpelling, file_option
+from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.cluster import Cluster
 from bridge.cluster import backup_and_restore as backups
 from bridge.engine import HsmError, ReturnCode

@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from bridge.cli.addition_reporting import note_command
 from bridge.cli.cloudhsm_cli.command_classes import HomeCommand
-from bridge.cli.help import environment
-from bridge.cli.hsm_selection import DEFAULT_HSM, connection
-from bridge.cli.login_sessions import interactive_session, local_home, open_cluster
-from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
-from bridge.cli.prompts import ask_passphrase
-from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
+from bridge.cli.session.additions import note_command
+from bridge.cli.session.explanation import warn_if_hsm_changes
+from bridge.cli.session.login import interactive_session, local_home, open_cluster
+from bridge.cli.session.new_home import NEW_HOME, make_home, new_home_options
+from bridge.cli.session.prompts import ask_passphrase
+from bridge.cli.session.selection import DEFAULT_HSM, connection
+from bridge.cli.terminal.help import environment
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import describe_faults
 from bridge.engine import HsmError, ReturnCode

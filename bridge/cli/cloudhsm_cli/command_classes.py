@@ -7,9 +7,9 @@ from typing import Any
 
 import click
 
-from bridge.cli.help import Command, HelpGroup, environment
-from bridge.cli.hsm_selection import CONNECTION_OPTIONS, TREE_OPTIONS, tree_cli
-from bridge.cli.json_envelope import JsonCommand
+from bridge.cli.session.envelope import JsonCommand
+from bridge.cli.session.selection import CONNECTION_OPTIONS, TREE_OPTIONS, tree_cli
+from bridge.cli.terminal.help import Command, HelpGroup, environment
 from bridge.contract.remedies import for_component
 from bridge.typing_override import override
 

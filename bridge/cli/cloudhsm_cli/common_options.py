@@ -7,11 +7,11 @@ from typing import Any, NamedTuple
 
 import click
 
-from bridge.cli.addition_reporting import note_addition
-from bridge.cli.hsm_selection import tree_cli
-from bridge.cli.key_and_user_json import parse_assignments, parse_value
-from bridge.cli.option_helpers import Decorator, VariadicOption, file_option, options
-from bridge.cli.token_files import read_approval
+from bridge.cli.formats.json import parse_assignments, parse_value
+from bridge.cli.formats.token_files import read_approval
+from bridge.cli.session.additions import note_addition
+from bridge.cli.session.selection import tree_cli
+from bridge.cli.terminal.options import Decorator, VariadicOption, file_option, options
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
 from bridge.engine.keys.attributes import Attributes, Value
 from bridge.engine.model.objects import describe

@@ -5,14 +5,14 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
-from bridge.cli.file_io import base64_text, option_bytes, random_option_bytes
-from bridge.cli.key_and_user_json import reference
-from bridge.cli.login_sessions import session_with_login
-from bridge.cli.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
-from bridge.cli.option_helpers import bytes_options, options
+from bridge.cli.formats.json import reference
+from bridge.cli.formats.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
+from bridge.cli.session.additions import note_addition
+from bridge.cli.session.login import session_with_login
+from bridge.cli.terminal.files import base64_text, option_bytes, random_option_bytes
+from bridge.cli.terminal.options import bytes_options, options
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.quorum import Approval
 

@@ -10,11 +10,11 @@ from contextlib import ExitStack
 import click
 
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
-from bridge.cli.command_table import COMMANDS, Verbs
-from bridge.cli.help import SETTINGS
-from bridge.cli.hsm_selection import connection
-from bridge.cli.login_sessions import InteractiveSession
-from bridge.cli.output_errors import readable_usage
+from bridge.cli.session.login import InteractiveSession
+from bridge.cli.session.selection import connection
+from bridge.cli.terminal.help import SETTINGS
+from bridge.cli.terminal.output import readable_usage
+from bridge.cli.terminal.verbs import COMMANDS, Verbs
 from bridge.text import MAX_TEXT_BYTES, lines, words
 
 _END = ("quit", "exit")
@@ -39,7 +39,7 @@ def interactive() -> None:
     read = lines(sys.stdin.buffer).__next__
     if sys.stdin.isatty():
         # Imported late: scripts do not need prompt_toolkit, which takes 100 ms to load.
-        from bridge.cli.cloudhsm_cli.history_and_completion import line_reader
+        from bridge.cli.cloudhsm_cli.line_editor import line_reader
 
         read = line_reader()
     with ExitStack() as stack:

@@ -6,13 +6,13 @@ import re
 
 import click
 
-from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli import key_files, key_generate, key_wrap, replicate
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, role_option
-from bridge.cli.key_and_user_json import brief_key, key_json, parse_value, reference
-from bridge.cli.login_sessions import aws_login_role, session_with_login
-from bridge.cli.option_helpers import Decorator, options
+from bridge.cli.formats.json import brief_key, key_json, parse_value, reference
+from bridge.cli.session.additions import note_addition
+from bridge.cli.session.login import aws_login_role, session_with_login
+from bridge.cli.terminal.options import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.quorum import Approval
 from bridge.engine.operations.search import describe_keys

@@ -9,15 +9,15 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option, filter_option
-from bridge.cli.file_io import read, write
-from bridge.cli.key_and_user_json import new_key_json, reference
-from bridge.cli.key_defaults import template
-from bridge.cli.login_sessions import session_with_login
-from bridge.cli.option_helpers import choice_option, file_option
-from bridge.cli.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
+from bridge.cli.formats.json import new_key_json, reference
+from bridge.cli.formats.key_defaults import template
+from bridge.cli.formats.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
+from bridge.cli.session.additions import note_addition
+from bridge.cli.session.login import session_with_login
+from bridge.cli.terminal.files import read, write
+from bridge.cli.terminal.options import choice_option, file_option
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.operations.search import describe_keys

@@ -9,10 +9,10 @@ import click
 
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import attributes_option
-from bridge.cli.key_and_user_json import new_key_json, parse_value
-from bridge.cli.key_defaults import template
-from bridge.cli.login_sessions import session_with_login
-from bridge.cli.option_helpers import Decorator, VariadicOption, choice_option, options
+from bridge.cli.formats.json import new_key_json, parse_value
+from bridge.cli.formats.key_defaults import template
+from bridge.cli.session.login import session_with_login
+from bridge.cli.terminal.options import Decorator, VariadicOption, choice_option, options
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role, limits
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.parameter_sets import PARAMETER_SETS

@@ -6,15 +6,15 @@ from typing import Any
 
 import click
 
-from bridge.cli.addition_reporting import note_addition
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, attributes_option, filter_option
 from bridge.cli.cloudhsm_cli.key_generate import options_template, sharing_options
-from bridge.cli.file_io import base64_text, random_option_bytes, write
-from bridge.cli.key_and_user_json import new_key_json, reference
-from bridge.cli.login_sessions import session_with_login
-from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
-from bridge.cli.option_helpers import bytes_options, choice_option, file_option, options
+from bridge.cli.formats.json import new_key_json, reference
+from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
+from bridge.cli.session.additions import note_addition
+from bridge.cli.session.login import session_with_login
+from bridge.cli.terminal.files import base64_text, random_option_bytes, write
+from bridge.cli.terminal.options import bytes_options, choice_option, file_option, options
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, Role
 from bridge.engine.model.quorum import KeyQuorum
 

@@ -9,11 +9,11 @@ import click
 
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, HsmGroup
 from bridge.cli.cloudhsm_cli.common_options import password_option, user_options
-from bridge.cli.json_envelope import JsonCommand
-from bridge.cli.login_sessions import Credentials, interactive_session, login_password, session_without_login
-from bridge.cli.option_helpers import file_option
-from bridge.cli.prompts import ask_path
-from bridge.cli.token_files import read_mfa, write_mfa
+from bridge.cli.formats.token_files import read_mfa, write_mfa
+from bridge.cli.session.envelope import JsonCommand
+from bridge.cli.session.login import Credentials, interactive_session, login_password, session_without_login
+from bridge.cli.session.prompts import ask_path
+from bridge.cli.terminal.options import file_option
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.typing_override import override
 

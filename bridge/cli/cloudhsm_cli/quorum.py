@@ -9,10 +9,10 @@ import click
 
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
-from bridge.cli.key_and_user_json import reference
-from bridge.cli.login_sessions import session_with_login, session_without_login
-from bridge.cli.option_helpers import choice_option, file_option
-from bridge.cli.token_files import write_token
+from bridge.cli.formats.json import reference
+from bridge.cli.formats.token_files import write_token
+from bridge.cli.session.login import session_with_login, session_without_login
+from bridge.cli.terminal.options import choice_option, file_option
 from bridge.engine import Role
 from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
 from bridge.engine.model.quorum import ADMIN_SERVICES, KEY_SERVICES, Approval, Service, TokenInfo

@@ -9,13 +9,13 @@ from dataclasses import replace
 
 import click
 
-from bridge.cli.addition_reporting import note_addition, note_login
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, user_options
-from bridge.cli.hsm_selection import Connection, cluster_id, connection, home_of
-from bridge.cli.key_and_user_json import new_key_json, user_json
-from bridge.cli.login_sessions import Credentials, credentials, interactive_session, open_session
-from bridge.cli.option_helpers import Decorator, options
+from bridge.cli.formats.json import new_key_json, user_json
+from bridge.cli.session.additions import note_addition, note_login
+from bridge.cli.session.login import Credentials, credentials, interactive_session, open_session
+from bridge.cli.session.selection import Connection, cluster_id, connection, home_of
+from bridge.cli.terminal.options import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.model.quorum import Approval

@@ -11,13 +11,13 @@ from bridge.cli.cloudhsm_cli import replicate
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option, user_options
 from bridge.cli.cloudhsm_cli.login import SIGNED_FILE
-from bridge.cli.file_io import read
-from bridge.cli.key_and_user_json import brief_user, user_json
-from bridge.cli.login_file import renew_login
-from bridge.cli.login_sessions import local_home, new_password, session_with_login, session_without_login
-from bridge.cli.option_helpers import file_option
-from bridge.cli.prompts import ask_path
-from bridge.cli.token_files import read_mfa, read_registration, write_mfa
+from bridge.cli.formats.json import brief_user, user_json
+from bridge.cli.formats.token_files import read_mfa, read_registration, write_mfa
+from bridge.cli.session.login import local_home, new_password, session_with_login, session_without_login
+from bridge.cli.session.login_file import renew_login
+from bridge.cli.session.prompts import ask_path
+from bridge.cli.terminal.files import read
+from bridge.cli.terminal.options import file_option
 from bridge.engine import Role
 from bridge.engine.limits import APPROVER_KEY_BITS
 from bridge.engine.model.quorum import Approval

@@ -24,8 +24,8 @@ from aws.served import REGION
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.core.service import Call, Caller, Client
 from bridge.aws.iam.identities import ADMINISTRATOR, FIRST_ACCOUNT
-from bridge.cli.first_cluster import make_ready
-from bridge.cli.login_file import read_login
+from bridge.cli.commands.aws.first_cluster import make_ready
+from bridge.cli.session.login_file import read_login
 from bridge.cluster import Cluster
 from bridge.engine import Role
 from bridge.server.home_lock import is_served

@@ -9,7 +9,7 @@ import pytest
 from engine.samples import refused
 from needs import needs
 
-from bridge.cli.aws_login_variables import FORMATS, Login
+from bridge.cli.commands.aws.login import FORMATS, Login
 from bridge.engine import ReturnCode
 from bridge.server.listeners import Address
 

@@ -18,7 +18,7 @@ from bridge.engine import Attribute, KeyInfo, MechanismType, Role, SessionRules
 from bridge.store import create_home
 from bridge.store.home.creation import create_unactivated_home
 from cli.command import answer, run
-from cli.terminal import converse
+from cli.pseudo_terminal import converse
 
 ADMIN = f"loginHSM CO admin {PASSWORDS['admin'].decode()}"
 ALICE = f"loginHSM CU alice {PASSWORDS['alice'].decode()}"

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.addition_reporting import note_sdk3
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util import approvals, hsms, keys, users
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import connect, read_config
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.syntax import Table, Terminal, run_prompt
-from bridge.cli.help import environment
-from bridge.cli.hsm_selection import hsm_options, require_local_hsm, strict_options
+from bridge.cli.session.additions import note_sdk3
+from bridge.cli.session.selection import hsm_options, require_local_hsm, strict_options
+from bridge.cli.terminal.help import environment
 from bridge.engine.model.passwords import PasswordHasher
 
 _TABLE = Table(

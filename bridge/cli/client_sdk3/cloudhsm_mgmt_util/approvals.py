@@ -19,7 +19,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.users import NAME, TYPE
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, read_text
-from bridge.cli.file_io import read
+from bridge.cli.terminal.files import read
 from bridge.engine import Role
 from bridge.engine.keys.private_keys import load_key_file
 from bridge.engine.model.quorum import Approval, Service, Signature

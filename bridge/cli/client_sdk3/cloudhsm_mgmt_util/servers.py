@@ -12,10 +12,10 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cluster_addresses import real_address
-from bridge.cli.file_io import read
-from bridge.cli.hsm_selection import hsm_home
-from bridge.cli.prompts import ask_passphrase
+from bridge.cli.session.cluster_addresses import real_address
+from bridge.cli.session.prompts import ask_passphrase
+from bridge.cli.session.selection import hsm_home
+from bridge.cli.terminal.files import read
 from bridge.cluster import Cluster
 from bridge.cluster.clone_lookup import home_at
 from bridge.cluster.hsm_lifecycle import existing_hsms, find, membership_of

@@ -10,7 +10,7 @@ import click
 
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.syntax import CommandError, Terminal
-from bridge.cli.file_io import write
+from bridge.cli.terminal.files import write
 from bridge.cluster.key_sync import sync_used_tokens
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.passwords import PasswordHasher

@@ -12,9 +12,9 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.hsm_info import parse_user_type, user_type_name, yes_or_no
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
-from bridge.cli.file_io import base64_text, read
-from bridge.cli.login_file import renew_login
-from bridge.cli.prompts import encode_password
+from bridge.cli.session.login_file import renew_login
+from bridge.cli.session.prompts import encode_password
+from bridge.cli.terminal.files import base64_text, read
 from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.cluster.login_checks import require_initialized
 from bridge.engine import HsmError, ReturnCode, Role

@@ -10,7 +10,7 @@ import click
 from bridge.cli.client_sdk3.hsm_info import user_by_number
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command
-from bridge.cli.key_defaults import template
+from bridge.cli.formats.key_defaults import template
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.curves import curve_named

@@ -17,8 +17,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from bridge.cli.client_sdk3.key_mgmt_util.generating import KEY_USAGE, STORAGE_OPTIONS, key_template, shared_users
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command
-from bridge.cli.mechanisms.wrapping import WRAPPINGS, share_with
-from bridge.cli.reference_pem import encode_pem, reference_pem
+from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, share_with
+from bridge.cli.formats.reference_pem import encode_pem, reference_pem
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.private_keys import UnusableKey, load_key_file

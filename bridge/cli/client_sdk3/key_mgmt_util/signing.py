@@ -8,8 +8,8 @@ from pathlib import Path
 
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
-from bridge.cli.file_io import read
-from bridge.cli.mechanisms.signing import RAW, SIGNINGS, Operation, ecdsa_to_der, ecdsa_to_raw
+from bridge.cli.formats.mechanisms.signing import RAW, SIGNINGS, Operation, ecdsa_to_der, ecdsa_to_raw
+from bridge.cli.terminal.files import read
 from bridge.engine import MechanismType
 from bridge.text import MAX_FILE_BYTES
 

@@ -9,7 +9,7 @@ import click
 from bridge.cli.client_sdk3.hsm_info import certificate, hsm_info_text, parse_user_type, user_type_name, yes_or_no
 from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, return_code_text, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, quit_tool
-from bridge.cli.prompts import encode_password
+from bridge.cli.session.prompts import encode_password
 from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH

@@ -13,7 +13,7 @@ import msgpack
 from bridge.cli.client_sdk3.key_mgmt_util.generating import KEY_USAGE, STORAGE_OPTIONS, key_template, shared_users
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
-from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping
+from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, Wrapping
 from bridge.contract import value_encoding
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.keys.attribute_rules import RULES, Origin, parse

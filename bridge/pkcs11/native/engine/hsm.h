@@ -7,7 +7,7 @@
 
 enum { MAX_PUBLIC_BYTES = 2048 };
 
-/* A private key in the HSM, as a reference file names it; bridge/cli/reference_pem.py has the format. */
+/* A private key in the HSM, as a reference file names it; bridge/cli/formats/reference_pem.py has the format. */
 typedef struct {
     CK_OBJECT_HANDLE handle;
     CK_ATTRIBUTE_TYPE attribute; /* CKA_MODULUS or CKA_EC_POINT */

@@ -1,0 +1,117 @@
+"""The prompt of interactive mode, with history and completion."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from pathlib import Path
+
+import click
+import platformdirs
+from prompt_toolkit import PromptSession
+from prompt_toolkit.completion import CompleteEvent, Completer, Completion
+from prompt_toolkit.document import Document
+from prompt_toolkit.history import FileHistory, InMemoryHistory
+
+from bridge.cli.session.selection import CONNECTION_OPTIONS
+from bridge.cli.terminal.options import VariadicOption
+from bridge.cli.terminal.verbs import COMMANDS, Verbs
+from bridge.engine.notations import FIELDS
+from bridge.typing_override import override
+
+_PROMPT = "aws-cloudhsm > "
+
+_BUILT_IN = {"help": "Show help.", "quit": "Leave.", "exit": "Leave."}
+_ATTRIBUTES = tuple(f"{field}=" for field in FIELDS)
+_FILTERS = ("--filter", "--key-filter", "--payload-filter", "--wrapping-filter")
+_VALUES = {
+    **dict.fromkeys(_FILTERS, ("key-reference=0x", *(f"attr.{attribute}" for attribute in _ATTRIBUTES))),
+    **dict.fromkeys(("--attributes", "--public-attributes", "--private-attributes"), _ATTRIBUTES),
+    "--name": tuple(FIELDS),
+    "--value": ("true", "false"),
+}
+
+_SECRET = re.compile(r"pas|pwd|pin\b|secret", re.IGNORECASE)
+"""Matches the names of options that take a secret, including misspelt ones."""
+
+
+class History(FileHistory):
+    """The history of entered lines, in a private file. Lines that may hold a secret are left out."""
+
+    def __init__(self, path: Path) -> None:
+        path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
+        os.close(os.open(path, os.O_CREAT | os.O_WRONLY, 0o600))
+        os.chmod(path, 0o600)
+        super().__init__(str(path))
+
+    @override
+    def append_string(self, string: str) -> None:
+        if not may_hold_a_secret(string):
+            super().append_string(string)
+
+
+def may_hold_a_secret(line: str) -> bool:
+    """Return whether a line may contain a password."""
+    return any(_SECRET.search(word) for word in line.split() if word.startswith("-") or "=" in word)
+
+
+class _Completer(Completer):
+    @override
+    def get_completions(self, document: Document, complete_event: CompleteEvent) -> Iterable[Completion]:
+        before = document.text_before_cursor
+        word = "" if not before or before[-1].isspace() else before.split()[-1]
+        for text, meaning in completions(before):
+            yield Completion(text, start_position=-len(word), display_meta=meaning)
+
+
+def line_reader() -> Callable[[], str]:
+    """Return a function that reads a line. It raises EOFError at the end, and KeyboardInterrupt on Ctrl-C."""
+    history: FileHistory | InMemoryHistory
+    try:
+        history = History(platformdirs.user_state_path("hsmbridge", appauthor=False) / "history")
+    except (OSError, RuntimeError):  # a user without a home, or a read-only one
+        history = InMemoryHistory()
+    return PromptSession[str](_PROMPT, history=history, completer=_Completer(), complete_while_typing=False).prompt
+
+
+def completions(line: str) -> list[tuple[str, str]]:
+    """Return the words that complete a line up to the cursor, each with its meaning or an empty string."""
+    words = line.split()
+    word = "" if not line or line[-1].isspace() else words.pop()
+    if words[:1] == ["help"]:
+        words = words[1:]
+    return [(text, meaning) for text, meaning in _candidates(words) if text.startswith(word)]
+
+
+def _candidates(words: Sequence[str]) -> Iterator[tuple[str, str]]:
+    command, rest = _resolve_command(words)
+    context = click.Context(command)
+    if isinstance(command, click.Group) and not rest:
+        for name in command.list_commands(context):
+            found = command.get_command(context, name)
+            yield name, found.get_short_help_str(100) if found else ""
+        if not words:
+            yield from _BUILT_IN.items()
+    # Connection options do not apply within a session.
+    own = (each for each in command.params if isinstance(each, click.Option) and each.name not in CONNECTION_OPTIONS)
+    options = {name: known for known in own for name in known.opts}
+    last = next((word for word in reversed(rest) if word.startswith("-")), "")
+    option = options.get(last)
+    takes_value = option is not None and not option.is_flag and (isinstance(option, VariadicOption) or rest[-1] == last)
+    if option is not None and takes_value:
+        choices = option.type.choices if isinstance(option.type, click.Choice) else ()
+        yield from ((str(value), "") for value in (*choices, *_VALUES.get(last, ())))
+    if not takes_value or isinstance(option, VariadicOption):
+        yield from ((name, known.help or "") for name, known in options.items() if name not in rest)
+
+
+def _resolve_command(words: Sequence[str]) -> tuple[click.Command, Sequence[str]]:
+    """Return the command that the words name, and the remaining words."""
+    command: click.Command = Verbs(COMMANDS)
+    for position, word in enumerate(words):
+        found = command.get_command(click.Context(command), word) if isinstance(command, click.Group) else None
+        if found is None:
+            return command, words[position:]
+        command = found
+    return command, []

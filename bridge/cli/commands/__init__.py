@@ -1,0 +1,1 @@
+"""hsmbridge's own verbs: one file or folder for each, named as the user types it."""

@@ -1,0 +1,105 @@
+"""``hsmbridge audit``: the audit log of an HSM."""
+
+from __future__ import annotations
+
+import json
+import time
+from contextlib import suppress
+from functools import partial
+
+import click
+
+from bridge.cli.formats.json import brief_user, reference
+from bridge.cli.session.additions import note_command
+from bridge.cli.session.envelope import print_envelope, refusals_in_json
+from bridge.cli.session.prompts import ask_passphrase
+from bridge.cli.session.selection import home_command, hsm_home, hsm_options
+from bridge.cli.terminal.help import environment
+from bridge.cluster.identifiers import devices, select_hsm
+from bridge.engine.model.audit import Record
+from bridge.engine.model.audit_text import event_time, format_record, response_name
+from bridge.quoting import printable
+from bridge.store import read_audit, verify_audit
+
+_POLL_SECONDS = 0.5
+
+
+@click.group(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE"))
+def audit() -> None:
+    """Show the audit log of an HSM, or check that nobody changed it.
+
+    The log records every login, every change to a user, key or setting, and every refusal. After `hsmbridge configure
+    --enable-audit-crypto` it also records key uses, such as signatures. It cannot be switched off, and holds no
+    secrets.
+
+    Example:
+      hsmbridge audit show
+      hsmbridge audit verify
+    """
+
+
+@home_command(audit, where=hsm_options)
+@click.option("--hsm", metavar="HSM", help="Identifier or address of an HSM of a cluster; by default the first.")
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per line, with more fields.")
+@click.option("--since", metavar="NUMBER", type=click.IntRange(0, 2**63 - 1), default=0, help="First sequence number.")
+@click.option("--follow", is_flag=True, help="Print new records too, until Ctrl-C.")
+def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
+    """Print the log in the format of CloudWatch. Times are UTC.
+
+    You need no login, only access to the HSM's folder. Each HSM of a cluster has its own log. To check that nobody
+    changed the logs, use `audit verify`.
+
+    Example:
+      hsmbridge audit show
+      hsmbridge audit show --json --since 100
+      hsmbridge audit show --json --follow | jq 'select(.response != 0)'
+    """
+    # Ctrl-C is the normal way to end --follow.
+    with suppress(KeyboardInterrupt):
+        note_command(home := hsm_home())
+        folder = select_hsm(hsm, ((each.membership, each.folder) for each in devices(home))) if hsm else home
+        pause = partial(time.sleep, _POLL_SECONDS) if follow else None
+        for record in read_audit(home, since, pause, folder):
+            click.echo(json.dumps(_record_json(record)) if as_json else format_record(record))
+
+
+@home_command(audit, None, "HSMBRIDGE_PASSPHRASE", where=hsm_options)
+@click.option("--json", "as_json", is_flag=True, help="Print JSON, in the envelope of the other verbs.")
+def verify(as_json: bool) -> None:
+    """Check that no record was changed, removed, added or moved, in the log of every HSM.
+
+    If one was, the exit code is 1, and the message names the first wrong record. docs/security.md lists the limits of
+    this check.
+
+    Example:
+      hsmbridge audit verify
+      hsmbridge audit verify --json
+    """
+    with refusals_in_json(as_json):
+        note_command(home := hsm_home())
+        count = verify_audit(home, ask_passphrase)
+        if as_json:
+            print_envelope({"records": count, "intact": True})
+        else:
+            click.echo(f"The audit log of {printable(home)} is intact: {count} records.")
+
+
+def _record_json(record: Record) -> dict[str, object]:
+    event = record.event
+    return {
+        "time": event_time(event).isoformat(timespec="microseconds"),
+        "usecs": event.time,
+        "sequence-number": record.sequence,
+        "reboot-counter": record.reboots,
+        "command-type": f"CN_{event.command_type.name}",
+        "opcode": f"CN_{event.opcode.name}",
+        "session-handle": f"0x{event.session:x}",
+        "response": int(event.response),
+        "response-name": response_name(event.response),
+        "log-type": event.opcode.log_type.name,
+        "actor": event.actor and brief_user(event.actor),
+        "user": event.user and brief_user(event.user),
+        "key-reference": reference(event.key) if event.key else None,
+        "public-key-reference": reference(event.public_key) if event.public_key else None,
+        "by-key-reference": reference(event.by) if event.by else None,
+    }

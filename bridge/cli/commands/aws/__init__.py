@@ -1,0 +1,1 @@
+"""``hsmbridge aws`` and its commands."""

@@ -1,0 +1,387 @@
+"""``hsmbridge aws``: start and stop the server of AWS's API, and its other commands."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from collections.abc import Mapping, Sequence
+from contextlib import closing, suppress
+from pathlib import Path
+from typing import Any
+
+import click
+from click.core import ParameterSource
+
+from bridge.aws.core.additions import ANY_PRINCIPAL, allows_any_principal
+from bridge.aws.core.clock import Clock
+from bridge.aws.core.names import SERVICES
+from bridge.aws.http.published_address import published_address, published_url
+from bridge.aws.http.server_files import ServerInfo, aws_folder, container_hint, read_server_info
+from bridge.aws.iam.identities import region_variable, twin_place
+from bridge.cli.commands.aws.control import control
+from bridge.cli.commands.aws.identities import aws_records, identities
+from bridge.cli.commands.aws.login import FORMATS, WEB_IDENTITY, for_this_machine, login_to
+from bridge.cli.commands.serve import Seconds, listen_address
+from bridge.cli.session.selection import home_command, home_option, strict_options
+from bridge.cli.terminal.help import CommandGroup, environment
+from bridge.cli.terminal.options import Decorator
+from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addition
+from bridge.installation import command_to_add, has_extra_aws
+from bridge.quoting import printable
+from bridge.server import home_lock, stop_and_wait
+from bridge.spellings import member_of
+from bridge.store import default_home
+from bridge.store.disk.layout import SERVICE
+from bridge.store.disk.private_files import tentative_folders
+from bridge.store.home.unseen_changes import let_time_pass
+from bridge.store.home.use_counts import Uses
+from bridge.text import absolute_path, strip_bom_and_newline
+
+NOT_RUNNING = 3  # systemctl's exit code
+_SILENT_SECONDS = 8  # longer than a container takes to start
+_UNITS: Mapping[str, int] = {"s": 1, "m": 60, "h": 3600, "d": 86400}
+
+
+def _parse_duration(text: str) -> float:
+    match = re.fullmatch(r"([0-9]{1,6})([smhd])", text)
+    if not match:
+        raise ValueError(f"{text!r} is not a duration: write a number and s, m, h or d, such as 25h.")
+    return float(match[1]) * _UNITS[match[2]]
+
+
+def _parse_services(text: str) -> Sequence[str]:
+    names = [member_of(SERVICES, name) or name for name in text.replace(",", " ").split()]
+    if not names or set(names) - SERVICES.keys():
+        raise ValueError(f"{text!r} is not a list of services: choose from {','.join(SERVICES)}.")
+    return names
+
+
+def _parse_cluster_id(text: str) -> str:
+    identifier = strip_bom_and_newline(text)
+    if not re.fullmatch(r"cluster-[2-7a-z]{11,16}", identifier):
+        raise ValueError(f"{text!r} is not `cluster-` and 11 to 16 of a-z and 2-7, such as cluster-abcdefghijk.")
+    return identifier
+
+
+_services_option = click.option(
+    "--services",
+    type=_parse_services,
+    default=",".join(SERVICES),
+    metavar="NAME,...",
+    help=f"Print the variables of these services only, and leave the others unchanged: {', '.join(SERVICES)}.",
+)
+
+
+def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
+    variable = f"HSMBRIDGE{name[1:].replace('-', '_').upper()}"
+    return click.option(name, metavar=metavar, envvar=variable, help=f"For --ready: {text}; or ${variable}.", **more)
+
+
+@click.group(
+    cls=CommandGroup,
+    invoke_without_command=True,
+    epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_AS_AWS", ANY_PRINCIPAL),
+)
+@home_option
+@strict_options
+@click.option(
+    "--listen",
+    type=listen_address,
+    metavar="[HOST:]PORT",
+    help="The address to listen on; by default 127.0.0.1, with the same port as last time.",
+)
+@click.option(
+    "--hsm-ports",
+    type=click.IntRange(1, 65000),
+    metavar="FIRST",
+    help="Also serve the HSMs at the host of --listen, on one port per cluster, starting at FIRST.",
+)
+@click.option("--realistic", is_flag=True, help="Make changes to clusters take as long as with AWS.")
+@click.option("--asymmetric-key-stores", is_flag=True, help="Allow key pairs in custom key stores, unlike AWS.")
+@click.option(
+    "--test-credentials",
+    is_flag=True,
+    help="Also accept `test` or an account's number as an access key, with the secret `test` and all permissions.",
+)
+@click.option("--any-principal", is_flag=True, help="Allow policies and grants to name unknown users and roles.")
+@click.option(
+    "--ready",
+    is_flag=True,
+    help="Create an active cluster with a crypto user, unless the home has had one; see `login`.",
+)
+@_shape_option("--hsm-type", "TYPE", "hsm2m.medium or hsm1.medium")
+@_shape_option("--mode", "MODE", "NON_FIPS or FIPS")
+@_shape_option("--hsms", "N", "the number of HSMs; 1, or 2 in strict mode", type=click.IntRange(1))
+@_shape_option("--twin", "FILE", "a file or folder that describes production", type=click.Path(), multiple=True)
+@_shape_option("--cluster-id", "ID", "the cluster's identifier; by default a random one", type=_parse_cluster_id)
+@_shape_option("--client", "DIR", "keep AWS's client there, configured, to be mounted at /opt/cloudhsm")
+@_services_option
+@click.option("--foreground", is_flag=True, help="Stay in the foreground and log to standard error.")
+@click.option("--stop", is_flag=True, help="Stop the server.")
+@click.option("--status", is_flag=True, help="Show whether the server runs; the exit code is 3 if it does not.")
+@click.pass_context
+def aws(
+    context: click.Context, /, services: Sequence[str], ready: bool, stop: bool, status: bool, **options: Any
+) -> None:
+    """Serve AWS's own API to its CLI, its SDKs and Terraform.
+
+    Starts a background server, unless one is running, and prints the variables that point AWS's clients to it. On a
+    terminal, it also prints a one-time link to the console. The first user has all permissions; its access key is in a
+    file that only you can read. The server's files are in the home's folder aws, where cloudtrail.jsonl logs all calls.
+
+    Example:
+      eval "$(hsmbridge aws)"
+      aws cloudhsmv2 describe-clusters
+      hsmbridge aws --stop
+    """
+    require_extra()
+    shape = {name: options.pop(name) for name in ("hsm_type", "mode", "hsms", "twin", "cluster_id")}
+    client = options.pop("client")
+    any_principal = options.pop("any_principal") or allows_any_principal()
+    if context.invoked_subcommand and set(services) != SERVICES.keys():
+        raise click.UsageError("Put --services after `login`, or use it without a command.")
+    if context.invoked_subcommand:
+        return
+    if options["hsm_ports"] and not options["listen"]:
+        raise click.UsageError("--hsm-ports requires --listen.")
+    if not ready and any(
+        context.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in (*shape, "client")
+    ):
+        raise click.UsageError("--hsm-type, --mode, --hsms, --twin, --cluster-id and --client require --ready.")
+    as_aws = Strictness.OFF if stop or status else strictness_from_env()
+    if ready and not (stop or status):
+        _make_ready(default_home(), as_aws, shape)
+        if client:
+            from bridge.cli.client.install import hand_out
+
+            hand_out(absolute_path(strip_bom_and_newline(client)), options["hsm_ports"])
+    folder = aws_folder(default_home())
+    if stop:
+        if not stop_and_wait.stop(folder):
+            click.echo("hsmbridge: No server runs.", err=True)
+    elif status:
+        _show_status(context, folder)
+    elif home_lock.is_served(folder) and not (ready or any(options.values())):
+        _print_variables(_require_options(read_server_info(folder), as_aws, any_principal), services)
+    else:
+        from bridge.aws import server
+
+        settings = server.Options(**options, as_aws=as_aws, any_principal=any_principal, ready=ready)
+        launcher = server.launcher(default_home(), settings)
+        if options["foreground"]:
+            # With --ready the clients are on other machines, and use `login`.
+            launcher.serve(lambda info: None if ready else _print_variables(info, services, logged=True))
+        else:
+            # A running server may have other options, so reuse it only if none is requested.
+            plain = not any(options.values()) and not (ready and any(shape.values()))
+            _print_variables(_require_options(launcher.start(reuse=plain), as_aws, any_principal), services)
+
+
+def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:
+    """Create the first cluster, unless a server runs. An error leaves no new folder behind."""
+    with tentative_folders(home / SERVICE):
+        folder = aws_folder(home)
+        if home_lock.is_served(folder):
+            return
+
+        # Other commands wait for this lock. Take it before the import, which takes longer than their start.
+        with InterProcessLock(folder):
+            from bridge.cli.commands.aws.first_cluster import make_ready
+
+            make_ready(home, strict=as_aws is not Strictness.OFF, **shape)
+
+
+def _require_options(info: ServerInfo, wanted: Strictness, any_principal: bool) -> ServerInfo:
+    """Return a running server's info; refuse a server that is less strict than wanted or lacks --any-principal."""
+    running = Strictness(info.get("as_aws", Strictness.OFF))
+    if running.or_stricter(wanted) is not running:
+        other = "less strict server"
+    elif any_principal and not info.get("any_principal"):
+        other = "server without --any-principal"
+    else:
+        return info
+    message = f"A {other} runs already, at {info['url']}: `hsmbridge aws --stop` ends it."
+    raise HsmError(ReturnCode.ACTION_PROHIBITED, message)
+
+
+def require_extra() -> None:
+    """Raise HsmError unless the packages for AWS's API are installed."""
+    if not has_extra_aws():
+        raise HsmError(
+            ReturnCode.FUNCTION_NOT_SUPPORTED,
+            f"AWS's interfaces need packages that are not installed. Install them with `{command_to_add('aws')}`.",
+        )
+
+
+def _print_variables(info: ServerInfo, services: Sequence[str], *, logged: bool = False) -> None:
+    """Print the variables. With ``logged`` the output may end up in a log, so it has no access key."""
+    # Programs may still find the pod's web identity, and only an access key overrides it.
+    with_key = WEB_IDENTITY in os.environ and not logged
+    click.echo("\n".join(for_this_machine(info, services, with_key=with_key)))
+    _warn_of_other_region()
+    if sys.stderr.isatty():  # keep the link out of logs
+        click.echo(f"The console is at {_new_link(info)}", err=True)
+    if with_key:
+        click.echo(
+            "hsmbridge: The variables include the access key, to override the web identity of this "
+            "environment. Use AWS's other services in another terminal.",
+            err=True,
+        )
+
+
+def _warn_of_other_region() -> None:
+    region = region_variable()
+    if not region:
+        return
+
+    with aws_records() as records:
+        twin = twin_place(records)
+    if twin and twin.region != region:
+        click.echo(
+            f"hsmbridge: The twin is in {twin.region}, but your variables select {printable(region)}. "
+            "Run `unset AWS_REGION AWS_DEFAULT_REGION`.",
+            err=True,
+        )
+
+
+def _new_link(info: ServerInfo) -> str:
+    from bridge.aws.console.one_time_links import new_link
+
+    with aws_records() as records:
+        return new_link(records, published_url(info["url"]) if published_address().port else info["url"])
+
+
+def _show_status(context: click.Context, folder: Path) -> None:
+    from bridge.aws.faults import Faults
+
+    if not home_lock.is_served(folder):
+        click.echo(f"No server runs: `hsmbridge aws` starts one.{container_hint()}")
+        context.exit(NOT_RUNNING)
+    info = read_server_info(folder)
+    click.echo(f"AWS's interfaces are at {info['url']} (pid {info['pid']}), since {info['started']}.")
+    as_aws = info.get("as_aws", Strictness.OFF)
+    limits = as_aws == Strictness.LIMITS
+    click.echo("Changes of clusters take " + ("as long as with AWS." if info["realistic"] or limits else "no time."))
+    if as_aws != Strictness.OFF:
+        click.echo(f"It is strict, and so are its clusters, {'with' if limits else 'without'} AWS's limits.")
+    elif info.get("asymmetric_key_stores"):
+        click.echo("Custom key stores allow key pairs too, unlike AWS.")
+    if info.get("test_credentials"):
+        click.echo("The access key test with the secret test may do everything.")
+    if info.get("any_principal") and as_aws == Strictness.OFF:
+        click.echo("Policies and grants may name users and roles that do not exist.")
+    with aws_records() as records:
+        click.echo(f"The clock is {Clock(records).ahead() / _UNITS['h']:g} h ahead.")
+        for fault in Faults(records).describe():
+            click.echo(fault)
+
+
+aws.commands.update(identities.commands)
+aws.add_command(control)
+
+
+_timeout_option = click.option(
+    "--timeout",
+    type=Seconds(0),
+    default=30,
+    show_default=True,
+    metavar="SECONDS",
+    help="How long to wait for a server, for example in a container that has just started.",
+)
+
+
+def _wait_for_server(seconds: float) -> ServerInfo:
+    folder = aws_folder(default_home())
+    if seconds > _SILENT_SECONDS:
+        with suppress(HsmError):
+            return read_server_info(folder, timeout=_SILENT_SECONDS)
+        click.echo(f"hsmbridge: Waiting for the server of {printable(folder)} to start.{container_hint()}", err=True)
+        seconds -= _SILENT_SECONDS
+    return read_server_info(folder, timeout=seconds)
+
+
+@home_command(aws, "console", "HSMBRIDGE_HOST")
+@_timeout_option
+def console(timeout: float) -> None:
+    """Print a link that opens the console.
+
+    The link works once, within ten minutes, in a browser on this machine.
+    """
+    click.echo(_new_link(_wait_for_server(timeout)))
+
+
+@home_command(aws, "login", "HSMBRIDGE_HOST")
+@click.option(
+    "--format",
+    "form",
+    type=click.Choice(FORMATS, case_sensitive=False),
+    default="sh",
+    show_default=True,
+    help="For a POSIX shell, for PowerShell, or as a file for --env-file.",
+)
+@_services_option
+@click.option("--hsm-port", type=click.IntRange(1, 65535), metavar="PORT", help="The cluster's published port.")
+@_timeout_option
+def login(form: str, services: Sequence[str], hsm_port: int | None, timeout: float) -> None:
+    """Print the settings for programs on other machines.
+
+    These are the variables for AWS's clients and, for the cluster of --ready, its address, CA and passwords.
+
+    Example:
+      eval "$(docker exec hsm hsmbridge aws login)"
+      docker exec hsm hsmbridge aws login --format powershell | Invoke-Expression
+      docker exec hsm hsmbridge aws login --format env >hsm.env
+    """
+    info = _wait_for_server(timeout)
+    with aws_records() as records:
+        click.echo("\n".join(FORMATS[form](login_to(info, records, services, hsm_port))))
+
+
+@home_command(aws, "fault")
+@click.argument("service")
+@click.argument("operation")
+@click.argument("error")
+@click.option("--times", type=click.IntRange(0), default=1, show_default=True, help="Number of calls; 0 cancels.")
+def fault(service: str, operation: str, error: str, times: int) -> None:
+    """Make the next calls of an operation fail.
+
+    Use it to test your program's error handling. ERROR is one that AWS documents for the operation, or
+    ThrottlingException.
+
+    Example:
+      hsmbridge aws fault cloudhsmv2 describe-clusters CloudHsmInternalFailureException --times 2
+    """
+    from bridge.aws.faults import Faults
+
+    with aws_records() as records:
+        Faults(records).order(service, operation, error, times)
+
+
+@home_command(aws, "share-key")
+@click.argument("arn")
+@click.argument("accounts", nargs=-1, metavar="[ACCOUNT]...")
+def share_key(arn: str, accounts: Sequence[str]) -> None:
+    """Share a KMS key with other accounts, as AWS RAM does.
+
+    They can list it, and encrypt and decrypt with it. Accounts that you leave out lose access.
+    """
+    from bridge.aws.kms.key_sharing import share
+
+    with aws_records() as records:
+        share(records, arn, accounts)
+
+
+@home_command(aws, "move-clock")
+@click.argument("time", type=_parse_duration)
+def move_clock(time: float) -> None:
+    """Move the clock of clusters, backups and KMS keys forward.
+
+    This cannot be undone. TIME is a number with s, m, h or d. For example, a deleted backup is gone after 7d.
+    """
+    with aws_records() as records, closing(Uses(aws_folder(default_home()))) as uses:
+        Clock(records).move(time)
+        let_time_pass(default_home(), time)
+        use_addition(uses, Strictness.OFF, "clock")

@@ -1,0 +1,45 @@
+"""``hsmbridge aws control``."""
+
+from __future__ import annotations
+
+import sys
+
+import click
+
+from bridge.cli.commands.aws.identities import aws_records
+from bridge.cli.commands.aws.login import FIRST_CLUSTER
+from bridge.cli.session.selection import home_option
+from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.progress import exit_on_signals
+from bridge.engine import HsmError, ReturnCode
+from bridge.process_privacy import forget_secrets
+from bridge.store import default_home
+from bridge.text import lines
+
+
+@click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE"))
+@home_option
+def control() -> None:
+    """Let a test reset the cluster of --ready, inject faults and run drills.
+
+    This is for test frameworks; HsmBridgeContainer runs it in the container. A second one is refused. It first prints
+    {"cluster": NAME}, and then answers the requests about NAME as `hsmbridge temporary` does, except accept and check.
+    "NAME reset" returns the cluster and the resources of AWS's API to their state at the start of this command.
+
+    Example:
+      docker exec -i hsm hsmbridge aws control
+    """
+    from bridge.aws.cloudhsm.cluster_files import Homes
+    from bridge.cli.commands.fault import parse_fault_options
+    from bridge.testing.first_cluster_server import FirstClusterServer, exclusive_control
+
+    forget_secrets(but_passphrase=True)
+    with exit_on_signals(), aws_records() as records:
+        first = records.get(*FIRST_CLUSTER)
+        if first is None or not first["ready"]:
+            raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, "There is no first cluster: run `hsmbridge aws --ready`.")
+
+        homes = Homes(default_home())
+        requests = lines(sys.stdin.buffer)
+        with exclusive_control(homes.home):
+            FirstClusterServer(records, homes, first["cluster"], requests, sys.stdout, parse_fault_options).serve()

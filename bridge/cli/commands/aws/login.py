@@ -1,0 +1,178 @@
+"""Print the variables that point programs to AWS's API and the first cluster, for shells and env files."""
+
+from __future__ import annotations
+
+import json
+import logging
+import os
+import re
+import shlex
+from collections.abc import Iterable, Iterator, Mapping
+from configparser import ConfigParser
+from pathlib import Path
+from typing import NamedTuple
+from urllib.parse import urlsplit
+
+from bridge.aws.core.names import SERVICES, endpoint_variables
+from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.http.published_address import published_address, published_url
+from bridge.aws.http.server_files import ServerInfo
+from bridge.aws.iam.identities import FIRST_REGION
+from bridge.cli.session.cluster_addresses import aws_records, customer_ca
+from bridge.cli.session.login_file import first_login
+from bridge.cli.terminal.files import base64_text, read
+from bridge.engine import HsmError, ReturnCode
+from bridge.pem import blocks
+from bridge.quoting import for_shell
+from bridge.server.endpoint import CA_DATA
+from bridge.server.hsm_listeners import PORT
+from bridge.server.listeners import Address
+from bridge.store.disk.certificate_files import CUSTOMER_CA
+
+_log = logging.getLogger(__name__)
+
+FIRST_CLUSTER = "first-cluster", GLOBAL, "first-cluster"  # the record of the cluster that --ready creates
+WEB_IDENTITY = "AWS_WEB_IDENTITY_TOKEN_FILE"
+
+_ACCESS_KEY = "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"
+_OVERRIDING = (
+    *("AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_DEFAULT_PROFILE", WEB_IDENTITY),
+    *("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"),
+)
+"""Variables that override the printed ones, or conflict with them."""
+
+_NOT_IN_A_LINE = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029]")
+_NOT_FOR_ALL_READERS = re.compile(r"""[\s$`'"\\;&|<>()~]""")
+
+
+def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
+    """Yield the lines for a local shell. ``with_key`` exports the access key itself, not only its file."""
+    url, endpoints = info["url"], endpoint_variables(info["url"])
+    others = {name: value for name, value in info["variables"].items() if name not in endpoints}
+    wanted = others | endpoint_variables(url, services)
+    stale = [name for name in endpoints if name not in wanted and os.environ.get(name) == url]
+    yield from (f"unset {name}" for name in (*_ACCESS_KEY, *_OVERRIDING, *stale) if name in os.environ)
+    yield from _exports(wanted | _no_proxy_variables(url) | (_access_key(info) if with_key else {}))
+
+
+def _no_proxy_variables(url: str) -> dict[str, str]:
+    """Return the variables that make clients bypass an HTTP proxy for the server's address."""
+    host, names = urlsplit(url).hostname or "", ("no_proxy", "NO_PROXY")
+    hosts = next((os.environ[name] for name in names if os.environ.get(name)), "")
+    if host in hosts.split(",") or not (os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")):
+        return {}
+    return dict.fromkeys(names, ",".join(filter(None, (hosts, host))))
+
+
+def _profile(info: ServerInfo) -> Mapping[str, str]:
+    """Return the first user's profile; empty if that user's access key was removed."""
+    file = ConfigParser(interpolation=None)
+    file.read(info["variables"]["AWS_SHARED_CREDENTIALS_FILE"])
+    return dict(file).get(info["variables"]["AWS_PROFILE"], {})
+
+
+def _access_key(info: ServerInfo) -> dict[str, str]:
+    profile = _profile(info)
+    return {name: profile[name.lower()] for name in _ACCESS_KEY if profile}
+
+
+def _exports(variables: Mapping[str, str]) -> Iterator[str]:
+    for name, value in variables.items():
+        if "\0" in value:
+            raise _cannot_print(name, "a zero byte, which no variable holds", "Change the password")
+        # Only single quotes mean the same in every POSIX shell: dash has no $'…'.
+        yield f"export {name}={shlex.quote(value)}"
+
+
+def _cannot_print(name: str, content: str, remedy: str) -> HsmError:
+    return HsmError(ReturnCode.ARGUMENTS_BAD, f"{name} has {content}. {remedy}.")
+
+
+class Login(NamedTuple):
+    """The settings for programs on another machine."""
+
+    variables: Mapping[str, str]
+    address: Address  # of the first cluster
+    cluster: str
+    authority: Path | None  # the file of its CA; None without a first cluster
+    others: Mapping[str, str] = {}  # an earlier login's variables for the services that are left out
+
+
+def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: int | None) -> Login:
+    """Return the login to a server. ``port`` overrides the first cluster's published port."""
+    url = published_url(info["url"], "localhost")
+    variables, others = endpoint_variables(url, services), endpoint_variables(url, SERVICES.keys() - set(services))
+    variables |= dict.fromkeys(_ACCESS_KEY, "test") if info.get("test_credentials") else _access_key(info)
+    variables |= dict.fromkeys(("AWS_REGION", "AWS_DEFAULT_REGION"), _profile(info).get("region", FIRST_REGION))
+    cluster = (records.get(*FIRST_CLUSTER) or {}).get("cluster", "")
+    port = port or aws_records("cluster").get(cluster, {}).get("_port", PORT)
+    address, authority = Address(published_address("localhost").host, port), customer_ca(cluster) if cluster else None
+    if authority:
+        variables |= first_login(authority.parents[1]) | {"HSMBRIDGE_ENDPOINT": str(address)}
+    return Login(variables, address, cluster, authority, others)
+
+
+def _for_sh(login: Login) -> Iterator[str]:
+    """Yield shell lines. They also write a configuration file, which every version of the jar reads."""
+    yield f"unset AWS_PROFILE {' '.join(_OVERRIDING)}"
+    yield from (f'[ "${{{name}-}}" != {for_shell(url)} ] || unset {name}' for name, url in login.others.items())
+    yield from _exports(login.variables)
+    direct = f'no_proxy={for_shell(login.address.host)},"${{no_proxy-${{NO_PROXY-}}}}"'
+    yield f'[ -z "${{http_proxy-}}${{HTTP_PROXY-}}" ] || {{ export {direct}; export NO_PROXY="$no_proxy"; }}'
+    if login.authority:
+        server = {"hostname": login.address.host, "port": login.address.port, "enable": True}
+        entry = {"cluster_id": login.cluster, "hsm_ca_file": CUSTOMER_CA, "servers": [server]}
+        yield f"unset {CA_DATA}"
+        yield "HSMBRIDGE_CONFIG=$(mktemp -d)/cloudhsm-jce.cfg"
+        yield f"HSMBRIDGE_TLS_CA=${{HSMBRIDGE_CONFIG%/*}}/{CUSTOMER_CA}"
+        yield "export HSMBRIDGE_CONFIG HSMBRIDGE_TLS_CA"
+        yield f"cat >\"$HSMBRIDGE_TLS_CA\" <<'END'\n{login.authority.read_text().strip()}\nEND"
+        config = json.dumps({"clusters": [{"type": "hsm1", "cluster": entry}]}, indent=2)
+        yield f"cat >\"$HSMBRIDGE_CONFIG\" <<'END'\n{config}\nEND"
+
+
+def _for_powershell(login: Login) -> Iterator[str]:
+    """Yield one statement per line, since ``Invoke-Expression`` reads a pipe line by line."""
+    unset = ("AWS_PROFILE", *_OVERRIDING, "HSMBRIDGE_CONFIG", "HSMBRIDGE_TLS_CA")
+    yield from (f"$env:{name} = $null" for name in unset)
+    yield from (f"if ($env:{name} -eq '{url}') {{ $env:{name} = $null }}" for name, url in login.others.items())
+    for name, value in _variables_with_ca(login).items():
+        yield f"$env:{name} = {_powershell_string(value)}"
+
+
+def _powershell_string(value: str) -> str:
+    """Return an expression in printable ASCII.
+
+    PowerShell decodes a pipe with the console's code page, which can turn UTF-8 into typographic quotes, and those end
+    a string too (about_Quoting_Rules).
+    """
+
+    def code_units(others: re.Match[str]) -> str:
+        units = others[0].encode("utf-16-be", "surrogatepass").hex(" ", 2).split()
+        return "'" + "".join(f" + [char]0x{unit}" for unit in units) + " + '"
+
+    return "'" + re.sub("[^ -~]+", code_units, value.replace("'", "''")) + "'"
+
+
+def _for_env_file(login: Login) -> Iterator[str]:
+    """Yield lines without quotes, which Docker, kubectl and GitHub Actions would treat as part of the value."""
+    for name, value in _variables_with_ca(login).items():
+        if _NOT_IN_A_LINE.search(value):
+            content = "a line break or another control character, which an env file cannot hold"
+            raise _cannot_print(name, content, "Use `--format sh` or `--format powershell`, or change the password")
+        if _NOT_FOR_ALL_READERS.search(value):
+            _log.warning(
+                "hsmbridge: %s has characters that only `docker run --env-file`, kubectl and $GITHUB_ENV take as they "
+                "are. Compose needs `format: raw` for this file, and a shell needs `--format sh`.",
+                name,
+            )
+        yield f"{name}={value}"
+
+
+def _variables_with_ca(login: Login) -> Mapping[str, str]:
+    if login.authority is None:
+        return login.variables
+    return {**login.variables, CA_DATA: base64_text(b"".join(each.content for each in blocks(read(login.authority))))}
+
+
+FORMATS = {"sh": _for_sh, "powershell": _for_powershell, "env": _for_env_file}

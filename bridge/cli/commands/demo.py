@@ -1,0 +1,183 @@
+"""``hsmbridge demo``: make an HSM and sign a jar, with each command as a user would type it."""
+
+from __future__ import annotations
+
+import os
+import re
+import secrets
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+
+import click
+
+from bridge.cli.session.login_file import write_login
+from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.options import file_option
+from bridge.cli.terminal.progress import exit_on_signals
+from bridge.engine import HsmError, ReturnCode
+from bridge.jvm import find_jdk
+from bridge.jvm.jdk import readable_locale
+from bridge.quoting import for_shell, printable
+from bridge.store.disk.layout import LOGIN
+
+_HELLO = Path(__file__).parent / "hello" / "Hello.java"
+
+_STORE = "-keystore demo.p12 -storetype CloudHSM -storepass:env KEYSTORE_PASSWORD"
+_CA = "-keystore ca.p12 -storepass:env CA_PASSWORD"
+
+_PREPARE = rf"""
+# An HSM, with an admin and a crypto user.
+hsmbridge init
+
+# A small certificate authority, made with the plain JDK. Verifiers need only its certificate.
+keytool -genkeypair -alias ca -keyalg EC -groupname secp256r1 -dname "CN=Demo CA" -validity 3650 \
+    -ext bc:critical -ext KU:critical=keyCertSign {_CA}
+keytool -exportcert -rfc -alias ca -file ca.pem {_CA}
+keytool -importcert -noprompt -alias ca -file ca.pem -keystore ca-trust.p12 -storepass:env CA_PASSWORD
+
+# A jar.
+javac -d classes Hello.java
+jar --create --file hello.jar --main-class Hello -C classes .
+
+# The keystore file for the HSM's keys holds only certificates. Add the CA's first.
+hsmbridge keytool -importcert -noprompt -alias ca -file ca.pem \
+    {_STORE}
+"""
+
+_SIGN = rf"""
+# The HSM generates a key pair, and the CA issues a certificate for it.
+hsmbridge keytool -genkeypair -alias {{key}} {{kind}} -dname CN={{key}} \
+    -keypass:env KEYSTORE_PASSWORD {_STORE}
+hsmbridge keytool -certreq -alias {{key}} \
+        {_STORE} \
+    | keytool -gencert -rfc -alias ca -validity 730 -ext KU:critical=digitalSignature -ext EKU=codeSigning \
+        {_CA} \
+    | hsmbridge keytool -importcert -alias {{key}} \
+        {_STORE}
+
+# The HSM signs the jar.
+hsmbridge jarsigner -sigalg {{algorithm}} -signedjar {{key}}.jar \
+    {_STORE} hello.jar {{key}}
+
+# Somebody else verifies it, with a plain JDK and the CA's certificate.
+jarsigner -verify -strict -keystore ca-trust.p12 -storepass:env CA_PASSWORD {{key}}.jar
+"""
+
+# AWS does not support EC keys in keytool and jarsigner.
+_KEYS = (
+    ("rsa-signer", "-keyalg RSA -keysize 2048", "SHA256withRSA"),
+    ("rsa-3072-signer", "-keyalg RSA -keysize 3072", "SHA384withRSA"),
+)
+
+
+@click.command(epilog=environment("JAVA_HOME"))
+@file_option("--keep", metavar="DIR", text="Work in DIR, which must be new or empty, and keep everything there.")
+def demo(keep: Path | None) -> None:
+    """Make an HSM, sign jars with its keys, and verify them with the plain JDK.
+
+    You see every command as you would type it. keytool generates two RSA key pairs inside the HSM, a small CA issues
+    their certificates, and jarsigner signs a jar with each. The demo works in a temporary folder with its own HSM and
+    passwords.
+
+    Example:
+      hsmbridge demo
+      hsmbridge demo --keep /tmp/demo
+    """
+    with exit_on_signals(), _folder(keep) as folder:
+        shutil.copyfile(_HELLO, folder / "Hello.java")
+        walk = Walkthrough(folder, {"HSM_USER": "alice"})
+        walk.set_secrets("HSMBRIDGE_ADMIN_PASSWORD", "HSM_PASSWORD", "KEYSTORE_PASSWORD", "CA_PASSWORD")
+        walk.run(_PREPARE)
+        for key, kind, algorithm in _KEYS:
+            walk.run(_SIGN.format(key=key, kind=kind, algorithm=algorithm), expected_line="jar verified.")
+        walk.run("\n# The keys in the HSM.\nhsmbridge keys")
+        if keep:
+            write_login(folder / LOGIN, walk.variables)
+            click.echo(
+                f"\nEverything is in {printable(folder)}. To continue there: `cd {for_shell(folder)} && . ./env.sh`"
+            )
+    click.echo("\nBoth jars were signed inside the HSM and verified outside.")
+
+
+@contextmanager
+def _folder(keep: Path | None) -> Iterator[Path]:
+    if keep is None:
+        with tempfile.TemporaryDirectory(prefix="hsmbridge-demo-") as folder:
+            yield Path(folder)
+        return
+    try:
+        keep.mkdir(mode=0o700, parents=True, exist_ok=True)
+        if any(keep.iterdir()):
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{keep} is not empty: the demo needs a new folder.")
+    except OSError as error:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{keep} cannot be used: {error.strerror}.") from None
+    yield keep.absolute()
+
+
+class Walkthrough:
+    """Runs and shows commands in one folder, with their own environment."""
+
+    def __init__(self, folder: Path, environment: Mapping[str, str]) -> None:
+        """Print the folder and the variables. The HSM is in the subfolder ``hsm``."""
+        self._folder = folder
+        self._jdk = find_jdk()
+        self.variables = {"HSMBRIDGE_HOME": str(folder / "hsm"), **environment}
+        click.echo(f"$ cd {for_shell(folder)}")
+        variables = shlex.join(f"{name}={value}" for name, value in environment.items())
+        click.echo(f"$ export HSMBRIDGE_HOME=$PWD/hsm {variables}")
+
+    def set_secrets(self, *variables: str) -> None:
+        """Set variables to random passwords, which are not shown."""
+        self.variables |= {variable: secrets.token_hex(12) for variable in variables}
+        for variable in variables:
+            click.echo(f'$ export {variable}="$(openssl rand -hex 12)"')
+
+    def run(self, script: str, *, expected_line: str = "") -> None:
+        """Run one command per line; raise if one fails, or if the last does not print ``expected_line``.
+
+        ``hsmbridge`` is this program; all others are the JDK's. A backslash continues a line, and ``#`` starts a
+        comment.
+        """
+        output = command = ""
+        for line in re.split(r"(?<!\\)\n", script.rstrip("\n")):
+            if line.startswith("#") or not line:
+                click.secho(line, dim=True)
+                continue
+            click.echo(f"$ {line}")
+            command = re.sub(r"\\\n *", "", line)
+            output = self._run_pipeline(command)
+            click.echo(output, nl=False)
+        if expected_line and expected_line not in output.splitlines():
+            raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{command}` did not print {expected_line!r}.")
+
+    def _run_pipeline(self, command: str) -> str:
+        """Run the parts of a pipeline in turn, and return the output, including standard error."""
+        piped, printed = b"", b""
+        # This terminal may be logged in to a container.
+        others = {name: value for name, value in os.environ.items() if not name.startswith(("HSMBRIDGE_", "CLOUDHSM_"))}
+        parts = [shlex.split(part) for part in command.split(" | ")]
+        for part in parts:
+            last = part is parts[-1]
+            ours = part[0] == "hsmbridge"
+            program = [sys.executable, "-m", "bridge.cli"] if ours else [str(self._jdk / "bin" / part[0])]
+            run = subprocess.run(
+                [*program, *part[1:]],
+                cwd=self._folder,
+                env={**others, **readable_locale(), "JAVA_HOME": str(self._jdk), **self.variables},
+                input=piped,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT if last else subprocess.PIPE,
+                check=False,
+            )
+            piped, printed = run.stdout, printed + (run.stdout if last else run.stderr)
+            if run.returncode:
+                click.echo(printed, nl=False)
+                message = f"`{shlex.join(part)}` failed with exit code {run.returncode}."
+                raise HsmError(ReturnCode.FUNCTION_FAILED, message)
+        return printed.decode()

@@ -1,0 +1,300 @@
+"""``hsmbridge import``: move keys from other programs' files into the HSM.
+
+Everything is read, decrypted and checked first. Then the keystore file is written under a temporary name, the keys are
+committed in one transaction (several through a daemon), and the file is renamed. If that fails, the keys are deleted
+again. If the import is killed after the commit, the next run recognises the keys and adds the certificates.
+"""
+
+from __future__ import annotations
+
+import hmac
+import os
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import takewhile
+from pathlib import Path
+
+import click
+
+from bridge.cli.formats.keystore_file import stage_certificates
+from bridge.cli.session.file_passwords import AskedPasswords
+from bridge.cli.session.login import login_session
+from bridge.cli.session.selection import connection, connection_options
+from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.options import file_option
+from bridge.cli.terminal.progress import progress_line
+from bridge.contract.protocol_frames import MAX_ENTRIES
+from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.import_checks import import_value
+from bridge.engine.keys.material import describe as value_attributes
+from bridge.engine.model.objects import describe
+from bridge.engine.model.profiles import PROFILES
+from bridge.engine.model.templates import check_label
+from bridge.engine.operations.new_keys import require_kind
+from bridge.importing import diagnosis
+from bridge.importing.certificates import by_subject, chain_from
+from bridge.importing.entries import Progress, Source, SourceKey, is_placeholder, public_key_of, unique_names
+from bridge.importing.reading import read, unreadable
+from bridge.quoting import for_shell, printable
+
+
+@click.command(
+    "import",
+    epilog=environment(
+        *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"),
+        *("HSMBRIDGE_SOURCE_PASSWORD", "HSMBRIDGE_KEY_PASSWORD", "HSMBRIDGE_KEYSTORE_PASSWORD"),
+    ),
+)
+@connection_options
+@click.argument("file", type=click.Path(path_type=Path))
+@click.option("--label", help="Label of the one key in FILE; by default its alias, or FILE's name without extension.")
+@file_option("--keystore", text="Keystore file for the certificates; by default NAME.cloudhsm.p12.")
+@click.option("--extractable", is_flag=True, help="Make the keys extractable; by default they are not.")
+@click.option("--skip-unsupported", "skip", is_flag=True, help="Skip keys and certificates that are not supported.")
+@click.option("--replace", "renew", is_flag=True, help="Replace an alias's certificates in the keystore file.")
+def import_(file: Path, label: str | None, keystore: Path | None, extractable: bool, skip: bool, renew: bool) -> None:
+    """Import the keys of FILE into the HSM, and its certificates into a CloudHSM keystore file.
+
+    FILE is JKS, JCEKS, PKCS#12, PEM, DER, an OpenSSH key or a .NET RSAKeyValue, of up to 64 MiB. Private keys can be
+    RSA, EC, Ed25519 or ML-DSA; secret keys can be AES, triple DES or HMAC. If FILE has only certificates, also in
+    PKCS#7, they are matched to their private key in the HSM.
+
+    A JKS or JCEKS file whose own password is lost opens with an empty one, if you know the passwords of its keys.
+
+    Either all keys are imported or none. Their aliases become their labels. If the import is interrupted, repeat it.
+    keytool and jarsigner read the keystore file with -storetype CloudHSM. An existing file keeps its entries.
+
+    Example:
+      hsmbridge import legacy.jks --keystore keys.p12
+      hsmbridge import mixed.p12 --keystore keys.p12 --skip-unsupported
+      hsmbridge import fullchain.pem --keystore keys.p12
+    """
+    keystore = keystore or Path(f"{file.stem}.cloudhsm.p12")
+    with login_session() as (session, user), progress_line() as progress:
+        content = read(file, AskedPasswords(file), progress)
+        whole = _assign_labels(file, content, label) if content.keys else _match_hsm_keys(session, file, content, label)
+        source, left_out = _supported_entries(session, whole, progress, skip=skip)
+        missing = _missing_keys(session, user, source, extractable) if content.keys else []
+        batch_size = MAX_ENTRIES if connection().endpoint else len(source.keys)
+        handles: list[int] = []
+        with stage_certificates(keystore, source, replace=renew) as publish:
+            try:
+                for first in range(0, len(missing), batch_size):
+                    handles += _import_keys(session, missing[first : first + batch_size], extractable, progress)
+                publish()
+            except HsmError:
+                for handle in handles:
+                    session.destroy(handle)
+                raise
+    if content.keys:
+        kind = "extractable" if extractable else "not extractable"
+        click.echo(f"Imported {_count(len(handles), 'key')} for crypto user {user!r}, {kind}.")
+    if content.is_unchecked:
+        click.echo(
+            f"Without the password of {printable(file)}, nothing shows whether somebody has changed it: "
+            "check its certificates."
+        )
+    for why in left_out:
+        click.echo(f"Left out: {why}")
+    for key in source.keys:
+        if key.key_type is None and not key.chain:
+            click.echo(_certificate_advice(key.alias, file, keystore, search=not left_out))
+    if not content.keys:
+        written = _count(source.certificates, "certificate")
+        click.echo(f"Wrote {written} of {_quoted_list(source.chains)} to {printable(keystore)}.")
+        return
+    if existing := len(source.keys) - len(handles):
+        click.echo(f"{_count(existing, 'key')} of {printable(file)} had been imported before.")
+    if source.certificates:
+        click.echo(f"Wrote {_count(source.certificates, 'certificate')} to {printable(keystore)}.")
+    click.echo(
+        f"{printable(file)} still holds the keys, outside the HSM: delete it when you have checked the new ones."
+    )
+
+
+def _certificate_advice(alias: str, file: Path, keystore: Path, *, search: bool) -> str:
+    label, into = f"--label {for_shell(alias)}", f"--keystore {for_shell(keystore)}"
+    beside = (file.with_name(name) for name in (f"{file.stem}.crt", f"{file.stem}.cer", "fullchain.pem"))
+    certificates = next((path for path in beside if search and path != file and os.path.isfile(path)), "FILE")
+    return (
+        f"Key {alias!r} has no certificate from this file, and keytool and jarsigner need one: `hsmbridge import "
+        f"{for_shell(certificates)} {label} {into}` adds its certificates, `hsmbridge certificate self-signed {label} "
+        f"{into}` makes one, and `hsmbridge certificate request {label}` a request for a CA."
+    )
+
+
+def _match_hsm_keys(session: Session, file: Path, source: Source, label: str | None) -> Source:
+    """Match the certificates of a file without keys to their private keys in the HSM."""
+    wanted: Attributes = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, **({Attribute.LABEL: label} if label else {})}
+    issuers, keys = by_subject(source.trusted.values()), {}
+    for leaf in sorted(source.trusted.values(), key=lambda found: found.expiry):
+        for handle in session.find({**wanted, Attribute.PUBLIC_KEY_INFO: leaf.public_key}):
+            if alias := str(session.attributes(handle)[Attribute.LABEL]):
+                keys[alias] = SourceKey(alias, Attribute.PUBLIC_KEY_INFO, leaf.public_key, chain_from(leaf, issuers))
+    if not keys:
+        raise unreadable(
+            file,
+            f"it holds no private or secret key, and no certificate of a private key {f'{label!r} ' if label else ''}"
+            "in the HSM. Import the key first; `hsmbridge keytool -importcert` adds a certificate that is only trusted",
+        )
+    return Source(list(keys.values()), {})
+
+
+def _assign_labels(file: Path, source: Source, label: str | None) -> Source:
+    source = replace(source, keys=[key for key in source.keys if key.alias == file.stem or not is_placeholder(key)])
+    if not source.keys:
+        raise unreadable(file, "it is a CloudHSM keystore file, whose keys are only placeholders for those in an HSM")
+    if label is not None:
+        if len(source.keys) > 1:
+            raise click.UsageError(f"--label names one key; {file} holds {len(source.keys)}, which keep their aliases.")
+        if label in source.trusted:
+            raise click.UsageError(f"{file} has a certificate {label!r}: give the key another label.")
+        source = replace(source, keys=[replace(source.keys[0], alias=label)])
+    # Java allows an empty alias, but its keystore finds no key without a label.
+    (default_name,) = unique_names([file.stem], source.chains)
+    return replace(source, keys=[replace(key, alias=key.alias or default_name) for key in source.keys])
+
+
+def _missing_keys(session: Session, user: str, source: Source, extractable: bool) -> list[SourceKey]:
+    """Return the keys that were not imported before. Refuse if a different key has the label of one."""
+    missing = []
+    for key in source.keys:
+        found = session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.PRIVATE_KEY})
+        found = found + session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.SECRET_KEY})
+        if not found:
+            missing.append(key)
+        elif len(found) > 1 or not _is_imported(session, session.info(found[0]), user, key, extractable):
+            why = f"The alias {key.alias!r} is in use by {describe(found[0], key.alias)}"
+            remedy = "delete that key, or change its label, with `hsmbridge key`"
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{why}: {remedy}. Nothing was changed.")
+    return missing
+
+
+def _is_imported(session: Session, present: KeyInfo, user: str, key: SourceKey, extractable: bool) -> bool:
+    """Return whether the HSM has this very key: compare the public key, or length and check value."""
+    try:
+        value = import_value(key.template)
+    except HsmError:
+        return False
+    expected = value_attributes(value, key.key_type) | {Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
+    if present.owner != user or not expected.items() <= present.attributes.items():
+        return False
+    if key.key_type is KeyType.GENERIC_SECRET and isinstance(value, bytes):  # it has no check value
+        code = hmac.digest(value, b"import", "sha256")
+        try:
+            session.verify(present.handle, MechanismType.SHA256_HMAC, b"import", code)
+        except HsmError:
+            return False
+    return True
+
+
+def _import_keys(session: Session, keys: Sequence[SourceKey], extractable: bool, progress: Progress) -> list[int]:
+    current, flags = "", {Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
+
+    class Templates(Iterable[Attributes]):
+        """Can be iterated again for each HSM that the cluster tries."""
+
+        def __iter__(self) -> Iterator[Attributes]:
+            nonlocal current
+            for done, key in enumerate(keys):
+                progress("Importing keys", done, len(keys))
+                current = key.alias
+                yield {**key.template, Attribute.LABEL: key.alias, **flags}
+            current = ""
+
+    try:
+        return session.import_keys(Templates())
+    except HsmError as error:
+        if not current:
+            raise
+        raise HsmError(error.code, f"Key {current!r} is refused: {error.message} Nothing was changed.") from None
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+
+
+def _supported_entries(session: Session, source: Source, progress: Progress, *, skip: bool) -> tuple[Source, list[str]]:
+    """Return the entries that can be imported, and why others cannot. Refuse those others unless ``skip`` is set."""
+    refused: dict[str, list[str]] = {}
+    keys = []
+    for done, key in enumerate(source.keys):
+        progress("Checking keys", done, len(source.keys))
+        if why := key.refusal or _key_problem(session, key):
+            refused.setdefault(why, []).append(key.alias)
+        else:
+            keys.append(key)
+    reasons = [
+        f"{'Keys' if aliases[1:] else 'Key'} {_quoted_list(aliases)} {'are' if aliases[1:] else 'is'} refused: {why}"
+        for why, aliases in refused.items()
+    ]
+    rest = replace(source, keys=keys)
+    rejected = _unreadable_certificates(rest)
+    for why in dict.fromkeys(rejected.values()):
+        hidden = {der for der, reason in rejected.items() if reason == why}
+        aliases = [name for name, chain in rest.chains.items() if any(found.der in hidden for found in chain)]
+        reasons.append(f"Java cannot read a certificate of {_quoted_list(aliases)}: {why}.")
+    uncertified = {key.alias: why for key in keys if (why := _certificate_problem(key, rejected))}
+    reasons += uncertified.values()
+    keys = [replace(key, chain=()) if key.alias in uncertified else key for key in keys]
+    if reasons and not (skip and keys):
+        advice = " There is no other key in the file."
+        if keys:
+            without = ", without these certificates" if rejected or uncertified else ""
+            advice = f" Give --skip-unsupported to import the rest{without}."
+        raise HsmError(ReturnCode.DATA_INVALID, f"{' '.join(reasons)}{advice} Nothing was changed.")
+    return _truncate_chains(replace(rest, keys=keys), rejected), reasons
+
+
+def _key_problem(session: Session, key: SourceKey) -> str:
+    """Return the reason that the HSM cannot hold this key, or an empty string."""
+    try:
+        check_label(key.alias)
+    except HsmError as error:
+        rename = "`keytool -changealias -keystore FILE -alias OLD -destalias NEW`"
+        return f"{error.message} Give --label for a file's only key, or rename it with {rename}."
+    try:
+        facts = value_attributes(import_value(key.template), key.key_type)
+        require_kind(facts, session.settings.mode, PROFILES[session.settings.hsm_type])
+    except HsmError as error:
+        damaged = error.code is ReturnCode.ATTRIBUTE_VALUE_INVALID and key.key_type is None
+        return (damaged and diagnosis.explain_key(key.value)) or diagnosis.name_oids(error.message)
+    return ""
+
+
+def _certificate_problem(key: SourceKey, rejected: Mapping[bytes, str]) -> str:
+    """Return the reason that Java cannot use this key with its certificate, or an empty string."""
+    if not key.chain or key.chain[0].der in rejected:
+        return ""
+    if key.chain[0].public_key not in (key.value, public_key_of(key.value)):
+        return f"The certificate of {key.alias!r} is for another key."
+    if key.chain[0].is_for_pss:
+        return (
+            f"The certificate of {key.alias!r} is for RSASSA-PSS signatures only. In the HSM the key is an RSA key, as "
+            "with AWS, and jarsigner and Java's TLS refuse that pair: it needs a certificate for RSA."
+        )
+    return ""
+
+
+def _unreadable_certificates(source: Source) -> Mapping[bytes, str]:
+    """Return the certificates that Java cannot read, with reasons. One of them in a keystore file hides all others."""
+    if not source.certificates:
+        return {}
+    from bridge.jvm import keystores  # JPype is slow to load
+
+    return keystores.find_unreadable({found.der for chain in source.chains.values() for found in chain})
+
+
+def _truncate_chains(source: Source, rejected: Mapping[bytes, str]) -> Source:
+    """Cut each chain before the first certificate that Java cannot read."""
+    keys = [
+        replace(key, chain=tuple(takewhile(lambda found: found.der not in rejected, key.chain))) for key in source.keys
+    ]
+    # Half a surrogate pair, which Java allows in an alias, is written as an escape.
+    trusted = {name.encode(errors="backslashreplace").decode(): found for name, found in source.trusted.items()}
+    return Source(keys, {name: found for name, found in trusted.items() if found.der not in rejected})
+
+
+def _quoted_list(aliases: Iterable[str]) -> str:
+    return ", ".join(map(repr, aliases))

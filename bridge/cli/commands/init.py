@@ -1,0 +1,99 @@
+"""``hsmbridge init``."""
+
+from __future__ import annotations
+
+import os
+import textwrap
+from typing import Any
+
+import click
+
+from bridge.cli.commands.jdk_tools import FIRST_KEY
+from bridge.cli.session.explanation import warn_if_hsm_changes
+from bridge.cli.session.new_home import NEW_HOME, NewHome, make_home, new_home_options
+from bridge.cli.session.selection import ENDPOINT, HOME, has_home_option, home_option, strict_options
+from bridge.cli.terminal.help import environment
+from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
+from bridge.engine.model.profiles import Mode
+from bridge.quoting import for_shell, printable
+from bridge.store import default_home
+from bridge.twin.summary import summary
+
+_KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - the name of a variable
+_PASSWORD_OPTIONS = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env {_KEYSTORE_PASSWORD}"
+"""Appended to :data:`FIRST_KEY` if that variable is set; otherwise keytool prompts."""
+
+_HELP = f"""Create an HSM with an admin, named admin, and a first crypto user.
+
+Its folder must be empty or new. User names consist of letters, digits and underscores; passwords have
+{MIN_PASSWORD_LENGTH} to {MAX_PASSWORD_LENGTH} characters. The HSM's master key is stored in a file that only you can
+read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is also encrypted. With --as-aws there are two HSMs by
+default, and strict mode applies to all programs until you delete the file as-aws in the folder.
+
+Example:
+  hsmbridge init
+  hsmbridge init --mode fips --hsms 2
+  hsmbridge init --twin users.json --twin keys.json --twin cluster.json
+  hsmbridge init --hsm-type hsm1.medium
+  hsmbridge init --unactivated
+and without a prompt:
+  HSMBRIDGE_ADMIN_PASSWORD=... HSM_USER=alice HSM_PASSWORD=... hsmbridge init --keep-login
+"""
+
+
+@click.command(help=_HELP, epilog=environment(*NEW_HOME))
+@home_option
+@new_home_options
+@strict_options
+def init(**options: Any) -> None:
+    """Create an HSM, and print the next steps."""
+    with warn_if_hsm_changes():
+        created = make_home(default_home(), 1, **options)
+    home, sealed = created.home, created.passphrase is not None
+    export_home = [f"export {HOME}={for_shell(home)}"] if has_home_option() else []
+    hsms = "an HSM" if created.plan.hsms == 1 else f"{created.plan.hsms} HSMs"
+    headline = f"Created {hsms}{' in FIPS mode' if created.plan.mode is Mode.FIPS else ''} in {printable(home)}"
+    if created.user is None:
+        click.echo(f"{headline}, which nobody has activated.")
+        _show_twin(created)
+        activate = ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
+        _show_next(sealed, *export_home, *activate)
+        return
+    click.echo(f"{headline}, with the admin 'admin' and the crypto user {created.user.lower()!r}.")
+    _show_twin(created)
+    first_key = FIRST_KEY + (_PASSWORD_OPTIONS if os.environ.get(_KEYSTORE_PASSWORD) else "")
+    # A twin has keys already, perhaps with the alias of the first one.
+    steps = ["hsmbridge keys"] if created.plan.keys else [first_key, "hsmbridge keys"]
+    if created.login is None:
+        click.echo("Keep the passwords: without them its keys are lost.")
+        _show_next(sealed, *export_home, *steps)
+        return
+    click.echo(f"The login is in {printable(created.login)}, which only you can read; use it in any new terminal.")
+    _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", steps[0])
+
+
+def _show_twin(created: NewHome) -> None:
+    plan = created.plan
+    if not plan.is_twin:
+        return
+
+    if plan.users or plan.keys:
+        noun = "key" if len(plan.keys) == 1 else "keys"
+        kind = noun if any(each.file for each in plan.keys) else f"new {noun}"
+        click.echo(f"It is a twin with {len(plan.keys):,} {kind}. All users of a role have the same password.")
+    else:
+        click.echo("It is a twin, whose files have no users and keys for the cluster.")
+    for line in summary(plan, created.user):
+        click.echo(f"  {line}")
+    for note in plan.notes:
+        click.echo(note, err=True)
+
+
+def _show_next(sealed: bool, *commands: str) -> None:
+    if sealed:
+        click.echo("Its master key is sealed: set HSMBRIDGE_PASSPHRASE to open it without a prompt.")
+    click.echo("Next:")
+    if os.environ.get(ENDPOINT):  # otherwise the commands would go to a container's HSM
+        click.echo(f"  unset {ENDPOINT} HSMBRIDGE_CONFIG")
+    for command in commands:
+        click.echo(textwrap.indent(command, "  "))

@@ -1,0 +1,132 @@
+"""``hsmbridge keytool``, ``jarsigner`` and ``java``, which run the JDK's tools, and ``hsmbridge jar``."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from functools import partial
+from pathlib import Path
+from textwrap import indent
+
+import click
+
+from bridge.cli.session.selection import STRICT_OPTIONS, connection, hsm_home, set_strict_mode
+from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.options import file_option
+from bridge.typing_override import override
+
+
+class JdkTool(click.Command):
+    """A command that passes its arguments to the tool, except a single ``--help`` and leading strict options."""
+
+    def __init__(self, name: str, summary: str, text: str) -> None:
+        text = (
+            f"{summary}: same arguments, output and exit codes.\n\n{text}\n\n"
+            f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, it prompts for a missing login. "
+            "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
+        )
+        epilog = environment(
+            *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_APPROVAL_FILE"),
+            *("HSMBRIDGE_AS_AWS", "HSM_USER", "HSM_PASSWORD", "JAVA_HOME"),
+        )
+        super().__init__(name, help=text, epilog=epilog, add_help_option=False)
+
+    @override
+    def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
+        return ["[ARGUMENTS]..."]
+
+    @override
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Keep every argument as it is, including ``--``."""
+        if args == ["--help"]:
+            click.echo(self.get_help(ctx))
+            ctx.exit()
+        while args and args[0] in STRICT_OPTIONS:
+            set_strict_mode(args.pop(0))
+        ctx.obj = args
+        return []
+
+    @override
+    def invoke(self, ctx: click.Context) -> None:
+        # JPype would load numpy, which is slow and not needed.
+        sys.modules.setdefault("numpy", None)  # type: ignore[arg-type] # makes its import fail
+        # These load JPype and the engine, which the help does not need.
+        import bridge.jvm
+        from bridge.cli.session.prompts import ask_login, ask_passphrase
+
+        login = partial(ask_login, may_be_nobody=self.name == "java")
+        run = partial(getattr(bridge.jvm, f"run_{self.name}"), ctx.obj, ask_passphrase, login)
+        if endpoint := connection().endpoint:
+            run(daemon=partial(_check_daemon, endpoint))
+        else:
+            run(hsm_home())
+
+
+def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tuple[str, int]:
+    """Try the daemon as other commands do, before the login prompt, and return its address for Java."""
+    from bridge.engine import HsmError
+    from bridge.server.client import connect
+    from bridge.server.endpoint import UNIX
+    from bridge.server.listeners import parse_address
+
+    try:
+        connect(endpoint, rules=rules).close()
+    except HsmError as error:
+        # The remedy may name options, but here all options go to the tool.
+        files = ", and takes those files from HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY instead"
+        source = f"This command has the address from HSMBRIDGE_ENDPOINT{files if ' --' in error.message else ''}."
+        raise HsmError(error.code, f"{error.message} {source}") from None
+    return (endpoint.removeprefix(UNIX),) if endpoint.startswith(UNIX) else parse_address(endpoint)
+
+
+FIRST_KEY = """\
+hsmbridge keytool -genkeypair -alias signer -keyalg RSA -keysize 2048 -dname CN=signer \\
+    -keystore keys.p12 -storetype CloudHSM"""
+"""The command that creates the key of docs/getting-started.md."""
+
+keytool = JdkTool(
+    "keytool",
+    "Run the JDK's keytool with the provider registered",
+    f"""With -storetype CloudHSM, keytool generates keys inside the HSM. They are not extractable, and labelled with the
+alias. The keystore file holds their certificates.
+
+Example:
+{indent(FIRST_KEY, "  ")}""",
+)
+
+jarsigner = JdkTool(
+    "jarsigner",
+    "Run the JDK's jarsigner with the provider registered",
+    """Example:
+  hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer""",
+)
+
+java = JdkTool(
+    "java",
+    "Run a Java program with the provider registered",
+    """Example:
+  hsmbridge java -cp classes com.example.Main
+  hsmbridge java -jar app.jar""",
+)
+
+
+@click.command(epilog="It reads no environment variable.")
+@file_option("--out", text="Copy the jar there instead; - is standard output.")
+def jar(out: Path | None) -> None:
+    """Print the path of the provider's jar, to compile against.
+
+    Example:
+      javac -cp "$(hsmbridge jar)" Main.java
+      kubectl exec deploy/hsm -- hsmbridge jar --out - >hsmbridge.jar
+    """
+    from bridge.cli.terminal.files import write
+    from bridge.jvm import jar_path
+
+    if out is None:
+        click.echo(jar_path())
+    elif out != Path("-"):
+        write(out / jar_path().name if out.is_dir() else out, jar_path().read_bytes())
+    elif sys.stdout.isatty():
+        raise click.UsageError("A terminal would damage the jar: write it to a file, without -t of `docker exec`.")
+    else:
+        click.echo(jar_path().read_bytes(), nl=False)

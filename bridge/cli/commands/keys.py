@@ -1,0 +1,59 @@
+"""``hsmbridge keys``: ``key list`` in columns."""
+
+from __future__ import annotations
+
+import click
+
+from bridge.cli.formats.json import key_json, reference
+from bridge.cli.session.envelope import print_envelope, refusals_in_json
+from bridge.cli.session.login import login_session
+from bridge.cli.session.selection import connection, connection_options, home_of
+from bridge.cli.terminal.help import environment
+from bridge.engine import Attribute, KeyInfo
+from bridge.engine.keys.material import size_name
+from bridge.engine.notations import FIELDS, attributes_json
+from bridge.engine.operations.search import describe_keys
+from bridge.quoting import printable
+
+_HEADINGS = ("KEY", "LABEL", "CLASS", "TYPE", "SIZE", "ATTRIBUTES")
+_SHOWN_FLAGS = (
+    *("token", "extractable", "sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "derive"),
+    *("trusted", "wrap-with-trusted"),
+)
+
+
+@click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"))
+@connection_options
+@click.option("--json", "as_json", is_flag=True, help="Print all details, as `hsmbridge key list --verbose` does.")
+def keys(as_json: bool) -> None:
+    """List your own keys, keys shared with you, and all public keys.
+
+    Example:
+      HSM_USER=alice HSM_PASSWORD=... hsmbridge keys
+    """
+    with refusals_in_json(as_json), login_session() as (session, user):
+        found = describe_keys(session, session.find({}))
+        if as_json:
+            partial = session.partial_keys(key.handle for key in found)
+            matched = [key_json(key, partial) for key in found]
+            print_envelope({"matched_keys": matched, "total_key_count": len(found), "returned_key_count": len(found)})
+        elif found:
+            rows = [_HEADINGS, *map(_row, found)]
+            widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+            for row in rows:
+                click.echo("  ".join(map(str.ljust, row, widths)).rstrip())
+        else:
+            where = connection()
+            click.echo(f"Crypto user {user!r} sees no keys in {printable(home_of(where) or where.endpoint)}.")
+
+
+def _row(key: KeyInfo) -> tuple[str, ...]:
+    attributes = attributes_json(key)
+    return (
+        reference(key.handle),
+        printable(str(key.attributes[Attribute.LABEL])),
+        str(attributes["class"]),
+        str(attributes["key-type"]),
+        size_name(key.attributes),
+        ", ".join(name for name in _SHOWN_FLAGS if key.attributes.get(FIELDS[name].attribute) is True),
+    )

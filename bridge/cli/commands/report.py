@@ -1,0 +1,233 @@
+"""``hsmbridge report``."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import click
+
+from bridge.cli.session.envelope import print_envelope, refusals_in_json
+from bridge.cli.session.selection import (
+    ENDPOINT,
+    has_home_option,
+    hsm_home,
+    hsm_options,
+    named_cluster,
+    warn_of_other_endpoint,
+)
+from bridge.cli.terminal.help import environment
+from bridge.engine.additions.table import DOORS
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.production.acceptance import Reasons, parse_reasons, with_reasons
+from bridge.production.report import Report, Use, collect, folders_of, report_of
+from bridge.production.report_file import MAX_RATE, read_run_file
+from bridge.production.report_formats import VERBOSE, lines
+from bridge.production.report_markdown import markdown_lines
+from bridge.production.report_removal import remove_report
+from bridge.production.runs import RUN
+from bridge.quoting import for_shell, printable
+from bridge.server.home_lock import record_older_daemons
+from bridge.store import default_home, require_home
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in, has_hsm
+from bridge.store.home.retired_uses import retired_clusters
+from bridge.store.home.use_counts import clear_uses, has_room_for_uses
+from bridge.text import path_setting, setting
+
+WOULD_FAIL = 3
+
+_REPORT = "HSMBRIDGE_REPORT"
+
+_PASSING = {"fails": ("passes", "may-fail"), "may-fail": ("passes",)}
+"""The verdicts that pass, for each value of ``--fail-on``."""
+
+
+@click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_RATE", VERBOSE, RUN))
+@click.argument("file", required=False, type=click.Path(path_type=Path, readable=False))
+@hsm_options
+@click.option(
+    "--rate",
+    type=click.IntRange(1, MAX_RATE),
+    metavar="N",
+    envvar="HSMBRIDGE_RATE",
+    help="Requests per second to expect.",
+)
+@click.option("--verbose", is_flag=True, envvar=VERBOSE, help="Add the operations, and what describes this machine.")
+@click.option("--format", "form", type=click.Choice(["text", "json", "markdown"]), help="By default text.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON, in the envelope of the other verbs.")
+@click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} if it would fail, used no key or is unfinished.")
+@click.option("--fail-on", type=click.Choice(list(_PASSING)), help="Check, and fail from this verdict on.")
+@click.option("--accept", multiple=True, metavar="ROW=REASON", help="Leave a finding out of the verdict; repeatable.")
+@click.option("--clear", is_flag=True, help="Delete the recorded uses or the FILE, and print nothing.")
+@click.option("--table", is_flag=True, help="Print every feature that hsmbridge has and AWS lacks, in Markdown.")
+@click.pass_context
+def report(
+    context: click.Context,
+    *,
+    file: Path | None,
+    rate: int | None,
+    verbose: bool,
+    form: str | None,
+    as_json: bool,
+    check: bool,
+    fail_on: str | None,
+    accept: Sequence[str],
+    clear: bool,
+    table: bool,
+) -> None:
+    """Show whether your programs would work in production, and what they need there.
+
+    The report covers all uses since the last --clear: of the home's HSM, its clusters and AWS's API, or with
+    --cluster-id of one cluster. To make tests fail where production would, run them with --as-aws.
+
+    With a FILE that tests have written to $HSMBRIDGE_REPORT, it covers their run, and needs no HSM. --check refuses
+    a file that it finds outdated, and exits with 1, as for a missing one.
+
+    Example:
+      hsmbridge report --clear
+      hsmbridge java -cp app.jar Main
+      hsmbridge report --rate 2000 --check
+      hsmbridge report --check target/hsm.json --format markdown
+      hsmbridge report --check hsm.json --accept "hkdf=Only in tests"
+    """
+    if table:
+        click.echo("\n".join(_table()))
+        return
+    if as_json and form not in (None, "json"):
+        raise click.UsageError(f"--json and --format {form} contradict each other: give one of them.")
+    as_json = as_json or form == "json"
+    check = check or fail_on is not None
+
+    with refusals_in_json(as_json):
+        reasons = parse_reasons(accept)
+        if file is None:
+            found = report_of(with_reasons(_home_uses(clear=clear), reasons), rate)
+        elif clear:
+            _remove(file)
+            found = report_of({}, rate)
+        else:
+            found = _file_report(file, rate, reasons, check=check)
+
+    if as_json:
+        print_envelope(found)
+    elif not clear:
+        click.echo("\n".join(_formatted(found, form, verbose=verbose)))
+    if check and not clear and found["verdict"] not in _PASSING[fail_on or "fails"]:
+        context.exit(WOULD_FAIL)
+
+
+def _formatted(found: Report, form: str | None, *, verbose: bool) -> Iterator[str]:
+    outdated = found.get("outdated", "")
+    if form == "markdown":
+        yield from markdown_lines(found, verbose=verbose, warning=outdated)
+        return
+
+    if outdated:
+        yield printable(f"hsmbridge: This report is outdated. {outdated}")
+    yield from lines(found, verbose=verbose)
+    if "written" in found:
+        yield printable(f"  Written at {found['written']} by {found['run']}.")
+
+
+def _file_report(file: Path, rate: int | None, reasons: Reasons, *, check: bool) -> Report:
+    """Return the report of a run's file; with ``check``, refuse that of an earlier run."""
+    try:
+        content = read_run_file(file)
+    except (OSError, ValueError) as error:
+        why = error.strerror if isinstance(error, OSError) else error
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"The report {file} cannot be read: {why}. Tests that use an HSM write it if HSMBRIDGE_REPORT names it.",
+        ) from None
+
+    found = content._replace(rate=rate or content.rate).report(reasons)
+    outdated = content.why_outdated()
+    if outdated and check:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The report {file} of {found['written']} is outdated. {outdated}")
+    return {**found, "outdated": outdated}
+
+
+def _remove(file: Path) -> None:
+    try:
+        is_gone = remove_report(file)
+    except OSError as error:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The report {file} cannot be deleted: {error.strerror}.") from None
+    if not is_gone:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{file} is not deleted, because it is no report: check its name.")
+
+
+def _home_uses(*, clear: bool) -> Counter[Use]:
+    home = _reported_home()
+    with translate_errors(home):
+        record_older_daemons(folders_of(home))
+        for folder in folders_of(home) if clear else ():
+            clear_uses(folder)
+        is_recording = not home.is_dir() or has_room_for_uses(home)
+
+    command = "report --clear" if clear else "report --check"
+    warn_of_other_endpoint(command)
+    _warn_of_report_file(home, command)
+    if not is_recording:
+        click.echo(
+            f"hsmbridge: The disk of {printable(home)} is nearly full, so the report may lack uses. "
+            "Make room, and run the tests again.",
+            err=True,
+        )
+    return collect(home)
+
+
+def _warn_of_report_file(home: Path, command: str) -> None:
+    file = path_setting(_REPORT)
+    if file and not has_home_option() and not named_cluster():
+        click.echo(
+            f"hsmbridge: This is the report of {printable(home)}. "
+            f"For the tests that wrote {_REPORT}, run `hsmbridge {command} {for_shell(file)}`.",
+            err=True,
+        )
+
+
+def _reported_home() -> Path:
+    """Return the home that the options select; that of a cluster which has lost its HSMs no longer exists."""
+    home = default_home()
+    cluster = named_cluster()
+    if cluster is not None:
+        if cluster in retired_clusters(home):
+            return home / CLUSTERS / cluster
+        home = hsm_home()
+
+    with translate_errors(home):
+        # A command that has looked for a server in vain leaves the server's folder empty.
+        if clusters_in(home) or any((home / SERVICE).glob("*")):
+            return home
+        if not has_hsm(home):
+            raise _nothing_to_report(home)
+    require_home(home)
+    return home
+
+
+def _nothing_to_report(home: Path) -> HsmError:
+    """Return the error for a folder without an HSM: the tests have used temporary HSMs, or a container."""
+    file = path_setting(_REPORT)
+    if file:
+        of_tests = f"For the tests that wrote {_REPORT}, run `hsmbridge report --check {for_shell(file)}`."
+    else:
+        of_tests = (
+            f"For tests with temporary HSMs, set {_REPORT}=FILE for them, and run `hsmbridge report --check FILE`."
+        )
+
+    of_container = "For a container, run `docker exec CONTAINER hsmbridge report --check`."
+    remedies = [of_container, of_tests] if setting(ENDPOINT) else [of_tests, of_container]
+    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"There is no HSM in {home}, and so no report. {' '.join(remedies)}")
+
+
+def _table() -> Iterator[str]:
+    for door, rows in DOORS.items():
+        yield from (f"## {door[0].upper()}{door[1:]}", "")
+        yield from ("| row | the program | AWS | effect | known | what to do |", "| --- " * 6 + "|")
+        for row in rows:
+            known = f"[{row.evidence}]({row.source})" if row.source else row.evidence.value
+            name = f'<a id="{row.name}"></a>{row.name}'
+            yield f"| {' | '.join((name, row.use, row.at_aws, row.effect, known, row.remedy))} |"
+        yield ""

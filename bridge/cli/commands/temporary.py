@@ -1,0 +1,104 @@
+"""``hsmbridge temporary``: fresh HSMs for test frameworks."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
+
+import click
+
+from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.options import file_option, options
+from bridge.cli.terminal.progress import exit_on_signals
+from bridge.text import lines
+
+_shape_options = options(
+    click.option("--hsm-type", metavar="TYPE", help="hsm2m.medium, the default, or hsm1.medium."),
+    click.option("--mode", metavar="MODE", help="fips or non-fips."),
+    click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 1, or 2 if it is strict."),
+    file_option("--twin", multiple=True, text="File or folder that describes a real cluster; may be repeated."),
+    # Not `strict_options`, which set a variable for the whole process: these apply to one HSM.
+    click.option("--as-aws", is_flag=False, flag_value="true", metavar="[true|limits]", help="Refuse as AWS does."),
+    click.option("--aws-limits", is_flag=True, default=None, help="The same as --as-aws limits."),
+)
+
+
+@click.command(
+    epilog=environment(
+        "HSMBRIDGE_AS_AWS",
+        "HSMBRIDGE_ANY_PRINCIPAL",
+        "HSMBRIDGE_RATE",
+        "HSMBRIDGE_REPORT",
+        "HSMBRIDGE_REPORT_VERBOSE",
+        "TMPDIR",
+    )
+)
+@click.option("--aws", is_flag=True, help="Serve AWS's API instead.")
+@_shape_options
+def temporary(aws: bool, **values: Any) -> None:
+    """Make HSMs for tests, and remove them when the tests end.
+
+    This is for test frameworks; `io.hsmbridge.testing.TemporaryHsm` in the provider's jar uses it. Each line on
+    standard input, in UTF-8 and quoted as for a shell, is answered with a line of JSON. An empty line, or one with the
+    options below, makes an HSM with a crypto user and a daemon; the answer has its "home", "user", "password" and
+    "admin_password". NAME is the last part of its home. The end of the input acts as `report`, and removes all.
+
+    Requests:
+      NAME            remove the HSM
+      NAME OPTIONS    inject faults, with the options of `hsmbridge fault`
+      NAME drill KIND while the answer is {"call": true}, call the program,
+                      and send "returned", "threw MESSAGE" or "stop"
+      NAME reset      make it as it was when it was new
+      NAME save       add a checkpoint; `NAME restore` returns to the last
+      NAME accept ROW=REASON...
+                      replace the accepted findings
+      NAME check may-fail|fails|never TEST
+                      judge the uses since the last check; if they fail,
+                      the answer has "text", and lines of "names" and "places"
+      NAME report     the "text" of its report
+      used USES       add the "uses" from an answer of "reset" to the report
+      report          the report of all HSMs so far; writes $HSMBRIDGE_REPORT
+
+    With --aws there is an empty AWS. The line "url" asks for its address and the variables for its clients, and
+    "home" for its folder. "reset" empties it again, and "cluster" makes an active cluster with a crypto user; these two
+    take the options below.
+
+    Example:
+      echo --mode fips | hsmbridge temporary
+    """
+    from bridge.testing.templates import parse_shape
+
+    parse_options = partial(_parse_shape, _shape(**values))
+    parse_shape(parse_options([]))
+    with exit_on_signals():
+        if aws:
+            from bridge.cli.commands.aws.command import require_extra
+
+            require_extra()
+            from bridge.testing.temporary_aws_server import serve
+
+            serve(lines(sys.stdin.buffer), sys.stdout, parse_options)
+        else:
+            from bridge.cli.commands.fault import parse_fault_options
+            from bridge.testing.temporary_hsm_server import serve_hsms
+
+            serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_options)
+
+
+@_shape_options
+def _shape(aws_limits: bool | None, **values: Any) -> dict[str, Any]:
+    shape = {name: value for name, value in values.items() if value not in (None, ())}
+    return shape | {"as_aws": "limits"} if aws_limits else shape
+
+
+_REQUEST = click.command(add_help_option=False)(_shape)
+
+
+def _parse_shape(defaults: dict[str, Any], words: Sequence[str]) -> Any:
+    """Parse the options of a request; raises ValueError."""
+    try:
+        return defaults | _shape(**_REQUEST.make_context("request", list(words)).params)
+    except click.UsageError as error:
+        raise ValueError(error.format_message()) from None

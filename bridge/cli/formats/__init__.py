@@ -1,0 +1,1 @@
+"""The files and the JSON that commands read and write."""

@@ -1,0 +1,115 @@
+"""Add certificates to a CloudHSM keystore file, in the format of the provider's ``KeyStoreFile``."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from bridge.cli.session.file_passwords import AskedPasswords
+from bridge.cli.session.prompts import ask_secret
+from bridge.cli.terminal import files
+from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.engine import HsmError, ReturnCode
+from bridge.importing.entries import Source
+from bridge.importing.reading import read
+from bridge.store.disk.private_files import staged_replacement
+from bridge.text import MAX_FILE_BYTES
+
+if TYPE_CHECKING:
+    from bridge.jvm.keystores import KeyStoreFile
+
+_VARIABLE = "HSMBRIDGE_KEYSTORE_PASSWORD"
+_MIN_PASSWORD_LENGTH = 6  # as keytool requires
+
+
+@contextmanager
+def stage_certificates(path: Path, source: Source, *, replace: bool) -> Iterator[Callable[[], None]]:
+    """Write the updated keystore file under a temporary name, and yield a function that puts it in place.
+
+    The file need not exist. Without certificates, nothing is written and no password is needed. With ``replace``, new
+    certificates replace those of the same alias.
+    """
+    if not source.certificates:
+        yield lambda: None
+        return
+    target, before = Path(os.path.realpath(path)), _content(path)
+    try:
+        content = _merge(path, before, source, replace)
+    except ValueError as error:
+        raise _keystore_error(path, str(error)) from None
+    with ExitStack() as stack:
+        with _report_write_errors(path):
+            put = stack.enter_context(staged_replacement(target, content))
+
+        def publish() -> None:
+            with InterProcessLock(target.parent), _report_write_errors(path):
+                if _content(path) != before:
+                    why = f"Another program has changed {path} meanwhile: repeat the command. Nothing was changed."
+                    raise HsmError(ReturnCode.FUNCTION_FAILED, why)
+                put()
+
+        yield publish
+
+
+def _content(path: Path) -> bytes | None:
+    return files.read(path, MAX_FILE_BYTES) if path.exists() else None
+
+
+def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> bytes:
+    file = _load(path, content)
+    for alias, found in source.chains.items():
+        chain, present = [certificate.der for certificate in found], file.chain(alias)
+        # The same chain, or a longer one, is not a conflict: the source was imported before.
+        if chain[: len(present)] != present and not replace:
+            remedy = "choose another file with --keystore, or give --replace. Nothing was changed."
+            why = f"The keystore file {path} has the alias {alias!r} already: {remedy}"
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
+        file.put(alias, chain, of_key=alias not in source.trusted)
+    return file.content()
+
+
+def _load(path: Path, content: bytes | None) -> KeyStoreFile:
+    from bridge.jvm.keystores import KeyStoreFile, WrongPassword  # JPype is slow to load
+
+    if content is None:
+        password = ask_secret(_VARIABLE, f"New password for {path}", new=True, check=partial(_check_new_password, path))
+        return KeyStoreFile(None, password)
+    passwords, file = AskedPasswords(path, _VARIABLE), None
+    while file is None:
+        try:
+            file = KeyStoreFile(content, passwords.file_password())
+        except WrongPassword:
+            if not passwords.strip_file_password():
+                why = f"Wrong password for {path}, or the file is damaged.{passwords.origin} Nothing was changed."
+                raise HsmError(ReturnCode.PIN_INCORRECT, why) from None
+    if file.is_empty():
+        # The JDK ignores certificates that are not marked as trusted, as OpenSSL writes them.
+        for alias, certificate in read(path, passwords, lambda *_: None).trusted.items():
+            file.put(alias, [certificate.der], of_key=False)
+    return file
+
+
+def _check_new_password(path: Path, password: str) -> None:
+    if len(password) < _MIN_PASSWORD_LENGTH:
+        why = f"The password of {path} needs {_MIN_PASSWORD_LENGTH} characters or more; it has {len(password)}."
+        raise HsmError(ReturnCode.PIN_LEN_RANGE, f"{why} Nothing was changed.")
+    if not (password.isascii() and password.isprintable()):
+        why = f"The password of {path} must have ASCII characters only, or JDK 17 cannot open the file."
+        raise HsmError(ReturnCode.PIN_INVALID, f"{why} Nothing was changed.")
+
+
+@contextmanager
+def _report_write_errors(path: Path) -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        raise _keystore_error(path, f"It cannot be written ({error.strerror}).") from None
+
+
+def _keystore_error(path: Path, why: str) -> HsmError:
+    message = f"The keystore file {path} cannot be used. {why} Choose another with --keystore. Nothing was changed."
+    return HsmError(ReturnCode.FUNCTION_FAILED, message)

@@ -1,0 +1,1 @@
+"""From options and variables to a session that is logged in, and its answers."""

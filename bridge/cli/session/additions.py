@@ -1,0 +1,85 @@
+"""Record uses of commands and options that AWS's tools lack, for the report and strict mode."""
+
+from __future__ import annotations
+
+import os
+from contextlib import closing
+from pathlib import Path
+
+import click
+
+from bridge.cli.session import selection
+from bridge.cli.session.option_additions import additions_of_options
+from bridge.cli.terminal.verbs import COMMANDS
+from bridge.cluster import Cluster
+from bridge.engine import HsmError, Session
+from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.model.profiles import HsmType
+from bridge.engine.strict_mode import strictness_from_env, use_addition
+from bridge.store.disk.layout import home_strictness, require_home
+from bridge.store.home.use_counts import Uses
+
+_ADDITION_OF = {
+    **dict.fromkeys(("keys", "certificate", "audit"), "own-commands"),
+    **dict.fromkeys(("cluster list", "cluster add-hsm", "cluster remove-hsm"), "own-commands"),
+    **dict.fromkeys(("cluster backup", "cluster clone"), "backup-by-order"),
+    **dict.fromkeys(("quorum token-sign list-timeouts", "quorum token-sign set-timeout"), "token-timeouts"),
+    "import": "import-private-keys",
+    "key import masked-object": "key-files",
+    **dict.fromkeys(("cluster create", "cluster restore", "cluster stop-hsm", "cluster start-hsm"), None),
+}
+"""The addition for each command or whole verb. None: it only creates a test HSM or makes one fail."""
+
+
+def note_command(hsm: Session | Path) -> None:
+    """Record the current command in a session or a home, before it runs. Strict mode may refuse it."""
+    context = click.get_current_context()
+    command = context.command_path.removeprefix(context.find_root().command_path).strip()
+    verb, encoding = command.partition(" ")[0], context.params.get("encoding")
+    if name := _ADDITION_OF.get(command) or _ADDITION_OF.get(verb):
+        _record(hsm, name, command, f"unrecognized subcommand '{context.info_name}'")
+    elif verb in COMMANDS and command not in _ADDITION_OF:
+        if encoding in ("masked-object", "pkcs11-provider-pem"):
+            _record(
+                hsm, "key-files", f"--encoding {encoding}", f"invalid value '{encoding}' for '--encoding <ENCODING>'"
+            )
+        for option in ("home", "endpoint", "as_admin"):
+            if context.params.get(option) or f"{selection.__name__}.{option}" in context.meta:
+                _record(hsm, "own-options", f"--{option.replace('_', '-')}")
+        for use in additions_of_options(context):
+            _record(hsm, use.name, use.detail)
+
+
+def note_addition(session: Session, name: str, detail: str = "") -> None:
+    """Record an addition that a command finds while it runs. Strict mode may refuse it."""
+    _record(session, name, detail)
+
+
+def note_login(session: Session) -> None:
+    """Record a login of a cloudhsm-cli command that did not use AWS's variables."""
+    if not os.environ.get("CLOUDHSM_PIN"):
+        _record(session, "own-options", "a login without CLOUDHSM_PIN")
+
+
+def note_sdk3(cluster: Cluster) -> None:
+    """Record the use of a client SDK 3 tool. Strict mode allows it only on hsm1.medium."""
+    name = "sdk3" if cluster.all()[0].profile.hsm_type is HsmType.HSM1_MEDIUM else "sdk3-tools"
+    _record(cluster.home, name, str(click.get_current_context().info_name))
+
+
+def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") -> None:
+    """Record an addition. ``usage_error`` is cloudhsm-cli's message for the word that it lacks."""
+    try:
+        if isinstance(hsm, Path):
+            require_home(hsm)
+            with closing(Uses(hsm)) as uses:
+                use_addition(uses, strictness_from_env().or_stricter(home_strictness(hsm)), name, detail)
+        else:
+            hsm.use_addition(name, detail)
+    except HsmError as error:
+        is_refused = error.code is ADDITIONS[name].code
+        if usage_error and is_refused:
+            raise click.UsageError(f"{usage_error}. {error.message}") from None
+        # A daemon of an older release records nothing, but still runs the command.
+        if is_refused or isinstance(hsm, Path):
+            raise

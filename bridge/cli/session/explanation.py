@@ -1,0 +1,117 @@
+"""Explain which HSM commands, Java programs and C programs use, and warn when that changes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import click
+
+from bridge.cli.session.selection import ENDPOINT, has_home_option
+from bridge.engine import HsmError
+from bridge.locate.config_check import MAX_PORT
+from bridge.locate.config_file import ConfigFile, enabled_servers
+from bridge.locate.default_hsm import HsmChoice, c_config_path, config_path, default_home, default_hsm, local_clusters
+from bridge.locate.rules import RULES
+from bridge.quoting import for_shell, printable
+from bridge.server.endpoint import UNIX, ca_data
+from bridge.server.listeners import Address
+from bridge.store.disk.layout import option_for_home
+from bridge.text import setting
+
+
+def hsms_in_use() -> Mapping[str, str]:
+    """Return, for each kind of program, its HSM and the reason."""
+    try:
+        hsm = default_hsm()
+        local = f"{f'the HSM in {hsm.home}' if hsm.exists else 'no HSM'}, because {hsm.reason}"
+    except HsmError as error:
+        local = f"no HSM: {error.message}"
+    endpoint = setting(ENDPOINT)
+    remote = f"the daemon at {endpoint}, because {ENDPOINT} names it"
+    applies_to_java = setting(RULES["java_endpoint.requires"]) and not setting(RULES["java_endpoint.unless"])
+    if endpoint and applies_to_java and not endpoint.startswith(UNIX):
+        java = _java_endpoint_error(endpoint) or remote
+    else:
+        java = _remote_servers(config_path()) or local
+    c_programs = _remote_servers(c_config_path()) or local
+    return {"commands": remote if endpoint else local, "java-programs": java, "c-programs": c_programs}
+
+
+def _java_endpoint_error(endpoint: str) -> str:
+    address = re.fullmatch(RULES["server.address"] % RULES["server.host"], endpoint)
+    if not address or not 1 <= int(address[2]) <= MAX_PORT:
+        return f"no HSM: {RULES['error.address'] % (ENDPOINT, endpoint)}"
+    try:
+        ca_data()
+    except HsmError as error:
+        return f"no HSM: {error.message.removesuffix('.')}"
+    return ""
+
+
+def _remote_servers(path: Path) -> str:
+    """Describe the servers of a file's first cluster; empty if it has none, or is on this machine."""
+    file = ConfigFile(path)
+    try:
+        file.check()
+        servers = [] if file.first_identifier() in local_clusters() else enabled_servers(file.find(None) or {})
+    except HsmError as error:
+        return f"no HSM: {error.message}"
+    except ValueError as error:
+        return f"no HSM: {path} {error}"
+    addresses = ", ".join(str(Address(*server)) for server in servers)
+    return addresses and f"the servers {addresses}, because {path} names them first"
+
+
+def sentences(hsms: Mapping[str, str]) -> Iterator[str]:
+    """Format :func:`hsms_in_use` with one sentence for each HSM."""
+    for hsm in dict.fromkeys(hsms.values()):
+        names = [name.capitalize().replace("-", " ") for name in hsms if hsms[name] == hsm]
+        yield f"{', '.join(names[:-1])}{' and ' if names[1:] else ''}{names[-1]} use {hsm}."
+
+
+@contextmanager
+def warn_if_hsm_changes() -> Iterator[None]:
+    """Warn if the block changes the default HSM, or creates an HSM that is not used; name the command to switch."""
+    own = HsmChoice(default_home())
+    before, used_before, had_own = _existing_default(), hsms_in_use(), own.exists
+    yield
+    after = _existing_default()
+    if before is None or after is None:
+        return
+    now = f"the HSM in {after.home}, because {after.reason}."
+    if before.home != after.home:
+        switch = _switch_commands(after, before)
+        _warn(f"Commands and programs now use {now} To go back to the one in {before.home}, run {switch}.")
+        return
+    if own.exists and not had_own:
+        switch = _switch_commands(after, own)
+        _warn(f"Commands and programs still use {now} To use the new one in {own.home}, run {switch}.")
+    # A configuration file with servers redirects only Java or C programs.
+    used = hsms_in_use()
+    common, common_before = used["commands"], used_before["commands"]
+    if moved := {name: hsm for name, hsm in used.items() if hsm != common and used_before[name] == common_before}:
+        undo = _configure_command(" remove-cluster", ConfigFile(config_path()).first_identifier())
+        _warn(f"{' '.join(sentences(moved))} Commands use {common}. To undo this, run {undo}.")
+
+
+def _warn(text: str) -> None:
+    click.echo(f"hsmbridge: {printable(text)}", err=True)
+
+
+def _existing_default() -> HsmChoice | None:
+    with suppress(HsmError):
+        return hsm if (hsm := default_hsm()).exists else None
+    return None
+
+
+def _switch_commands(old: HsmChoice, new: HsmChoice) -> str:
+    steps = ((" remove-cluster", old.cluster), ("", new.cluster))
+    return " and ".join(_configure_command(verb, cluster) for verb, cluster in steps if cluster)
+
+
+def _configure_command(verb: str, cluster: str | None) -> str:
+    home = option_for_home(default_home()) if has_home_option() else ""
+    return f"`hsmbridge configure{verb}{home}{f' --cluster-id {for_shell(cluster)}' if cluster else ''}`"

@@ -1,0 +1,259 @@
+"""Open sessions for commands, and log in."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, nullcontext, suppress
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from bridge.cli.session import login_file
+from bridge.cli.session.additions import note_command, note_login
+from bridge.cli.session.cluster_home import find_home
+from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VARIABLES, USER
+from bridge.cli.session.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
+from bridge.cli.session.selection import DEFAULT_HSM, Connection, connection, home_of, named_cluster, tree_cli
+from bridge.cluster import Cluster
+from bridge.cluster.login_checks import NotActivated
+from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
+from bridge.engine.strict_mode import strictness_from_env
+from bridge.locate.config_file import ConfigFile
+from bridge.locate.default_hsm import config_path
+from bridge.store.disk.layout import CLUSTERS, LOGIN, default_home
+from bridge.text import setting
+
+if TYPE_CHECKING:
+    from bridge.client.target import Target
+
+_ROLE = "CLOUDHSM_ROLE"
+_PIN = "CLOUDHSM_PIN"
+_PASSWORDS = ("DESTINATION_CLOUDHSM_PIN", _PIN, ADMIN_PASSWORD, PASSWORD)
+
+
+@dataclass(frozen=True)
+class Credentials:
+    """A user and a password. ``saved_in`` is the file that it came from, written at the cluster's first start."""
+
+    role: Role
+    name: str
+    password: bytes = field(repr=False)
+    saved_in: Path | None = None
+
+    def log_in(self, session: Session, mfa_signature: bytes | None = None) -> None:
+        """Log in. If the password is wrong, the error names the variable that it came from."""
+        try:
+            session.login(self.role, self.name, self.password, mfa_signature)
+        except HsmError as error:
+            source = self.saved_in or _variable_of(self.password)
+            if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or source is None:
+                raise
+            if self.saved_in:
+                login_file.disable_password(self.saved_in, PASSWORD_VARIABLES[self.role])
+                source = f"the cluster's first start, and is not tried again: set {PASSWORD_VARIABLES[self.role]}"
+            raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
+
+
+def _variable_of(password: bytes) -> str | None:
+    """Return the variable that holds a password, alone or after ``user:``; None if the password was typed."""
+    text = password.decode("utf-8", "surrogateescape")
+    values = ((name, os.environ.get(name, "")) for name in _PASSWORDS)
+    return next((name for name, value in values if text and text in (value, value.partition(":")[2])), None)
+
+
+class InteractiveSession:
+    """The session that the commands of interactive mode share; in a tree, one for each cluster that they name.
+
+    ``home`` is None if a daemon has the HSM. ``role`` is that of the latest ``login``, and None after ``logout``.
+    """
+
+    def __init__(self, where: Connection, stack: ExitStack) -> None:
+        """Open the session, which ends with ``stack``; unless the commands have to name their cluster."""
+        self.where = where
+        self.home = home_of(where)
+        self.role: Role | None = None
+        self._stack = stack
+        self._sessions: dict[Target | None, Session] = {}
+        if where.config is None or where.cluster is not None or len(ConfigFile(where.config).clusters()) < 2:
+            self.session_at(None)
+
+    @property
+    def session(self) -> Session:
+        """The session of the current command."""
+        return self.session_at(named_cluster())
+
+    def session_at(self, cluster: str | None) -> Session:
+        """Return the session with a cluster of a tree's file, or for None with the HSM of ``where``."""
+        where = self.where._replace(cluster=cluster or self.where.cluster)
+        target = tree_target(where)
+        if target not in self._sessions:
+            self._sessions[target] = self._stack.enter_context(open_session(where))
+        return self._sessions[target]
+
+    def has(self, session: Session) -> bool:
+        """Return whether a session is one of these, to which the user logs in with ``login``."""
+        return any(session is own for own in self._sessions.values())
+
+
+def interactive_session() -> InteractiveSession | None:
+    """Return the shared session in interactive mode, otherwise None."""
+    found: InteractiveSession | None = click.get_current_context().find_root().obj
+    return found
+
+
+def local_home() -> Path | None:
+    """Return the resolved home of the command's HSM, or None if a daemon has the HSM."""
+    interactive = interactive_session()
+    return interactive.home if interactive else home_of(connection())
+
+
+def open_cluster(home: Path) -> closing[Cluster]:
+    """Open a cluster for a block, prompting for its passphrase if needed."""
+    return closing(Cluster(home, partial(ask_passphrase, home)))
+
+
+def tree_target(where: Connection) -> Target | None:
+    """Return the cluster that a tree's file names; None outside a tree. Raises if the file has no such cluster."""
+    component = tree_cli()
+    if component is None:
+        return None
+    from bridge.client.configuration import Configuration  # other commands need not load it
+
+    return Configuration(component, where.config).target(where.cluster)
+
+
+@contextmanager
+def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
+    """Open a session, without a login, in a folder or at a daemon."""
+    if target := tree_target(where):
+        with closing(target.connect()) as remote:
+            note_command(remote)
+            yield remote
+        return
+
+    min_hsms, repeats = None, True
+    with suppress(HsmError):  # an unusable configuration file leaves these defaults
+        file = ConfigFile(config_path())
+        min_hsms, repeats = file.min_hsms(where.cluster), file.repeats(where.cluster)
+    if where.endpoint is not None:
+        from bridge.server.client import connect  # local commands need not load it
+
+        remote = connect(
+            where.endpoint,
+            ca=where.ca,
+            certificate=where.certificate,
+            key=where.key,
+            cluster=where.cluster,
+            min_hsms=min_hsms,
+        )
+        with closing(remote):
+            note_command(remote)
+            yield remote
+        return
+    with open_cluster(find_home(where.cluster)) as cluster:
+        session = cluster.open_session(SessionRules(min_hsms=min_hsms, repeats=repeats, as_aws=strictness_from_env()))
+        note_command(session)
+        yield session
+
+
+def session_without_login() -> AbstractContextManager[Session]:
+    """Provide the interactive session, or else a new one."""
+    if interactive := interactive_session():
+        note_command(interactive.session)
+    return nullcontext(interactive.session) if interactive else open_session(connection())
+
+
+@contextmanager
+def session_with_login(default: Role, *, only: bool = False) -> Iterator[Session]:
+    """Provide the interactive session as it is, or else a new one that is logged in.
+
+    The role is ``default`` unless the environment names one. With ``only``, a login with another role is ignored.
+    """
+    with session_without_login() as session:
+        if not interactive_session():
+            ignore_pin = only and setting(_ROLE).lower() != default.value
+            login = _own_credentials(default) if ignore_pin else credentials(default)
+            login.log_in(session)
+            note_login(session)
+        yield session
+
+
+def aws_login_role() -> Role | None:
+    """Return the role that AWS's cloudhsm-cli would have: from ``login`` if interactive, else from its variables."""
+    if interactive := interactive_session():
+        return interactive.role
+    if not os.environ.get(_PIN):
+        return None
+    return Role.ADMIN if setting(_ROLE).lower() == Role.ADMIN.value else Role.CRYPTO_USER
+
+
+@contextmanager
+def login_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None) -> Iterator[tuple[Session, str]]:
+    """Log in as admin, or as the crypto user ``HSM_USER``; yield the session and the user's name."""
+    with open_session(where or connection()) as session:
+        login = _own_credentials(role, where)
+        login.log_in(session)
+        yield session, login.name.lower()
+
+
+def credentials(default: Role, prefix: str = "") -> Credentials:
+    """Return the login from ``CLOUDHSM_ROLE`` and ``CLOUDHSM_PIN``, or else from hsmbridge's variables or a prompt.
+
+    The role is ``default`` if none is set. ``prefix`` is ``DESTINATION_`` for the target of a replication.
+    """
+    text = setting(prefix + _ROLE) or default.value
+    if text.lower() not in (Role.ADMIN.value, Role.CRYPTO_USER.value):
+        raise click.UsageError(f"{prefix + _ROLE} must be admin or crypto-user, not {text!r}.")
+    role = Role(text.lower())
+    if not (pin := os.environ.get(prefix + _PIN)):
+        if tree_cli():  # AWS's cloudhsm-cli knows no other variable, and asks only in interactive mode
+            remedy = f"set {prefix + _ROLE}, and {prefix + _PIN} to user:password"
+            raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, f"This command needs a login: {remedy}.")
+        return _own_credentials(role)
+    name, colon, password = pin.partition(":")
+    if not name or not colon:
+        raise click.UsageError(f"{prefix + _PIN} must be a user name, a colon, and the password.")
+    return Credentials(role, name, encode_password(password))
+
+
+def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
+    """Return the login of admin, or of the crypto user ``HSM_USER``, from variables or a prompt."""
+    home, variable = home_of(where) if where else local_home(), PASSWORD_VARIABLES[role]
+    # `hsmbridge aws --ready` generates the passwords of its cluster, so the user cannot type them.
+    known = login_file.first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
+    name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")
+    if home and variable in known and not os.environ.get(variable):
+        is_saved = login_file.read_login(home / LOGIN).get(variable) == known[variable]
+        return Credentials(role, name, encode_password(known[variable]), home / LOGIN if is_saved else None)
+    who = name if role is Role.ADMIN else f"crypto user {name}"
+    return Credentials(role, name, encode_password(ask_secret(variable, f"Password of {who}")))
+
+
+def new_password(name: str, option: str | None) -> bytes:
+    """Return a user's new password: from an option, from a variable, or typed twice."""
+    check = password_rule(name)
+    new = option or ask_secret("HSMBRIDGE_NEW_PASSWORD", "Enter password", new="Confirm password", check=check)
+    return encode_password(new)
+
+
+def login_password(role: Role, name: str, option: str | None) -> bytes:
+    """Return the password for a login: from an option, from this user's variables, or typed."""
+    password = option or _password_from_environment(role, name.lower())
+    if password is None:
+        if not sys.stdin.isatty():
+            raise click.UsageError("--password is not given, and standard input is not a terminal.")
+        password = click.prompt("Enter password", hide_input=True, err=True)
+    return encode_password(str(password))
+
+
+def _password_from_environment(role: Role, name: str) -> str | None:
+    user, _, password = os.environ.get(_PIN, "").partition(":")
+    if user.lower() == name and (setting(_ROLE) or role.value).lower() == role.value:
+        return password
+    own = "admin" if role is Role.ADMIN else setting(USER).lower()
+    return os.environ.get(PASSWORD_VARIABLES.get(role, PASSWORD)) if name == own else None

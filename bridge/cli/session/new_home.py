@@ -1,0 +1,199 @@
+"""Create a home, prompting for names and passwords that are not in the environment."""
+
+from __future__ import annotations
+
+import os
+import select
+import sys
+from contextlib import closing
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+import click
+
+from bridge.cli.session.login_file import write_command, write_login
+from bridge.cli.session.prompts import ask, ask_secret, encode_password, password_rule
+from bridge.cli.session.selection import HOME
+from bridge.cli.terminal.options import AnySpelling, file_option, options
+from bridge.cli.terminal.progress import exit_on_signals, progress_line
+from bridge.cluster import Cluster
+from bridge.engine import HsmError, ReturnCode
+from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.users import FIRST_ADMIN, require_name
+from bridge.engine.strict_mode import NO_TALLY, Strictness, strictness_from_env, use_addition
+from bridge.installation import command_to_add, has_extra_aws
+from bridge.store import create_unactivated_home, default_home, require_no_home
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import LOGIN, set_strictness
+from bridge.store.home.use_counts import Uses
+from bridge.text import setting
+from bridge.twin.creation import create, grow
+from bridge.twin.key_files import PASSWORD_VARIABLES
+from bridge.twin.plan import Plan, plan_of
+
+_PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
+_KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - likewise
+
+
+@dataclass(frozen=True)
+class NewHome:
+    """A new home. ``user`` is None if it is not activated; ``login`` is the file with the saved passwords, if any."""
+
+    home: Path
+    plan: Plan
+    user: str | None
+    passphrase: str | None = field(repr=False)
+    login: Path | None = None
+    keeps_passphrase: bool = False
+
+
+passphrase_option = click.option(
+    "--passphrase", "sealed", is_flag=True, help="Protect the master key with a passphrase."
+)
+
+new_home_options = options(
+    click.option(
+        "--mode",
+        type=AnySpelling(Mode),
+        help="Mode of the HSM; cannot be changed later. fips enforces FIPS 140-3. By default "
+        "non-fips; an hsm1.medium is always fips.",
+    ),
+    click.option(
+        "--hsm-type",
+        type=AnySpelling(HsmType),
+        help="Type of the HSM; cannot be changed later. It limits the number of keys and users, and which key "
+        "attributes can change. By default hsm2m.medium.",
+    ),
+    click.option("--hsms", type=click.IntRange(1, MAX_HSMS), metavar="N", help="Number of HSMs."),
+    file_option(
+        *("--twin", "files"),
+        multiple=True,
+        text="Copy users, keys, type, mode and HSM count from the output of `cloudhsm-cli user list`, "
+        "`key list --verbose` and `aws cloudhsmv2 describe-clusters`, KMS keys from `aws kms describe-key` and "
+        "`list-aliases`, and the keys' values from the files that `import` reads. A file or a folder; may be repeated.",
+    ),
+    passphrase_option,
+    click.option(
+        "--keep-login/--no-keep-login",
+        default=None,
+        help="Save the passwords, and HSMBRIDGE_KEYSTORE_PASSWORD if it is set, to env.sh in the HSM's folder, for "
+        "other terminals. By default init asks.",
+    ),
+    click.option("--unactivated", is_flag=True, help="Set no admin password until `cluster activate`, as AWS does."),
+)
+
+NEW_HOME = (
+    *("HSMBRIDGE_HOME", "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"),
+    *("HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_KEYSTORE_PASSWORD", "HSMBRIDGE_AS_AWS"),
+    *PASSWORD_VARIABLES,
+)
+"""The variables that :func:`make_home` reads."""
+
+
+def make_home(
+    home: Path, default_hsms: int, *, sealed: bool, keep_login: bool | None, unactivated: bool, **options: Any
+) -> NewHome:
+    """Create a home from the values of :data:`new_home_options`."""
+    require_no_home(home)
+    plan = plan_of(**options)
+    if plan.kms_keys:
+        plan = _with_possible_kms_keys(plan)
+    strictness = strictness_from_env()
+    plan = replace(plan, hsms=plan.hsms or (default_hsms if strictness is Strictness.OFF else MIN_KEY_COPIES))
+    # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
+    new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin
+    if new_hsm1:
+        use_addition(NO_TALLY, strictness, "hsm1-new")
+    if unactivated:
+        if keep_login:
+            raise click.UsageError("--keep-login has nothing to keep with --unactivated: nobody has a password yet.")
+        if plan.users or plan.keys:
+            raise click.UsageError("An HSM has no users and keys with --unactivated: leave it out for this twin.")
+        passphrase = new_passphrase(sealed)
+        create_unactivated_home(home, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
+        with closing(Cluster(home, lambda: passphrase)) as cluster:
+            grow(cluster, plan)
+        _finish(home, strictness, new_hsm1)
+        _add_kms_keys(plan, passphrase)
+        return NewHome(home, plan, None, passphrase)
+    admin_password = ask_secret(
+        "HSMBRIDGE_ADMIN_PASSWORD", "New password for admin", new=True, check=password_rule(FIRST_ADMIN)
+    )
+    user = (not setting("HSM_USER") and plan.user) or ask("HSM_USER", "Name of the first crypto user", require_name)
+    password = ask_secret("HSM_PASSWORD", f"New password for crypto user {user}", new=True, check=password_rule(user))
+    passphrase = new_passphrase(sealed)
+    login = {"HSMBRIDGE_ADMIN_PASSWORD": admin_password, "HSM_USER": user, "HSM_PASSWORD": password}
+    variables = _login_to_save(home, login, passphrase, keep_login)
+    passwords = {"admin_password": encode_password(admin_password), "password": encode_password(password)}
+    with exit_on_signals(), progress_line() as progress:
+        shown = progress if sys.stderr.isatty() else None
+        create(home, plan, progress=shown, user=user, passphrase=passphrase, **passwords)
+    _finish(home, strictness, new_hsm1)
+    _add_kms_keys(plan, passphrase)
+    if not variables:
+        return NewHome(home, plan, user, passphrase)
+    file = home / LOGIN
+    try:
+        write_login(file, variables)
+    except OSError as error:
+        why = f"The HSM was created, but {file} cannot be written ({error.strerror}): keep the passwords yourself."
+        raise HsmError(ReturnCode.FUNCTION_FAILED, why) from None
+    return NewHome(home, plan, user, passphrase, file, _PASSPHRASE in variables)
+
+
+def _with_possible_kms_keys(plan: Plan) -> Plan:
+    """Check the KMS keys of a twin; without the packages for AWS's API, leave them out."""
+    if not has_extra_aws():
+        note = f"In the twin, KMS keys are left out: they need the packages that `{command_to_add('aws')}` installs."
+        return replace(plan, kms_keys=(), notes=(*plan.notes, note))
+
+    from bridge.aws.kms.twin_keys import require_fitting_files
+
+    require_fitting_files(plan.kms_keys)
+    return plan
+
+
+def _add_kms_keys(plan: Plan, passphrase: str | None) -> None:
+    if plan.kms_keys:
+        from bridge.cli.session.twin_kms import add_kms_keys
+
+        add_kms_keys(default_home(), plan, passphrase)
+
+
+def _finish(home: Path, strictness: Strictness, new_hsm1: bool) -> None:
+    write_command(home)
+    with translate_errors(home), closing(Uses(home)) as uses:
+        set_strictness(home, strictness)
+        if new_hsm1:
+            use_addition(uses, strictness, "hsm1-new")
+
+
+def new_passphrase(sealed: bool) -> str | None:
+    """Return the passphrase for a new home, or None."""
+    if sealed or os.environ.get(_PASSPHRASE):
+        return ask_secret(_PASSPHRASE, "New passphrase for the master key", new=True)
+    return None
+
+
+def _login_to_save(home: Path, login: dict[str, str], passphrase: str | None, keep: bool | None) -> dict[str, str]:
+    file = home / LOGIN
+    if keep is None:
+        question = f"Keep the login in {file}, for other terminals? Only you can read that file."
+        keep = _can_ask() and click.confirm(question, default=passphrase is None, err=True)
+    if not keep:
+        return {}
+    variables = {HOME: str(home), **login}
+    if keystore_password := os.environ.get(_KEYSTORE_PASSWORD):
+        variables[_KEYSTORE_PASSWORD] = keystore_password
+    if passphrase is not None and _can_ask():
+        question = "Keep the passphrase there too? Anybody who gets the folder can then use the keys."
+        if click.confirm(question, default=False, err=True):
+            variables[_PASSPHRASE] = passphrase
+    return variables
+
+
+def _can_ask() -> bool:
+    """Return whether a person can answer. Input that is already waiting is pasted commands, not answers."""
+    return sys.stdin.isatty() and not select.select([sys.stdin], [], [], 0)[0]

@@ -1,0 +1,130 @@
+"""Read names, secrets and paths from the environment, or prompt for them."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import click
+
+from bridge.cli.session.login_file import LOGIN_VARIABLES
+from bridge.cli.session.selection import connection, home_of, hsm_home
+from bridge.engine import HsmError
+from bridge.engine.model.passwords import require_password
+from bridge.quoting import for_shell
+from bridge.store.disk.layout import LOGIN
+from bridge.text import MAX_TEXT_BYTES, setting, strip_bom_and_newline
+
+Check = Callable[[str], object]
+"""Raises HsmError for a value that breaks a rule."""
+
+
+def ask(variable: str, prompt: str, check: Check = str) -> str:
+    """Return the value of a variable, or prompt for it if the variable is empty or not set.
+
+    An invalid variable raises the check's HsmError; invalid input is asked for again. Without a terminal, this raises
+    click.UsageError.
+    """
+    if value := setting(variable):
+        check(value)
+        return value
+    return _prompt(variable, prompt, check)
+
+
+def ask_secret(
+    variable: str, prompt: str, *, new: bool | str = False, may_be_empty: bool = False, check: Check = str
+) -> str:
+    """Return a secret as :func:`ask` does, without echo.
+
+    A ``new`` secret is typed twice (a string is the second prompt), and loses stray characters such as a trailing
+    newline. An empty variable counts as not set, unless ``may_be_empty``.
+    """
+    value = os.environ.get(variable)
+    if value and new:
+        value = strip_bom_and_newline(value)
+    if value or (may_be_empty and value is not None):
+        check(value)
+        return value
+    empty = "" if may_be_empty else None
+    return _prompt(variable, prompt, check, hide_input=True, confirmation_prompt=new, default=empty, show_default=False)
+
+
+def _prompt(variable: str, prompt: str, check: Check, **settings: Any) -> str:
+    hint = _saved_login_hint() if variable in LOGIN_VARIABLES else ""
+    if not sys.stdin.isatty():
+        raise click.UsageError(f"{variable} is not set, and standard input is not a terminal. {hint}".rstrip())
+    _show_hint_once(hint)
+
+    def validate(value: str) -> str:
+        check(value)
+        return value
+
+    while True:
+        try:
+            return str(click.prompt(prompt, err=True, value_proc=validate, **settings))
+        except HsmError as error:
+            click.echo(error.message, err=True)
+
+
+def _show_hint_once(hint: str) -> None:
+    if hint and __name__ not in (meta := click.get_current_context().meta):
+        meta[__name__] = True
+        click.echo(hint, err=True)
+
+
+def _saved_login_hint() -> str:
+    with suppress(HsmError, click.UsageError):
+        home = home_of(connection())
+        if home is not None and (home / LOGIN).is_file():
+            return f"`. {for_shell(home / LOGIN)}` sets the login that was kept for this HSM."
+    return ""
+
+
+def encode_password(secret: str) -> bytes:
+    """Encode a password for the engine. Bytes from the environment that are not UTF-8 stay unchanged."""
+    return secret.encode("utf-8", "surrogateescape")
+
+
+def password_rule(name: str) -> Check:
+    """Return the check for a new password of this user."""
+    return lambda password: require_password(name, encode_password(password))
+
+
+def ask_passphrase(home: Path | None = None) -> str:
+    """Return the passphrase of a home, by default of the one that options and variables name."""
+    return ask_secret("HSMBRIDGE_PASSPHRASE", f"Passphrase of {home or hsm_home()}")
+
+
+def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:
+    """Prompt for a crypto user's name and password, for a tool that reads the environment itself.
+
+    Return None if the environment has both, if there is no terminal, or if ``may_be_nobody`` and the name is empty.
+    """
+    if (os.environ.get("HSM_USER") and os.environ.get("HSM_PASSWORD")) or not sys.stdin.isatty():
+        return None
+    if may_be_nobody and not os.environ.get("HSM_USER"):
+        _show_hint_once(_saved_login_hint())
+        question = "Crypto user (empty if the program logs in itself)"
+        name = str(click.prompt(question, default="", show_default=False, err=True))
+        if not name:
+            return None
+    else:
+        name = ask("HSM_USER", "Crypto user")
+    return name, ask_secret("HSM_PASSWORD", f"Password of crypto user {name}")
+
+
+def ask_path(prompt: str, default: Path | None = None) -> Path:
+    """Prompt for a path, or read it from standard input. An empty line selects the default, if there is one."""
+    if sys.stdin.isatty():
+        text = click.prompt(prompt, default="" if default else None, show_default=False, prompt_suffix=":", err=True)
+    else:
+        text = sys.stdin.readline(MAX_TEXT_BYTES)
+    if text := str(text).strip():
+        return Path(text)
+    if default is None:
+        raise click.UsageError(f"{prompt}: no path was given.")
+    return default

@@ -1,0 +1,1 @@
+"""Verbs, options, help, progress and output."""

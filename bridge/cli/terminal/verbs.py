@@ -1,0 +1,113 @@
+"""The table of verbs: module, command name and summary. A verb's module is imported on first use."""
+
+from __future__ import annotations
+
+import importlib
+from collections.abc import Mapping
+from typing import Any
+
+import click
+
+from bridge.cli.terminal.help import HelpGroup
+from bridge.typing_override import override
+
+COMMANDS = {
+    "login": ("cloudhsm_cli.login:login", "Log in to the HSM."),
+    "logout": ("cloudhsm_cli.login:logout", "Log out of the HSM."),
+    "interactive": ("cloudhsm_cli.interactive:interactive", "Run several commands in one session."),
+    "cluster": ("cloudhsm_cli.cluster:cluster", "Make clusters, add and remove HSMs, set mutual TLS."),
+    "user": ("cloudhsm_cli.user:user", "Manage users."),
+    "quorum": ("cloudhsm_cli.quorum:quorum", "Require several users to approve an operation."),
+    "key": ("cloudhsm_cli.key:key", "Make, use and manage keys."),
+    "crypto": ("cloudhsm_cli.crypto:crypto", "Sign and verify."),
+}
+"""The commands of cloudhsm-cli, also available in interactive mode (user guide, "cloudhsm_cli-reference")."""
+
+VERBS = {
+    "init": ("commands.init:init", "Create an HSM: its admin and its first crypto user."),
+    "configure": ("commands.configure:configure", "Show or change the settings of an HSM."),
+    "keys": ("commands.keys:keys", "List the keys that you can use."),
+    **COMMANDS,
+    "import": ("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
+    "certificate": ("commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."),
+    "serve": ("commands.serve:serve", "Serve the HSM to programs that plain java runs."),
+    "status": ("commands.status:status", "Show whether the daemon runs, and what it has done."),
+    "report": ("commands.report:report", "Show whether your tests would pass in production."),
+    "aws": ("commands.aws.command:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
+    "xks": ("commands.xks:xks", "Let AWS KMS use the HSM as an external key store."),
+    "audit": ("commands.audit:audit", "Show the audit log, or check that nobody changed it."),
+    "certs": ("commands.certs:certs", "Make TLS certificates for the daemon and its clients."),
+    "keytool": ("commands.jdk_tools:keytool", "Run the JDK's keytool with the provider registered."),
+    "jarsigner": ("commands.jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
+    "java": ("commands.jdk_tools:java", "Run a Java program with the provider registered."),
+    "jar": ("commands.jdk_tools:jar", "Print the path of the provider's jar."),
+    "pkcs11": ("commands.pkcs11.command:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
+    "install-client": ("client.install:install_client", "Install hsmbridge in the place of AWS's client."),
+    "cloudhsm_mgmt_util": (
+        "client_sdk3.cloudhsm_mgmt_util:cloudhsm_mgmt_util",
+        "Manage each HSM with client SDK 3 commands.",
+    ),
+    "key_mgmt_util": ("client_sdk3.key_mgmt_util:key_mgmt_util", "Make and use keys with client SDK 3 commands."),
+    "fault": ("commands.fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
+    "temporary": ("commands.temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
+    "speed": ("commands.speed:speed", "Benchmark hsmbridge and its alternatives."),
+    "demo": ("commands.demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
+}
+
+_SERVERS = ("aws", "serve")
+_SERVER_WORDS = {
+    "start": "Use `hsmbridge serve` for the HSM's daemon, or `hsmbridge aws` for AWS's API and console.",
+    "stop": "Use `hsmbridge serve --stop` for the HSM's daemon, or `hsmbridge aws --stop` for AWS's API and console.",
+    "restart": "Stop it with `hsmbridge serve --stop` or `hsmbridge aws --stop`, and run that command without --stop.",
+    "status": "Use `hsmbridge status` for the HSM's daemon, or `hsmbridge aws --status` for AWS's API and console.",
+}
+"""What people expect after the name of a server."""
+
+_OTHER_WORDS = {
+    **{word: remedy for word, remedy in _SERVER_WORDS.items() if word not in VERBS},
+    "console": "Use `hsmbridge aws console`.",
+    "list": "Use `hsmbridge keys` or `hsmbridge user list`.",
+    "users": "Use `hsmbridge user list`.",
+    "logs": "Use `hsmbridge audit show` for the HSM's log.",
+    "twin": "Use `hsmbridge init --twin FOLDER`.",
+    "version": "Use `hsmbridge --version`.",
+}
+"""What people expect from other tools, and the verb of hsmbridge for it. A similar spelling would mislead them."""
+
+
+class Verbs(HelpGroup):
+    """A group that imports a verb's module when the verb is used."""
+
+    def __init__(self, verbs: Mapping[str, tuple[str, str]] = VERBS, **attributes: Any) -> None:
+        super().__init__(**attributes)
+        self._verbs = verbs
+
+    @override
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        return list(self._verbs)
+
+    @override
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        if cmd_name not in self._verbs:
+            return None
+        module, _, name = self._verbs[cmd_name][0].partition(":")
+        command: click.Command = getattr(importlib.import_module(f"bridge.cli.{module}"), name)
+        return command
+
+    @override
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        # Read the table, so that help imports no verb.
+        with formatter.section("Commands"):
+            formatter.write_dl([(name, summary) for name, (_, summary) in self._verbs.items()])
+
+    @override
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        if self._verbs is VERBS and args[0] in _OTHER_WORDS:
+            raise click.UsageError(f"No such command {args[0]!r}. {_OTHER_WORDS[args[0]]}", ctx)
+        if self._verbs is VERBS and args[0] in _SERVERS and args[1:] and args[1] in _SERVER_WORDS:
+            raise click.UsageError(f"No such command '{args[0]} {args[1]}'. {_SERVER_WORDS[args[1]]}", ctx)
+        if not args[0].startswith("-") and args[0] not in self._verbs:
+            raise click.exceptions.NoSuchCommand(args[0], possibilities=self._verbs, ctx=ctx)
+        return super().resolve_command(ctx, args)

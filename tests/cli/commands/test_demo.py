@@ -1,0 +1,68 @@
+"""``hsmbridge demo``."""
+
+import os
+import stat
+
+import pytest
+
+from bridge.cli.commands.demo import Walkthrough
+from bridge.engine import HsmError
+from cli.command import run
+
+
+def test_keep_saves_the_files_and_the_login(tmp_path, monkeypatch):
+    """This runs a shortened script; CI runs the whole demo."""
+    monkeypatch.setattr("bridge.cli.commands.demo._KEYS", ())
+    monkeypatch.setattr("bridge.cli.commands.demo._PREPARE", "hsmbridge init")
+    folder = tmp_path / "kept"
+    result = run(tmp_path / "unused", {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "demo", "--keep", folder)
+
+    assert result.exit_code == 0, result.output
+    assert f"Everything is in {folder}. " in result.stdout
+    assert (folder / "hsm/hsm.db").exists()
+    assert not (tmp_path / "unused").exists()
+
+    environment = (folder / "env.sh").read_text(encoding="utf-8")
+    assert stat.S_IMODE((folder / "env.sh").stat().st_mode) == 0o600
+    secrets = [line.partition("=")[2] for line in environment.splitlines() if "PASSWORD" in line]
+    assert len(secrets) == 4
+    assert not [secret for secret in secrets if secret in result.stdout]
+    again = run(folder / "hsm", {}, "demo", "--keep", folder)
+    assert again.exit_code == 1
+    assert "is not empty" in again.stderr
+
+
+def test_failing_step_is_named_and_nothing_is_left(tmp_path, monkeypatch):
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    monkeypatch.setattr("bridge.cli.commands.demo._PREPARE", "keytool -list -keystore nothing.p12")
+    result = run(tmp_path / "home", {}, "demo")
+
+    assert result.exit_code == 1
+    assert "$ keytool -list -keystore nothing.p12" in result.stdout
+    assert "Keystore file does not exist" in result.stdout
+    expected = "hsmbridge: `keytool -list -keystore nothing.p12` failed with exit code 1.\n"
+    assert result.stderr == expected
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_the_first_failing_part_of_a_pipeline_is_named(tmp_path):
+    walk = Walkthrough(tmp_path, {})
+    with pytest.raises(HsmError, match="`keytool -printcert -file nothing` failed with exit code 1"):
+        walk.run("keytool -printcert -file nothing | keytool -help")
+
+
+def test_command_must_print_the_expected_line(tmp_path, capsys):
+    walk = Walkthrough(tmp_path, {"NAME": "a value"})
+    walk.set_secrets("SECRET")
+    with pytest.raises(HsmError, match=r"did not print 'jar verified\.'"):
+        walk.run("# Why\n\njar --version", expected_line="jar verified.")
+
+    shown = capsys.readouterr().out.splitlines()
+    assert shown[:4] == [
+        f"$ cd {tmp_path}",
+        "$ export HSMBRIDGE_HOME=$PWD/hsm 'NAME=a value'",
+        '$ export SECRET="$(openssl rand -hex 12)"',
+        "# Why",
+    ]
+    assert shown[5] == "$ jar --version"
+    assert "NAME" not in os.environ

@@ -1,0 +1,162 @@
+"""Help pages and usage errors."""
+
+import re
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import click
+import pytest
+
+from bridge import __version__
+from bridge.cli import cli
+from bridge.cli.formats.mechanisms.signing import SIGNINGS
+from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS
+from bridge.cli.terminal.verbs import COMMANDS, VERBS
+from cli.command import ADMIN, ALICE, answer, run
+
+
+def commands(group: click.Group = cli) -> list[tuple[str, ...]]:
+    """Return the words of every command and group."""
+    context = click.Context(group)
+    found: list[tuple[str, ...]] = []
+    for name in group.list_commands(context):
+        command = group.get_command(context, name)
+        inner = commands(command) if isinstance(command, click.Group) else []
+        found += [(name,), *((name, *words) for words in inner)]
+    return found
+
+
+ALL = commands()
+
+
+@pytest.mark.parametrize("command", ALL, ids=" ".join)
+def test_every_verb_has_help_with_an_example_and_its_environment(tmp_path, command):
+    result = run(tmp_path, {}, *command, "--help")
+
+    assert result.exit_code == 0
+    assert result.stdout.startswith(f"Usage: hsmbridge {' '.join(command)} ")
+    assert "Example:" in result.stdout
+    assert "nvironment" in result.stdout
+    # The words of one command have options between them.
+    assert re.search(f"hsmbridge {'.*'.join(command)}", result.stdout.partition("Example:")[2])
+
+
+@pytest.mark.parametrize("command", [words for words in ALL if words[0] in COMMANDS], ids=" ".join)
+def test_examples_use_existing_options(tmp_path, command):
+    own = [words for words in examples(tmp_path, *command) if "<" not in words]
+    assert own
+    for words in own:
+        assert run(tmp_path, {}, *words, "--help").exit_code == 0, words
+
+
+def examples(home: Path, *command: str) -> list[list[str]]:
+    """Return the words of each command in the example of a command's help, without the first."""
+    shown = run(home, {}, *command, "--help").stdout.partition("Example:\n")[2].partition("\n\n")[0]
+    return [shlex.split(line)[1:] for line in shown.replace("\\\n", "").splitlines() if line.split()[0] == "hsmbridge"]
+
+
+def test_examples_work_with_the_keys_of_readme_and_other_examples(home, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def enter(*words: str) -> Any:
+        return answer(run(home, {**ALICE, **ADMIN, "HSMBRIDGE_NEW_PASSWORD": "password of bob"}, *words))
+
+    pair = "key", "generate-asymmetric-pair"
+    signer = "--public-label=readme --private-label=signer --private-attributes sign=true --public-exponent=65537"
+    enter(*pair, "rsa", *signer.split(), "--modulus-size-bits=2048")
+    made = [("key", "generate-symmetric", name) for name in ("aes", "generic-secret")]
+    for command in (*made, *((*pair, name) for name in ("rsa", "ec", "ml-dsa"))):
+        for example in examples(home, *command):
+            enter(*example)
+    for name in SIGNINGS:
+        (sign,), (verify,) = examples(home, "crypto", "sign", name), examples(home, "crypto", "verify", name)
+        signature = enter(*sign)["signature"]
+        if "attr.label=signer" in sign:  # the README leaves its public key in the keystore file
+            signature = enter(*(word.replace("signer", "priv") for word in sign))["signature"]
+        Path("data.sig").write_text(signature)
+        enter(*verify)
+    for name in WRAPPINGS:
+        (wrap,), (unwrap,) = examples(home, "key", "wrap", name), examples(home, "key", "unwrap", name)
+        wrapped = enter(*wrap)
+        if "--iv" in unwrap:
+            unwrap[unwrap.index("--iv") + 1] = wrapped["iv"]
+        enter(*unwrap)
+        enter("key", "delete", "--filter", "attr.label=copy")
+    for group in (("crypto",), ("crypto", "sign"), ("key", "wrap"), ("key", "unwrap"), ("key", "share")):
+        (example,) = examples(home, *group)
+        enter(*example)
+
+
+def test_help_lists_every_verb_and_the_exit_codes(tmp_path):
+    result = run(tmp_path, {}, "--help")
+
+    assert result.exit_code == 0
+    for name, (_, summary) in VERBS.items():
+        assert f"{name} " in result.stdout
+        assert summary in result.stdout
+    assert "Exit codes:" in result.stdout
+
+
+def test_help_loads_neither_the_engine_nor_jpype():
+    code = (
+        "import sys; from click.testing import CliRunner; from bridge.cli import cli\n"
+        "for verb in ([], ['keytool'], ['java']): assert CliRunner().invoke(cli, [*verb, '--help']).exit_code == 0\n"
+        "print([name for name in ('jpype', 'bridge.engine', 'cryptography', 'sqlite3') if name in sys.modules])"
+    )
+    result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert result.stdout == "[]\n"
+
+
+@pytest.mark.parametrize(
+    ("arguments", "nearest"),
+    [(["kays"], "'keys'"), (["key", "lst"], "'list'"), (["key", "wrap", "aes-gmc"], "'aes-gcm'")],
+)
+def test_unknown_command_suggests_the_nearest(tmp_path, arguments, nearest):
+    result = run(tmp_path, {}, *arguments)
+    assert result.exit_code == 2
+    assert "Did you mean" in result.stderr
+    assert nearest in result.stderr
+
+
+@pytest.mark.parametrize("arguments", [["nonsense"], ["keys", "--nonsense"], ["import"], ["keys", "extra"]])
+def test_wrong_usage_has_exit_code_two(tmp_path, arguments):
+    result = run(tmp_path, {}, *arguments)
+    assert result.exit_code == 2
+    assert "Try 'hsmbridge" in result.stderr
+
+
+def test_version_is_that_of_the_package(tmp_path):
+
+    assert run(tmp_path, {}, "--version").stdout == f"hsmbridge, version {__version__}\n"
+
+
+def test_jar_prints_the_path_of_the_jar(tmp_path):
+    assert Path(run(tmp_path, {}, "jar").stdout.strip()).is_file()
+
+
+def test_bug_is_not_hidden_as_a_refusal(tmp_path, monkeypatch):
+    def broken() -> Path:
+        raise ZeroDivisionError("a fault")
+
+    monkeypatch.setattr("bridge.jvm.jar_path", broken)
+    with pytest.raises(ZeroDivisionError):
+        run(tmp_path, {}, "jar")
+
+
+@pytest.mark.parametrize(
+    "arguments", [("status", "{}"), ("{}",), ("key", "{}"), ("key", "list", "--filter", "{}"), ("status", "--{}")]
+)
+def test_usage_errors_show_no_control_characters(tmp_path, arguments):
+    result = run(tmp_path, {}, *(word.format("a\x1b[2J\nError: forged") for word in arguments))
+
+    assert result.exit_code == 2
+    assert "Error: forged" in result.stderr.splitlines()[-1]
+    assert "\x1b" not in result.stderr
+
+
+@pytest.mark.parametrize("words", ["key wrap rsa-aes -h", "help key wrap rsa-aes", "key help wrap rsa-aes"])
+def test_help_is_requested_as_with_aws(tmp_path, words):
+    assert "--hash-function" in run(tmp_path, {}, *words.split()).stdout
