@@ -8,7 +8,7 @@ from typing import TypedDict, Unpack
 
 from bridge.cluster import hsm_lifecycle
 from bridge.cluster.cluster import Cluster
-from bridge.cluster.faults_and_rate_limits import operations_since_order
+from bridge.cluster.faults import operations_since_order
 from bridge.cluster.key_sync import replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.state.membership import ALL, NO_FAULTS, Faults, Power

@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.cluster.faults_and_rate_limits import COUNT_FILES
+from bridge.cluster.faults import COUNT_FILES
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.state.checkpoints import CheckpointStack, Level

@@ -23,7 +23,8 @@ from engine.samples import new_aes, new_pair, refused
 from store.tampering import DIGEST, execute
 
 from bridge.ca.authority import Authority
-from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
+from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.cluster import backups as backup_and_restore
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.model.objects import Certificate, HsmObject
 from bridge.engine.model.quorum import Service

@@ -8,7 +8,7 @@ from engine.test_users_model import UsersMachine, examples, run
 from hypothesis import strategies as st
 from hypothesis.stateful import initialize, rule
 
-from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
+from bridge.cluster import Cluster, backups, hsm_lifecycle
 
 HSMS = 3
 draw = st.integers(0, HSMS - 1)
@@ -64,7 +64,7 @@ class ClusterMachine(UsersMachine):
     def lose_the_region(self) -> None:
         """Continue with a clone from a backup, where no user is logged in."""
         home, clone = self.folder / "home", self.folder / "clone"
-        backup_and_restore.restore(backup_and_restore.take(self.owner), clone, None, lambda *_: None)
+        backups.restore(backups.take(self.owner), clone, None, lambda *_: None)
         for cluster in (*self.hsms, self.owner):
             cluster.close()
         shutil.rmtree(home)

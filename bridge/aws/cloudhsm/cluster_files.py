@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.aws.core.records import Place
-from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
+from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
@@ -149,7 +149,7 @@ class Homes:
     def back_up(self, cluster: str, name: str) -> None:
         """Write a backup of a cluster."""
         with closing(self.open(cluster)) as opened:
-            contents = backup_and_restore.take(opened)
+            contents = backups.take(opened)
         with translate_errors(self._backups):
             secret = self.secret(self._backups).hex()
             replace_file(self._backups / name, seal(contents, secret, _ignore_progress, random=True))
@@ -161,7 +161,7 @@ class Homes:
         found = self._read_backup(name)
         settings = encode(replace(found.settings, hsm_type=hsm_type))
         records = [settings if each[0] == SETTINGS_NAME else each for each in found.records]
-        backup_and_restore.restore(
+        backups.restore(
             replace(found, records=records),
             self.folder(cluster),
             self.passphrase(),

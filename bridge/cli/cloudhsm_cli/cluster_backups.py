@@ -21,8 +21,7 @@ from bridge.cli.terminal.files import read, write
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.options import AnySpelling, file_option
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
-from bridge.cluster import Cluster
-from bridge.cluster import backup_and_restore as backups
+from bridge.cluster import Cluster, backups
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store import require_no_home

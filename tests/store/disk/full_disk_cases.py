@@ -11,7 +11,7 @@ from cli.command import ALICE, process, run
 from conftest import PASSWORDS, log_in
 from engine.samples import code_of, new_aes, refused
 
-from bridge.cluster import Cluster, backup_and_restore
+from bridge.cluster import Cluster, backups
 from bridge.engine import Attribute, ReturnCode, Role
 from bridge.store import open_home, read_audit, verify_audit
 from bridge.store.home.use_counts import read_uses
@@ -78,8 +78,8 @@ def test_operation_that_cannot_be_audited_is_refused(disk):
 
 @pytest.mark.parametrize("disk", ["4k", "100k"], indirect=True)
 def test_home_that_does_not_fit_is_not_created(disk, home):
-    taken = backup_and_restore.take(Cluster(home))
-    for create in (new_home, lambda folder: backup_and_restore.restore(taken, folder, None, lambda *_: None)):
+    taken = backups.take(Cluster(home))
+    for create in (new_home, lambda folder: backups.restore(taken, folder, None, lambda *_: None)):
         with disk_is_full(disk):
             create(disk / "home")
         assert list(disk.iterdir()) == []

@@ -10,7 +10,7 @@ import pytest
 from conftest import PASSWORDS, log_in
 from engine.samples import new_aes, refused
 
-from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
+from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.server.daemon_startup import Service, serve_in_background
 from bridge.server.home_lock import is_served
@@ -72,7 +72,7 @@ def test_cluster_can_be_used_and_backed_up(home, key, tmp_path):
     for change in (hsm_lifecycle.add, lambda cluster: hsm_lifecycle.stop(cluster, "0"), lambda _: session.destroy(key)):
         with refused(ReturnCode.TOKEN_WRITE_PROTECTED, "read-only"):
             change(cluster)
-    backup_and_restore.restore(backup_and_restore.take(cluster), tmp_path / "clone", None, lambda *_: None)
+    backups.restore(backups.take(cluster), tmp_path / "clone", None, lambda *_: None)
     assert encrypt(log_in(Cluster(tmp_path / "clone"), "alice"), key)
 
 
