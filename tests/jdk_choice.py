@@ -19,7 +19,7 @@ from bridge.jvm.jdk import OLDEST, release
 
 _ON_EVERY_JDK = (
     "tests/provider/test_choice.py",
-    "tests/server/test_java_with_daemon.py::test_tls_works_with_this_provider_first",
+    "tests/server/java_client/test_with_daemon.py::test_tls_works_with_this_provider_first",
     "tests/tools/test_jarsigner.py::test_missing_store_type_gets_a_remedy",
 )
 

@@ -29,7 +29,7 @@ from bridge.server.metrics import Counters, Scalar, Tally, write_tallies
 from bridge.server.peer_identity import peer_name, uid_of
 from bridge.server.supervisor import read_pulse
 from bridge.server.threads import NO_THREADS, Threads
-from bridge.server.timeout_values import Timeouts
+from bridge.server.timeouts import Timeouts
 
 _log = logging.getLogger(__name__)
 

@@ -27,7 +27,7 @@ from bridge.server.link import HELLO
 from bridge.server.metrics import Counters, Scalar
 from bridge.server.peer_identity import identity_of_user, peer_name
 from bridge.server.threads import BLOCKED_SECONDS, Peer
-from bridge.server.timeout_values import Timeouts
+from bridge.server.timeouts import Timeouts
 from bridge.server.tls import handshake, wrap_socket
 from bridge.typing_override import override
 

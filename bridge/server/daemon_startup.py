@@ -30,7 +30,7 @@ from bridge.server.hsm_listeners import HsmListeners
 from bridge.server.link import HELLO
 from bridge.server.listeners import Address, notify_systemd, systemd_listeners, tcp_listener, unix_listener
 from bridge.server.supervisor import Supervisor
-from bridge.server.timeout_values import Timeouts
+from bridge.server.timeouts import Timeouts
 from bridge.server.tls import Anchors, cluster_context, server_context
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.disk.certificate_files import IDENTITY

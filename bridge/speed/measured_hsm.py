@@ -16,7 +16,7 @@ from typing import NamedTuple
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
-from bridge.server.stop_and_wait import stop
+from bridge.server.control import stop
 from bridge.store import create_home, open_home
 
 _VARIABLE_PREFIXES = ("HSMBRIDGE_", "HSM_", "CLOUDHSM_")

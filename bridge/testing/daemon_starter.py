@@ -21,7 +21,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.pkcs11 import INTERFACE
 from bridge.server.background import run_in_background
 from bridge.server.daemon_startup import Service, serve_detached
-from bridge.server.timeout_values import IDLE_SECONDS
+from bridge.server.timeouts import IDLE_SECONDS
 from bridge.testing.folder_cleanup import is_in_use, remove_hsm
 
 _START = "start"

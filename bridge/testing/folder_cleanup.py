@@ -57,7 +57,7 @@ def remove_hsm(home: Path) -> None:
     renamed = home.rename(home.with_name(f"{home.name}-removed"))
     try:
         if os.name == "posix":
-            from bridge.server.stop_and_wait import stop
+            from bridge.server.control import stop
 
             for each in (renamed, *renamed.glob("hsm-*")):
                 stop(each)

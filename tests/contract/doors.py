@@ -12,7 +12,7 @@ from cli.command import clean_environment
 from conftest import PASSWORDS
 from pkcs11.cryptoki import Program
 from server.door import listening
-from server.shell import Refused, Shell, shell
+from server.java_client.shell import Refused, Shell, shell
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role, Session

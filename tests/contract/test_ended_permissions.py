@@ -10,7 +10,7 @@ import pytest
 from conftest import PASSWORDS
 from engine.approvers import approval, register
 from engine.samples import P256, new_aes, new_pair, refused
-from server.shell import SOURCES
+from server.java_client.shell import SOURCES
 from short_lived import compile_java_once
 
 from bridge.cli.commands.fault import fault, parse_fault_options

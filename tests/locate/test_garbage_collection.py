@@ -7,7 +7,7 @@ from typing import Any
 
 from cli.command import clean_environment
 from jvm.conftest import Runner
-from server.shell import Fake, frame
+from server.java_client.shell import Fake, frame
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk, jar_path

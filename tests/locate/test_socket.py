@@ -18,7 +18,7 @@ from cli.command import ADMIN, ALICE, answer, clean_environment, run
 from jdk_choice import jdks
 from needs import needs
 from server.daemon import Daemon, running, serving
-from server.shell import Fake, frame
+from server.java_client.shell import Fake, frame
 from short_lived import QUICK_START, for_tool
 from tools.conftest import NO_FILE, Tools
 from transport import security_properties

@@ -6,7 +6,7 @@ from cli import command
 from server.daemon import short_home
 
 from bridge.pkcs11 import build
-from bridge.server import stop_and_wait
+from bridge.server import control
 
 
 def test_the_command_prints_the_paths_of_module_and_headers(module, home):
@@ -38,5 +38,5 @@ def test_the_command_warns_if_openssl_has_no_provider(module, home, tmp_path, mo
 def test_a_program_starts_the_daemon_only_if_allowed(run_c, pristine_home):
     with short_home(pristine_home) as home:
         assert run_c("digests", f"HSMBRIDGE_HOME={home}", "HSMBRIDGE_AUTOSTART=true") == ""
-        assert stop_and_wait.stop(home)
+        assert control.stop(home)
         assert "said 0x5" in run_c("digests", f"HSMBRIDGE_HOME={home}", code=1)

@@ -10,7 +10,7 @@ from short_lived import compile_java_once
 from bridge.jvm import find_jdk
 from server.daemon import Daemon, running
 from server.door import Door, listening
-from server.shell import SOURCES, Fake, Handler, Shell, scripted, shell
+from server.java_client.shell import SOURCES, Fake, Handler, Shell, scripted, shell
 
 
 @pytest.fixture(scope="module")

@@ -14,7 +14,7 @@ from cli.command import clean_environment
 from engine.samples import refused
 
 from bridge.engine import ReturnCode
-from bridge.server.stop_and_wait import stop
+from bridge.server.control import stop
 from server.calls import PAIR, M
 from server.daemon import Daemon, short_home, until
 from server.peer import Ended

@@ -11,9 +11,9 @@ from pathlib import Path
 
 from bridge.engine.strict_mode import Strictness
 from bridge.runtime import own_command
+from bridge.server.control import stop_if_on_demand, wait_until_answering
 from bridge.server.home_lock import is_served
 from bridge.server.listeners import Address
-from bridge.server.stop_and_wait import stop_if_on_demand, wait_until_answering
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import home_strictness, set_strictness
 

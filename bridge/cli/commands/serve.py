@@ -91,14 +91,14 @@ def serve(
     """
     from bridge.cli.session.prompts import ask_passphrase
     from bridge.pkcs11 import INTERFACE
-    from bridge.server import daemon_startup, home_lock, stop_and_wait
+    from bridge.server import control, daemon_startup, home_lock
     from bridge.server.daemon_log import start_log
-    from bridge.server.timeout_values import IDLE_SECONDS, Timeouts
+    from bridge.server.timeouts import IDLE_SECONDS, Timeouts
     from bridge.store import require_home
 
     home = daemon_home()
     if stop:
-        if not stop_and_wait.stop(home):
+        if not control.stop(home):
             click.echo(f"hsmbridge: No daemon serves {printable(home)}.", err=True)
         return
     if on_demand and not foreground:
@@ -120,7 +120,7 @@ def serve(
             start(home, service, passphrase)
             return
         except home_lock.AlreadyServed:
-            if on_demand and stop_and_wait.wait_until_answering(home):
+            if on_demand and control.wait_until_answering(home):
                 return
-            if not on_demand and not stop_and_wait.stop_if_on_demand(home):
+            if not on_demand and not control.stop_if_on_demand(home):
                 raise

@@ -18,7 +18,7 @@ from bridge.cli.terminal.help import CommandGroup, environment
 from bridge.cli.terminal.options import file_option
 from bridge.engine import Role
 from bridge.quoting import printable
-from bridge.server import home_lock, stop_and_wait
+from bridge.server import control, home_lock
 
 if TYPE_CHECKING:
     from bridge.aws.xks.credentials import Credentials
@@ -73,7 +73,7 @@ def xks(
 
     folder = folder_of(hsm_home())
     if stop:
-        if not stop_and_wait.stop(folder):
+        if not control.stop(folder):
             click.echo("hsmbridge: No proxy runs.", err=True)
         return
     if status:

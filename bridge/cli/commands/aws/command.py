@@ -31,7 +31,8 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addition
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.quoting import printable
-from bridge.server import home_lock, stop_and_wait
+from bridge.server import control as stop_and_wait
+from bridge.server import home_lock
 from bridge.spellings import member_of
 from bridge.store import default_home
 from bridge.store.disk.layout import SERVICE

@@ -18,7 +18,7 @@ from bridge.locate.config_file import enabled_servers, tls_files
 from bridge.process_privacy import forget_secrets
 from bridge.server.background import run_in_background
 from bridge.server.endpoint import client_contexts
-from bridge.server.timeout_values import IDLE_SECONDS
+from bridge.server.timeouts import IDLE_SECONDS
 
 _CHUNK_BYTES = 64 * 1024
 _CONNECT_SECONDS = 10.0

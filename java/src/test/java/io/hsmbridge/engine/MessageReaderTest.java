@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The reader of MessagePack. tests/server/test_java_codec.py compares it with Python's. */
+/** The reader of MessagePack. tests/server/java_client/test_codec.py compares it with Python's. */
 class MessageReaderTest {
 
   private static final HexFormat HEX = HexFormat.of();

@@ -26,7 +26,7 @@ from bridge.engine import ReturnCode
 from server.calls import AES, IV, SIGNATURES, M, right_calls
 from server.daemon import changed_settings, sockets, until
 from server.door import Door
-from server.shell import Shell, shell
+from server.java_client.shell import Shell, shell
 from server.signer import Signer
 
 

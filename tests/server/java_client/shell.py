@@ -36,7 +36,7 @@ class Refused(Exception):
 
 
 class Shell:
-    """One JVM, whose commands are tests/server/java/Shell.java's."""
+    """One JVM, whose commands are tests/server/java_client/java/Shell.java's."""
 
     def __init__(self, process: subprocess.Popen[bytes]) -> None:
         self._process = process

@@ -10,8 +10,8 @@ import pytest
 
 from bridge.engine import ReturnCode
 from server.daemon import until
+from server.java_client.shell import BREAK, SIGN, SIGNATURE, Fake, Refused, Shell, scripted, silent
 from server.peer import frame
-from server.shell import BREAK, SIGN, SIGNATURE, Fake, Refused, Shell, scripted, silent
 
 R = ReturnCode
 NEW_KEY = ("generateKey", 1, {})

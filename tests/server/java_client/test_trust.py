@@ -13,8 +13,8 @@ from needs import needs
 
 from bridge.engine import ReturnCode
 from server.daemon import until
+from server.java_client.shell import BREAK, SIGN, SIGNATURE, Fake, Shell, scripted, silent
 from server.peer import frame, with_length
-from server.shell import BREAK, SIGN, SIGNATURE, Fake, Shell, scripted, silent
 
 R = ReturnCode
 
