@@ -2,8 +2,8 @@
 
 from bridge.contract.remedies import for_c_program
 from bridge.contract.request_dispatch import interface_of
+from bridge.pkcs11.application import Application
 from bridge.pkcs11.program_state import program_rules
-from bridge.pkcs11.token_info_and_login import Application
 
 INTERFACE = interface_of(Application)._replace(
     rules=program_rules, reword=for_c_program

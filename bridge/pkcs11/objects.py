@@ -16,8 +16,8 @@ from bridge.engine.operations.marks import operation
 from bridge.pkcs11 import certificates
 from bridge.pkcs11.attribute_tables import Call, findings_in, is_readable, kind_of
 from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute
-from bridge.pkcs11.generate_wrap_derive import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.key_components import import_template
+from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.program_state import active_error, inactive_error, map_codes
 
 _IMPORT_CODES = {ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.ATTRIBUTE_VALUE_INVALID, **NEW_KEY_CODES}

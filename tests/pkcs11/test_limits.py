@@ -13,8 +13,8 @@ from bridge.engine import ReturnCode, Session
 from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.model.profiles import Mode
+from bridge.pkcs11.application import Application
 from bridge.pkcs11.attributes import long_bytes
-from bridge.pkcs11.token_info_and_login import Application
 from bridge.store import create_home, open_home
 
 CLASS, KEY_TYPE, MODULUS, PUBLIC_EXPONENT, PRIVATE_EXPONENT = 0x00, 0x100, 0x120, 0x122, 0x123
