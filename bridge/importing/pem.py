@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, length_of, parts, to_der
 from bridge.engine import Attribute
 from bridge.engine.keys.private_keys import UnusableKey, load_private_key
-from bridge.importing import diagnosis, entries, openssh_and_dotnet, pbe
+from bridge.importing import diagnosis, entries, openssh, pbe
 from bridge.importing.certificates import parse_certificate
 from bridge.importing.entries import LooseCertificate, Source, SourceKey, Unreadable
 from bridge.importing.passwords import Passwords
@@ -66,7 +66,7 @@ def _certificates(der: bytes) -> list[LooseCertificate]:
 def _decrypt_block(block: Block, alias: str, passwords: Passwords) -> bytes:
     if block.kind == "OPENSSH PRIVATE KEY":
         try:
-            return openssh_and_dotnet.from_openssh(block, alias, passwords)
+            return openssh.from_openssh(block, alias, passwords)
         except ValueError:
             raise Unreadable("it is a damaged OpenSSH key") from None
     if "DEK-Info:" not in block.headers:

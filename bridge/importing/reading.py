@@ -10,7 +10,7 @@ from pathlib import Path
 
 from bridge.der import length_of
 from bridge.engine import HsmError, ReturnCode
-from bridge.importing import diagnosis, jks, openssh_and_dotnet, pem, pkcs12
+from bridge.importing import diagnosis, jks, openssh, pem, pkcs12
 from bridge.importing.entries import Progress, Source, Unreadable
 from bridge.importing.passwords import Passwords, WrongPassword
 from bridge.importing.recognition import JAVA_MAGIC
@@ -86,7 +86,7 @@ def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progre
         raise Unreadable("its PEM has a BEGIN line without the END line: the file was cut off")
     with suppress(ValueError):
         if "<RSAKeyValue" in decode_text(data):
-            return pem.read_der(openssh_and_dotnet.from_xml(decode_text(data)), default_name, passwords)
+            return pem.read_der(openssh.from_xml(decode_text(data)), default_name, passwords)
         inner = base64_bytes(decode_text(data))
         if inner[:4] in JAVA_MAGIC or inner[:1] == _DER or b"-----BEGIN " in inner:
             return _read(inner, default_name, passwords, progress)
