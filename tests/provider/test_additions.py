@@ -17,8 +17,9 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
 from provider.certificates import chain_for
-from provider.ciphers import DECRYPT, ENCRYPT, PRIVATE_KEY, SECRET_KEY, UNWRAP, cipher, gcm, iv, oaep, secret
+from provider.cipher.ciphers import DECRYPT, ENCRYPT, PRIVATE_KEY, SECRET_KEY, UNWRAP, cipher, gcm, iv, oaep, secret
 from provider.conftest import Account, Jvm, load_store
+from provider.connection.test_quorum import NAMES, QuorumKey, approval_by, key_by_handle, quorum_key  # noqa: F401 - the last is a fixture
 from provider.jca import (
     DATA,
     EXCEPTIONS,
@@ -36,6 +37,7 @@ from provider.jca import (
     signature,
     software_pair,
 )
+from provider.keys.test_agreement import agreement
 from provider.maps import (
     PROVIDER,
     attributes,
@@ -48,8 +50,6 @@ from provider.maps import (
     secret_key,
 )
 from provider.strict import provider_in_mode, recording
-from provider.test_agreement import agreement
-from provider.test_quorum import NAMES, QuorumKey, approval_by, key_by_handle, quorum_key  # noqa: F401 - the last is a fixture
 
 P1363 = "SHA256withECDSAinP1363Format"
 

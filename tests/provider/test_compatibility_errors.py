@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from engine.samples import software_rsa
 
-from provider.ciphers import ENCRYPT, SECRET_KEY, UNWRAP, WRAP, cipher, encrypt, secret
+from provider.cipher.ciphers import ENCRYPT, SECRET_KEY, UNWRAP, WRAP, cipher, encrypt, secret
 from provider.conftest import FIPS, load_store, new_provider
 from provider.jca import HSM, instance, java, sign, software_pair
 from provider.maps import attributes, new_ec_pair, new_secret

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from provider.ciphers import ENCRYPT
+from provider.cipher.ciphers import ENCRYPT
 from provider.jca import DATA, HSM, IO_ERROR, instance, java, refused
 
 SPECS = "javax.crypto.spec"

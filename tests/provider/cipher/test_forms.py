@@ -5,7 +5,7 @@ from typing import Any
 import jpype
 import pytest
 
-from provider.ciphers import (
+from provider.cipher.ciphers import (
     DECRYPT,
     ENCRYPT,
     GCM,

@@ -9,7 +9,7 @@ from engine.samples import software_rsa
 from hypothesis import given
 from hypothesis import strategies as st
 
-from provider.ciphers import (
+from provider.cipher.ciphers import (
     BAD_PADDING,
     BLOCK_SIZE,
     CUTS,

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from conftest import log_in
 
-from provider.ciphers import (
+from provider.cipher.ciphers import (
     AES_WRAP,
     DECRYPT,
     ENCRYPT,

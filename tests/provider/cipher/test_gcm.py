@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from provider.ciphers import BAD_TAG, BLOCK_SIZE, DECRYPT, ENCRYPT, GCM, cipher, decrypt, gcm, iv, noise, secret
+from provider.cipher.ciphers import BAD_TAG, BLOCK_SIZE, DECRYPT, ENCRYPT, GCM, cipher, decrypt, gcm, iv, noise, secret
 from provider.jca import ILLEGAL_STATE, INVALID_KEY, INVALID_PARAMETER, java, refused
 
 pytestmark = pytest.mark.usefixtures("jvm")

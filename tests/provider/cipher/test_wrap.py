@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.serialization import load_der_private_key
 from engine.samples import private_info, public_info, software_rsa
 
 from bridge.engine import Attribute
-from provider.ciphers import (
+from provider.cipher.ciphers import (
     AES_WRAP,
     BLOCK_SIZE,
     GCM,

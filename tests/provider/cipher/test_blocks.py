@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given
 
-from provider.ciphers import (
+from provider.cipher.ciphers import (
     BAD_PADDING,
     BLOCK_SIZE,
     BLOCKS,
