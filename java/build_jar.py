@@ -39,7 +39,7 @@ PROVIDER = Part(Path("bridge/jvm/hsmbridge.jar"), Path("java/src/main"), "hsmbri
 SPEED = Part(Path("bridge/speed/speed.jar"), Path("java/src/speed"), "hsmbridge speed")
 """Measures the provider, against which it is compiled."""
 
-RULES = Path("bridge/locate/which_hsm_and_config_keys.properties")
+RULES = Path("bridge/locate/rules.properties")
 """The provider shares this table with Python."""
 
 TARGET_RELEASE = 17

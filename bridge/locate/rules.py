@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-TABLE = Path(__file__).with_name("which_hsm_and_config_keys.properties")
+TABLE = Path(__file__).with_name("rules.properties")
 RULES: dict[str, str] = dict(re.findall(r"(?m)^([\w.]+) = (.*)$", TABLE.read_text("utf-8").replace("\\\\", "\\")))
 
 

@@ -58,7 +58,7 @@ def rule_macros() -> list[str]:
 
 def is_current() -> bool:
     """Return whether all libraries exist and are as new as their sources."""
-    files = [*_SOURCES.rglob("*"), *HEADERS.iterdir(), _LOCATE / "which_hsm_and_config_keys.properties", Path(__file__)]
+    files = [*_SOURCES.rglob("*"), *HEADERS.iterdir(), _LOCATE / "rules.properties", Path(__file__)]
     newest = max(file.stat().st_mtime for file in files)
     return all(library.path.exists() and library.path.stat().st_mtime >= newest for library in _LIBRARIES)
 

@@ -46,7 +46,7 @@ def test_the_jar_has_manifest_classes_and_resources(tree):
             "META-INF/MANIFEST.MF",
             "META-INF/services/example.Service",
             "example/Hello.class",
-            "io/hsmbridge/locate/which_hsm_and_config_keys.properties",
+            "io/hsmbridge/locate/rules.properties",
         ]
         assert jar.read("META-INF/MANIFEST.MF").decode() == (
             "Manifest-Version: 1.0\r\n"

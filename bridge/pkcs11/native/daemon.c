@@ -19,7 +19,7 @@ enum { MAX_OUTPUT = 16 * 1024 };
 
 extern char **environ;
 
-/* build.py defines the RULE_ macros from bridge/locate/which_hsm_and_config_keys.properties. */
+/* build.py defines the RULE_ macros from bridge/locate/rules.properties. */
 static const char *const PASSED_VARIABLES[] = {RULE_DAEMON_VARIABLES, "PATH=", "CLOUDHSM_CONFIG_FILENAME="};
 #ifdef __APPLE__
 #define USER_DATA RULE_HOME_DATA_ON_MAC

@@ -10,12 +10,12 @@ import java.util.Properties;
 import java.util.zip.ZipFile;
 
 /**
- * The table {@code bridge/locate/which_hsm_and_config_keys.properties}, which the build packs into
+ * The table {@code bridge/locate/rules.properties}, which the build packs into
  * the jar.
  */
 final class Rules {
 
-  private static final String PATH = "io/hsmbridge/locate/which_hsm_and_config_keys.properties";
+  private static final String PATH = "io/hsmbridge/locate/rules.properties";
   private static final Properties TABLE = new Properties();
 
   static {
