@@ -13,13 +13,17 @@ CHOSEN_FILES := $(filter tests tests/% ./tests/% $(CURDIR)/%,$(PYTEST_ARGS))
 CHOSEN_TESTS := $(CHOSEN_FILES)$(filter -k% -m% --lf --last-failed,$(PYTEST_ARGS))
 # One more than there are processors: a test often waits for something.
 TEST_WORKERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-SOCKET_TESTS := $(addprefix tests/provider/test_,login.py multi_provider.py \
-	$(addprefix additions.py::test_,use_is_sent_once_and_a_refusal_each_time approvals_are_recorded_and_refused \
-		strict_mode_applies_to_a_provider_with_a_server mistyped_strictness_is_refused \
-		availability_check_is_on_unless_the_program_switches_it_off) \
-	keystore.py::test_changes_by_others_are_visible_at_once \
-	cluster_homes.py::test_identifiers_name_homes_in_the_environment \
-	system_login.py::test_environment_logs_in_and_explicit_login_is_unavailable)
+SOCKET_TESTS := $(addprefix tests/provider/, \
+	connection/test_login.py \
+	connection/test_multi_provider.py \
+	connection/test_cluster_homes.py::test_identifiers_name_homes_in_the_environment \
+	connection/test_system_login.py::test_environment_logs_in_and_explicit_login_is_unavailable \
+	keystore/test_entries.py::test_changes_by_others_are_visible_at_once \
+	test_additions.py::test_use_is_sent_once_and_a_refusal_each_time \
+	test_additions.py::test_approvals_are_recorded_and_refused \
+	test_additions.py::test_strict_mode_applies_to_a_provider_with_a_server \
+	test_additions.py::test_mistyped_strictness_is_refused \
+	test_additions.py::test_availability_check_is_on_unless_the_program_switches_it_off)
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools tests/contract tests/store
 C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] bridge/pkcs11/native/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/client/*.c tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
 ENGINE ?= docker

@@ -22,7 +22,16 @@ from bridge.store.disk import sqlite
 pytest_plugins = ["needs_plugin"]
 
 PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
-_SHORT = ("tests/engine/", "tests/provider/test_", "tests/store/")
+_SHORT = (
+    "tests/engine/",
+    "tests/provider/cipher/",
+    "tests/provider/connection/",
+    "tests/provider/keys/",
+    "tests/provider/keystore/",
+    "tests/provider/signature/",
+    "tests/provider/test_",
+    "tests/store/",
+)
 """Folders whose files take a few seconds at most."""
 
 

@@ -32,7 +32,8 @@ from pathlib import Path
 from typing import Any, cast
 
 _IMPORTS = """
-    shortcuts bridge.cli.commands.aws.command bridge.cli.commands.import_ bridge.cli.commands.jdk_tools bridge.cli.commands.serve bridge.jvm.tools
+    shortcuts bridge.cli.commands.aws.command bridge.cli.commands.import_ bridge.cli.commands.jdk_tools
+    bridge.cli.commands.serve bridge.jvm.tools
     bridge.contract.request_dispatch bridge.server.accept_loop bridge.aws.server
     """
 _HERE = str(Path(__file__).parent)
