@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
-INTEGER, OCTET_STRING, SEQUENCE = 0x02, 0x04, 0x30
-RSA_ENCRYPTION, RSASSA_PSS = bytes.fromhex("06092a864886f70d010101"), bytes.fromhex("06092a864886f70d01010a")
+INTEGER = 0x02
+OCTET_STRING = 0x04
+SEQUENCE = 0x30
+RSA_ENCRYPTION = bytes.fromhex("06092a864886f70d010101")
+RSASSA_PSS = bytes.fromhex("06092a864886f70d01010a")
 RSA_ALGORITHMS = (RSA_ENCRYPTION, RSASSA_PSS)
 
-_CONSTRUCTED, _LONG_TAG = 0x20, 0x1F
+_CONSTRUCTED = 0x20
+_LONG_TAG = 0x1F
 _MAX_DEPTH = 100
 _WRONG_LENGTH = "it was cut off, or has extra bytes at its end"
 
@@ -91,7 +95,8 @@ def to_der(data: bytes) -> bytes:
 
 def split_sequences(data: bytes) -> list[bytes]:
     """Return the consecutive sequences of a file, each as :func:`to_der` does."""
-    at, found = 0, []
+    at = 0
+    found = []
     while data[at : at + 1] == bytes([SEQUENCE]):
         value, at = _read_value(data, at, 0)
         found.append(value)
@@ -114,7 +119,8 @@ def _read_value(data: bytes, at: int, depth: int) -> tuple[bytes, int]:
 def _read_children(data: bytes, at: int, depth: int) -> tuple[list[bytes], int]:
     """Return the values inside the one at a position, and its end."""
     start, length = _read_header(data, at)
-    at, found = start, []
+    at = start
+    found = []
     while data[at : at + 2] != b"\0\0" if length is None else at < start + length:
         part, at = _read_value(data, at, depth + 1)
         found.append(part)

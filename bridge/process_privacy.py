@@ -28,7 +28,8 @@ def hide_variables() -> None:
     if sys.platform == "win32":
         return
     libc = ctypes.CDLL(None)
-    libc.strdup.argtypes, libc.strdup.restype = (ctypes.c_void_p,), ctypes.c_void_p
+    libc.strdup.argtypes = (ctypes.c_void_p,)
+    libc.strdup.restype = ctypes.c_void_p
     variables = _variables(libc)
     for index in itertools.takewhile(variables.__getitem__, itertools.count()):
         # The system shows the current content of the memory that held the variables at the start.

@@ -25,7 +25,9 @@ from bridge.engine import Role
 from bridge.speed.measured_hsm import COMMAND, MeasuredHsm, measured_hsm
 from bridge.store import open_home
 
-TURNS, CALLS, PAGE = 5, 50, 100
+TURNS = 5
+CALLS = 50
+PAGE = 100
 NEW = ("generate-symmetric", "aes", "--label", "new", "--key-length-bytes", "32")
 ONE = ("--filter", "attr.label=key-7")
 COMMANDS = {
@@ -121,7 +123,8 @@ if __name__ == "__main__":
         (1, "HSMs", with_hsms),
         (1000, "KMS keys", with_kms_keys),
     ):
-        small, large = measure(few), measure(10 * few)
+        small = measure(few)
+        large = measure(10 * few)
         for work, seconds in small.items():
             times = f"{seconds * 1000:.1f} ms | {large[work] * 1000:.1f} ms"
             print(f"| {few:,} {what} | `{work}` | {times} | {large[work] / seconds:.2f} |", flush=True)

@@ -11,7 +11,8 @@ from bridge.store.formats import passphrase
 
 def take_shortcuts() -> None:
     """Hash as quickly as possible, since nobody guesses these passwords; collect garbage rarely; start JVMs quickly."""
-    passwords._MEMORY_KIB, passwords._ITERATIONS = 8, 1
+    passwords._MEMORY_KIB = 8
+    passwords._ITERATIONS = 1
     passwords._NOBODY = passwords.PasswordHash(bytes(16), 8, 1, bytes(32))
     passphrase._SCRYPT = {"n": 2, "r": 8, "p": 1}
     gc.set_threshold(50_000)

@@ -38,7 +38,8 @@ STARTERS = {"aws": "clusters/*/serve.json", "xks --listen 0": "xks/serve.json", 
 SERVERS = {"serve --foreground": "serve.json", "temporary": "hsms-*/*/serve.json"}
 """Verbs that leave servers running, and that are some themselves, with the last file that they make in the home."""
 
-SET_CHILD_SUBREAPER, DROP_CAPABILITY = 36, 24
+SET_CHILD_SUBREAPER = 36
+DROP_CAPABILITY = 24
 SEES_ALL = {"SYS_PTRACE": 19, "SYS_ADMIN": 21, "PERFMON": 38}
 """Capabilities with which root sees into every process."""
 

@@ -49,7 +49,8 @@ class Api:
     def answer(self, request: HttpRequest, client: Client | None = None) -> Response:
         """Return the response to a request. Never raises, whatever the request contains."""
         request_id = str(uuid.uuid4())
-        wire, model = _wire_format(request), None
+        wire = _wire_format(request)
+        model = None
         try:
             wire, model, action = self._route(request, wire)
             if model is None and (absent := absent_service_error(request)):
@@ -98,7 +99,9 @@ class Api:
         """Return a request's wire format, service and operation name. Service and operation need not exist."""
         models = map(service_model, self.services)
         if match := _RPC.fullmatch(urlsplit(request.url).path):
-            wire, prefix, operation = Cbor(), match[1], match[2]
+            wire = Cbor()
+            prefix = match[1]
+            operation = match[2]
         elif request.method == "POST" and not is_form(request) and (target := request.headers.get("x-amz-target", "")):
             prefix, _, operation = target.rpartition(".")
         else:
@@ -112,7 +115,8 @@ class Api:
 
     def execute(self, name: str, call: Call) -> Mapping[str, Any]:
         """Authorize a call, run the service's method and log the call. Errors are raised as AwsError."""
-        service, model = self.services[name], service_model(name).operation_model(call.operation)
+        service = self.services[name]
+        model = service_model(name).operation_model(call.operation)
         result: Mapping[str, Any] | None = None
         failure: AwsError | None = None
         call = call._replace(additions=self.additions, principal_exists=self.identities.exists)
@@ -139,7 +143,8 @@ class Api:
 
     def authorize_action(self, name: str, call: Call) -> None:
         """Authorize and log an action that is not an operation of the service's model."""
-        service, failure = self.services[name], None
+        service = self.services[name]
+        failure = None
         try:
             authorize(service, call)
             if f":{call.operation}'".lower() in str(call.caller.policies).lower():  # named explicitly, not by `*`
@@ -170,7 +175,8 @@ def _require_scope(signer: Signer, service_name: str) -> None:
 
 def absent_service_error(request: HttpRequest) -> AwsError | None:
     """Return the error for a service that hsmbridge lacks. A global ``AWS_ENDPOINT_URL`` sends such calls here."""
-    target, signed = request.headers.get("x-amz-target", "").rpartition(".")[0], signed_service(request)
+    target = request.headers.get("x-amz-target", "").rpartition(".")[0]
+    signed = signed_service(request)
     # A request without signature, target or action is an anonymous call of a service such as S3.
     anonymous = request.method != "POST" and "amz-sdk-invocation-id" in request.headers
     if not (signed or target or anonymous) or _served_names() & {target, signed}:
@@ -207,7 +213,8 @@ def _query_format(request: HttpRequest) -> Query:
 
 def _wire_format(request: HttpRequest) -> WireFormat:
     """Return the wire format that a client expects, even if its request is invalid."""
-    kind, signed = request.headers.get("content-type", ""), signed_service(request)
+    kind = request.headers.get("content-type", "")
+    signed = signed_service(request)
     anonymous = not signed and request.method in ("GET", "PUT") and absent_service_error(request)
     if (signed.startswith("s3") or anonymous) and not is_form(request):
         return S3()

@@ -36,7 +36,8 @@ class TrailFile:
     """The log file, which is rotated when it grows too large."""
 
     def __init__(self, path: Path) -> None:
-        self._path, self._file = path, SharedFile(path)
+        self._path = path
+        self._file = SharedFile(path)
 
     def record(self, call: Call, outcome: Outcome) -> None:
         """Log a call; raise ``InternalFailure`` if that fails."""
@@ -101,7 +102,9 @@ def _common_fields(place: Place, source: str, name: str) -> dict[str, Any]:
 
 
 def _event(call: Call, outcome: Outcome) -> dict[str, Any]:
-    error, caller, read_only = outcome.error, call.caller, _READ_ONLY.match(call.operation) is not None
+    error = outcome.error
+    caller = call.caller
+    read_only = _READ_ONLY.match(call.operation) is not None
     code = _error_code(outcome.source, error) if error else None
     return {
         **_common_fields(call.place, outcome.source, call.operation),

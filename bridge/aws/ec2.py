@@ -62,12 +62,12 @@ class Ec2(Service):
 
         Creating a network with tags also requires CreateTags (EC2 user guide, "supported-iam-actions-tagging").
         """
-        params, action, region = call.params, f"ec2:{call.operation}", {"ec2:Region": call.place.region}
-        kinds, tagged, new = (
-            _RESOURCE_KINDS.get(call.operation, ()),
-            params.get("Resources") or (),
-            _requested_tags(params),
-        )
+        params = call.params
+        action = f"ec2:{call.operation}"
+        region = {"ec2:Region": call.place.region}
+        kinds = _RESOURCE_KINDS.get(call.operation, ())
+        tagged = params.get("Resources") or ()
+        new = _requested_tags(params)
         for kind in kinds:
             if identifier := params.get(f"{kind.capitalize()}Id"):
                 yield action, self._network_resource(call, kind, identifier)
@@ -90,7 +90,8 @@ class Ec2(Service):
 
     def _network_resource(self, call: Call, kind: str, identifier: str) -> Resource:
         """Return a network as a resource for policies, even if it does not exist."""
-        place, conditions = call.place, _CONDITION_KEYS.get(kind, {})
+        place = call.place
+        conditions = _CONDITION_KEYS.get(kind, {})
         network = (conditions and self._records.get(kind, place, identifier)) or {}
         tags = tag_dict(network.get("Tags"))
         context = {"ec2:Region": place.region, **{f"ec2:ResourceTag/{key}": value for key, value in tags.items()}}
@@ -195,7 +196,8 @@ class Ec2(Service):
 
     def create_subnet(self, call: Call) -> Record:
         _require_supported(call, "VpcId", "CidrBlock", "AvailabilityZone", "TagSpecifications")
-        place, block = call.place, _cidr_block(call)
+        place = call.place
+        block = _cidr_block(call)
         zones = [f"{place.region}{letter}" for letter in ZONES]
         wanted = call.params.get("AvailabilityZone")
         if wanted and wanted not in zones:
@@ -272,7 +274,8 @@ class Ec2(Service):
                 self._records.put(kind, call.place, identifier, found)
 
     def describe_vpc_attribute(self, call: Call) -> Record:
-        name, vpc = call.params["Attribute"], self._vpc(call)
+        name = call.params["Attribute"]
+        vpc = self._vpc(call)
         value = vpc.get("_attributes", {}).get(name, _DEFAULT_ATTRIBUTES[name])
         return {"VpcId": vpc["VpcId"], name[:1].upper() + name[1:]: {"Value": value}}
 
@@ -300,7 +303,8 @@ def _select(call: Call, items: Sequence[Record], *members: str) -> Sequence[Reco
             raise AwsError(_NOT_FOUND_CODES[member], f"There is no {member} '{min(unknown)}'")
         items = [item for item in items if not wanted or item[member] in wanted]
     for each in call.params.get("Filters") or ():
-        name, wanted = each.get("Name", ""), each.get("Values") or ()
+        name = each.get("Name", "")
+        wanted = each.get("Values") or ()
         items = [item for item in items if _matches_filter(item, name, wanted)]
     return [public_fields(item) for item in items]
 

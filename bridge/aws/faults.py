@@ -36,7 +36,8 @@ class Faults:
         api_name = member_of(model.operation_names, operation)
         if api_name is None:
             raise _invalid(f"The service {name} has no operation {operation!r}.")
-        shapes, documented = description(name)["shapes"], model.operation_model(api_name).error_shapes
+        shapes = description(name)["shapes"]
+        documented = model.operation_model(api_name).error_shapes
         errors = {_THROTTLED: 400, **{shape.error_code: _http_status(shapes[shape.name]) for shape in documented}}
         if code not in errors:
             raise _invalid(f"{api_name} has no error {code!r}. Choose from {', '.join(sorted(errors))}.")

@@ -46,7 +46,8 @@ class RequestFilter:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass a request on, or refuse it."""
         if scope["type"] == "http":
-            headers, query = Headers(scope=scope), scope["query_string"].decode("latin-1")
+            headers = Headers(scope=scope)
+            query = scope["query_string"].decode("latin-1")
             request = HttpRequest(scope["method"], f"?{query}", dict(headers.items()), b"")
             error: AwsError | None = None
             # Check this first: S3 clients put the bucket's name in front of the host name.
@@ -78,7 +79,8 @@ class RequestFilter:
 
 def _is_same_origin(request: HttpRequest) -> bool:
     """Return whether no foreign page sent a request. Browsers mark no GET to a non-loopback address."""
-    headers, in_url = request.headers, request.method != "POST" and is_form(request)
+    headers = request.headers
+    in_url = request.method != "POST" and is_form(request)
     by_browser = in_url and headers.get("user-agent", "").startswith("Mozilla/") and "accept-language" in headers
     same = headers.get("origin") in (None, f"http://{headers.get('host', '')}")
     return same and headers.get("sec-fetch-site", "cross-site" if by_browser else "none") in ("none", "same-origin")

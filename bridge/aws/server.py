@@ -101,10 +101,13 @@ class Interfaces:
     """The services of a home as the ASGI application ``app``. A timer must run its ``timer_tasks``."""
 
     def __init__(self, home: Path, address: Address, options: Options) -> None:
-        folder, tests = home / SERVICE, options.test_credentials
+        folder = home / SERVICE
+        tests = options.test_credentials
         self._records, self._trail = records, trail = Records(folder / DATABASE), TrailFile(folder / TRAIL)
         self.services = create_services(home, records, trail, options)
-        faults, now, self._uses = Faults(records), Clock(records).now, Uses(folder)
+        faults = Faults(records)
+        now = Clock(records).now
+        self._uses = Uses(folder)
 
         def before_call(service: str, operation: str) -> None:
             trail.require_room(operation)
@@ -130,7 +133,9 @@ class Interfaces:
 
 class _Server:
     def __init__(self, home: Path, folder: Path, options: Options) -> None:
-        self._home, self._folder, self._options = home.resolve(), folder, options
+        self._home = home.resolve()
+        self._folder = folder
+        self._options = options
         published_address()  # report a malformed variable now, not with each request
         with closing(Records(folder / DATABASE)) as records:
             self._lock = HomeLock(folder, DATABASE)

@@ -35,9 +35,11 @@ from bridge.pem import blocks, certificates
 from bridge.store.disk.certificate_files import CA, REVOKED, SERVER, SERVER_KEY
 from bridge.store.disk.private_files import draft_folder, replace_file, require_private, sync, write_new
 
-CLIENT, CLIENT_KEY = "client.crt", "client.key"
+CLIENT = "client.crt"
+CLIENT_KEY = "client.key"
 _CA_KEY = "ca.key"
-_ISSUED, _CLIENTS = "issued", "clients"
+_ISSUED = "issued"
+_CLIENTS = "clients"
 _SERVER_NAME = "hsmbridge"
 
 _T = TypeVar("_T")
@@ -67,7 +69,8 @@ class Authority:
         names = subject_names(hosts)
         if os.path.lexists(self.folder):
             raise self._exists_error()
-        issuer, key = Issuer.new(now), new_key()
+        issuer = Issuer.new(now)
+        key = new_key()
         certificate = issuer.issue(_SERVER_NAME, key.public_key(), now, names)
         with draft_folder(self.folder) as draft:
             write_new(draft / _CA_KEY, private_pem(issuer.key))

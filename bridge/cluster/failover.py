@@ -33,7 +33,8 @@ _RETRY_PAUSES = (0.05, 0.1, 0.2)  # seconds; as many retries as AWS's client (us
 
 def call_all(call: Callable[[_Hsm], _Result], hsms: Iterable[_Hsm]) -> list[_Result]:
     """Return the results of the HSMs that succeed; raise only if all fail."""
-    results, errors = [], list[HsmError]()
+    results = []
+    errors = list[HsmError]()
     for hsm in hsms:
         try:
             results.append(call(hsm))
@@ -59,7 +60,8 @@ def with_failover(
     hsms = len(calls)
 
     def call(*arguments: Any, **keywords: Any) -> Any:
-        first, errors = choose(), list[HsmError]()
+        first = choose()
+        errors = list[HsmError]()
         for step in range(hsms):
             try:
                 return calls[(first + step) % hsms](*arguments, **keywords)

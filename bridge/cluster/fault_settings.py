@@ -45,7 +45,8 @@ def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
     """
     ordered = _parse_order(faults)
     with cluster.exclusive_access():
-        existing, selected = hsm_lifecycle.existing_hsms(cluster), _select_hsms(cluster, hsm)
+        existing = hsm_lifecycle.existing_hsms(cluster)
+        selected = _select_hsms(cluster, hsm)
         # Copy keys first: programs will look for them on an HSM that was unreachable.
         synchronise([each for each in existing if each.membership.power is Power.ON])
         for each in existing:
@@ -92,7 +93,8 @@ def count_operations(cluster: Cluster) -> int:
 
 def describe_faults(faults: Faults) -> dict[str, object]:
     """Return faults by the option names of ``hsmbridge fault``."""
-    defaults, options = asdict(NO_FAULTS), asdict(faults)
+    defaults = asdict(NO_FAULTS)
+    options = asdict(faults)
     del options["order"]
     return {name.replace("_", "-"): value for name, value in options.items() if value != defaults[name]}
 

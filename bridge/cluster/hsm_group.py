@@ -99,7 +99,9 @@ class HsmGroup(Locking):
 
     def _reload(self) -> bool:
         """Return whether a new HSM was opened: its membership may be newer than the list of folders."""
-        folders, errors, opened = hsm_folders(self.home), dict[Path, HsmError](), False
+        folders = hsm_folders(self.home)
+        errors = dict[Path, HsmError]()
+        opened = False
         for folder in self._hsms.keys() - set(folders):
             del self._hsms[folder]
         for folder in folders:

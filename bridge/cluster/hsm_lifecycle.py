@@ -132,7 +132,8 @@ def _clear_removed(cluster: Cluster) -> None:
     for hsm in cluster.all():
         if hsm.membership.power is not Power.REMOVED:
             continue
-        folder, records = cluster.folder(hsm), hsm.records()[1:]
+        folder = cluster.folder(hsm)
+        records = hsm.records()[1:]
         if records or folder != cluster.home:
             with hsm.transaction(local=True) as transaction:
                 for record in records:

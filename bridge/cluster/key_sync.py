@@ -79,7 +79,8 @@ def replace_tokens(hsm: Hsm, others: Sequence[Hsm]) -> None:
     """Give an HSM that was away the quorum tokens of the others: its own may have been used meanwhile."""
     if hsm in others:
         return
-    own, current = _tokens([hsm]), _tokens(others[:1])
+    own = _tokens([hsm])
+    current = _tokens(others[:1])
     apply_changes(hsm, current, [token for token in own if token not in current])
 
 
@@ -90,7 +91,8 @@ def _tokens(hsms: Sequence[Hsm]) -> list[Token]:
 @contextmanager
 def sync_used_tokens(hsms: Iterable[Hsm]) -> Iterator[None]:
     """Delete the quorum tokens that any HSM uses in the block from all: else they would count again on the rest."""
-    before, used = dict[Hsm, Sequence[Token]](), list[Token]()
+    before = dict[Hsm, Sequence[Token]]()
+    used = list[Token]()
     for hsm in hsms:
         with suppress(HsmError):
             before[hsm] = hsm.tokens()

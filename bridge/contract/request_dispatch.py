@@ -67,7 +67,8 @@ def _method(
     call: Callable[..., Any] | str, codecs: Sequence[Codec], *, quick: bool = False, later: int = 0, latest: int = 0
 ) -> Method:
     types = [codec.types for codec in codecs]
-    first, middle = len(types) - later, types[: len(types) - latest]
+    first = len(types) - later
+    middle = types[: len(types) - latest]
     if later - latest == 1:
         middle[-1] = tuple(kind for kind in middle[-1] if kind is not NoneType)  # it is left out if there is none
     lists = (types[:first], middle, types if latest else middle)
@@ -77,7 +78,9 @@ def _method(
 
 def method_of(operation: Operation) -> Method:
     """Return the protocol's method for an operation."""
-    name, at, write = operation.name, operation.parameter, operation.result.write
+    name = operation.name
+    at = operation.parameter
+    write = operation.result.write
     codecs = list(operation.arguments.values())
     reads = [(place, codec.read) for place, codec in enumerate(codecs) if codec.read is not None]
 

@@ -78,7 +78,8 @@ def _read(kind: Any, value: object, where: str) -> Any:
         if text not in list(kind):
             raise InvalidValue(f"{text[:_MAX_QUOTED]!r} is not one of {', '.join(kind)}.")
         return kind(text)
-    fields, values = _require_type(dict, value, where), {}
+    fields = _require_type(dict, value, where)
+    values = {}
     for name, (field, is_optional) in _fields(kind).items():
         if name in fields:
             values[name] = _read(field, fields[name], f"{where}.{name}")

@@ -105,7 +105,8 @@ def chain_from(leaf: Certificate, issuers: Mapping[Name, Sequence[Certificate]])
     Among issuers with the same name, prefer the one that signed, then one whose own issuer is present, then the one
     that expires last.
     """
-    chain, visited = [leaf], {leaf.subject}
+    chain = [leaf]
+    visited = {leaf.subject}
     while (name := chain[-1].issuer) not in visited and name in issuers:
         visited.add(name)
         found = issuers[name]

@@ -91,7 +91,8 @@ def certificate(owner: str, der: bytes) -> Certificate:
 
 def unique_names(names: Iterable[str], others: Iterable[str] = ()) -> list[str]:
     """Make names unique, among themselves and ``others``, by numbering them: ``a``, ``a-2``, ``a-3``."""
-    taken, numbers = set(others), defaultdict[str, Iterator[int]](lambda: count(2))
+    taken = set(others)
+    numbers = defaultdict[str, Iterator[int]](lambda: count(2))
     result = []
     for name in names:
         free = name

@@ -44,7 +44,8 @@ def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
         raise WrongPassword from None
     except ValueError as error:
         raise Unreadable(f"the JDK cannot read it ({error}): it is truncated, damaged, or of another program") from None
-    keys, trusted = [], {}
+    keys = []
+    trusted = {}
     names = list(store.aliases())
     for done, name in enumerate(names):
         progress("Decrypting keys", done, len(names))

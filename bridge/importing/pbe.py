@@ -17,7 +17,9 @@ from Cryptodome.Util.Padding import unpad
 
 from bridge.der import algorithm, items, length_of, octets, to_der
 
-_KEY, _IV, _MAC = 1, 2, 3
+_KEY = 1
+_IV = 2
+_MAC = 3
 _MAX_ITERATIONS = 10_000_000
 _MAX_MEMORY = 1 << 28
 
@@ -64,7 +66,8 @@ def _rc4(key: bytes, _: bytes, data: bytes) -> bytes:
     return ARC4.new(key).decrypt(data)
 
 
-_des, _triple_des = _cbc(DES), _cbc(DES3)
+_des = _cbc(DES)
+_triple_des = _cbc(DES3)
 
 _PKCS12_CIPHERS = (_rc4, 16), (_rc4, 5), (_triple_des, 24), (_triple_des, 16), (_rc2, 16), (_rc2, 5)
 _PKCS12 = {f"1.2.840.113549.1.12.1.{last}": cipher for last, cipher in enumerate(_PKCS12_CIPHERS, 1)}
@@ -109,7 +112,8 @@ def decrypt(scheme: bytes, data: bytes, password: str) -> bytes:
     if name not in _PBES1 and name not in _PKCS12:
         raise Unsupported(name)
     encoded, times = items(parameters)
-    salt, iterations = octets(encoded), _check_iterations(times)
+    salt = octets(encoded)
+    iterations = _check_iterations(times)
     if name in _PBES1:
         decipher, digest = _PBES1[name]
         key = _utf_8(password) + salt

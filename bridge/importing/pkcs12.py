@@ -115,7 +115,8 @@ def _bags(content: bytes) -> Iterator[_Bag]:
     """Yield keys and certificates, and skip other bags, such as revocation lists, as the JDK does."""
     for bag in items(to_der(content)):
         name, tagged, *more = items(bag)
-        kind, value = identifier(name), items(tagged)[0]
+        kind = identifier(name)
+        value = items(tagged)[0]
         if kind == _BAGS:
             yield from _bags(value)
         elif kind in (_KEY_BAG, _SHROUDED_KEY_BAG, _SECRET_BAG, _CERTIFICATE_BAG):

@@ -126,7 +126,8 @@ def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bo
     if not interrupt:
         own.append("-Xrs")
     # As much stack as Python expects: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
-    arguments, entries = ["-Xss8m", *options, *own], [str(jar_path()), *classpath]
+    arguments = ["-Xss8m", *options, *own]
+    entries = [str(jar_path()), *classpath]
     # Only while the JVM starts: programs in it see the user's own values.
     before = {name: os.environ[name] for name in readable_locale()}
     os.environ.update(readable_locale())

@@ -125,7 +125,8 @@ def _parse_option(command: Command, argument: str, words: Iterator[str]) -> None
     elif name == "-jar":
         command.mode = Mode.JAR
     elif name == "--module":
-        command.mode, command.program = Mode.MODULE, value
+        command.mode = Mode.MODULE
+        command.program = value
     elif name == "--source":
         command.options.append(f"-Djdk.internal.javac.source={value}")
         command.mode = Mode.SOURCE

@@ -87,7 +87,8 @@ def _homes() -> Iterator[Path]:
 
 def _property(java: Path, name: str) -> str:
     """Return a system property of a ``java`` program; empty if that fails."""
-    command, environment = [str(java), "-XshowSettings:properties", "-version"], {**os.environ, **readable_locale()}
+    command = [str(java), "-XshowSettings:properties", "-version"]
+    environment = {**os.environ, **readable_locale()}
     with suppress(OSError, subprocess.TimeoutExpired):
         run = subprocess.run(command, env=environment, input=b"", capture_output=True, timeout=30, check=False)
         if found := re.search(rf"^ +{re.escape(name)} = ([^\r\n]+)", os.fsdecode(run.stderr), re.MULTILINE):

@@ -97,7 +97,8 @@ def _expand_conf(arguments: Sequence[str], lower: Sequence[str], command: str) -
     """Prepend the command's arguments from a ``-conf`` file."""
     if "-conf" not in lower[:-1]:
         return list(arguments)
-    file, name = arguments[lower.index("-conf") + 1], _ALIASES.get(command, command)
+    file = arguments[lower.index("-conf") + 1]
+    name = _ALIASES.get(command, command)
     other = next((other for other, first in _ALIASES.items() if first == name), None)
     try:
         expand = jpype.JClass("sun.security.tools.KeyStoreUtil").expandArgs

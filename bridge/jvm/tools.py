@@ -122,7 +122,8 @@ def _parse_keytool(arguments: Sequence[str]) -> _Job | None:
     words = {argument.lower() for argument in own}
     if not own or own[0] in _HELP:
         return None
-    generating, rules = bool(_GENERATE_COMMANDS & words), {}
+    generating = bool(_GENERATE_COMMANDS & words)
+    rules = {}
     if generating:
         extractable = "-Dhsmbridge.keytool.extractable=true" in jvm_options
         # If the HSM refuses, keytool makes a key in software and imports it, which must not succeed.

@@ -10,7 +10,8 @@ from bridge.locate.rules import RULES, rule_list
 Entry = dict[str, Any]
 
 CLIENT_FILES = [pair.split() for pair in rule_list("config.client_files")]
-DEFAULT_PORT, MAX_PORT = int(RULES["server.default_port"]), int(RULES["server.max_port"])
+DEFAULT_PORT = int(RULES["server.default_port"])
+MAX_PORT = int(RULES["server.max_port"])
 KEY_WRAP_MAPPINGS = ("no-pad", "pkcs5-pad", "zero-pad", "none")
 
 _STRUCTURE = ("clusters", "cluster", "options", "logging")

@@ -25,7 +25,8 @@ class ConfigFile:
             self.content: Entry = json_value(file_bytes(path, int(RULES["config.max_bytes"])), _normalize_keys)
             check_structure(self.content)
         except FileNotFoundError:
-            self.content, self.exists = {}, False
+            self.content = {}
+            self.exists = False
         except OSError as error:
             raise self.error(f"cannot be read ({error.strerror})") from None
         except ValueError as error:

@@ -17,7 +17,8 @@ from bridge.text import path_setting
 
 def platform_home() -> Path | None:
     """Return the home in the platform's folder for user data; None if the user has no such folder."""
-    data, user = os.environ.get("XDG_DATA_HOME", ""), os.environ.get("HOME", "")
+    data = os.environ.get("XDG_DATA_HOME", "")
+    user = os.environ.get("HOME", "")
     if not user.startswith("/"):
         with suppress(KeyError):
             user = pwd.getpwuid(os.getuid()).pw_dir
@@ -79,7 +80,8 @@ def default_hsm() -> HsmChoice:
 
     Raises as :func:`default_home`, and ``FUNCTION_FAILED`` if there are clusters and the configuration is unreadable.
     """
-    home, clusters = default_home(), local_clusters()
+    home = default_home()
+    clusters = local_clusters()
     candidates = {}
     if clusters and (first := str(ConfigFile(config_path()).first_identifier())) in clusters:
         candidates["configured_cluster"] = HsmChoice(

@@ -18,13 +18,15 @@ from bridge.pkcs11.objects import ObjectCalls
 from bridge.pkcs11.program_state import SessionState
 
 _SLOT = 0
-_OFFICER, _USER = 0, 1
+_OFFICER = 0
+_USER = 1
 _PUBLIC_SESSION, _USER_FUNCTIONS, _READ_WRITE = 0, 1, 2  # CKS_ numbers are sums of these
 _TOKEN_FLAGS = 0x1 | 0x4 | 0x400  # CKF_RNG, CKF_LOGIN_REQUIRED, CKF_TOKEN_INITIALIZED
 _PIN_SET = 0x8  # CKF_USER_PIN_INITIALIZED, which NSS needs and AWS's library does not set
 _PIN_LENGTHS = (MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH)
 _MEMORY = 4 * (2**64 - 1,)  # CK_UNAVAILABLE_INFORMATION
-_HARDWARE, _FIRMWARE = (5, 4), (10, 23)
+_HARDWARE = (5, 4)
+_FIRMWARE = (10, 23)
 
 
 class Application(ObjectCalls, Operations):

@@ -11,7 +11,10 @@ from bridge.engine.model.objects import Certificate
 from bridge.pkcs11.attributes import long_bytes, parse_long
 
 CLASS = 1  # CKO_CERTIFICATE
-_CLASS, _LABEL, _TYPE, _CHECK_VALUE = 0x00, 0x03, 0x80, 0x90
+_CLASS = 0x00
+_LABEL = 0x03
+_TYPE = 0x80
+_CHECK_VALUE = 0x90
 # The attributes that are bytes, by number.
 _FIELDS = {
     **{0x11: "value", 0x101: "subject", 0x102: "id", 0x81: "issuer", 0x82: "serial_number"},

@@ -120,7 +120,8 @@ class Ciphering:
 
     def commit_part(self, data: bytes, result: bytes) -> None:
         """Advance past a part whose result was delivered."""
-        whole, done = self._buffer + data, self.ready_bytes(len(data))
+        whole = self._buffer + data
+        done = self.ready_bytes(len(data))
         self._buffer = whole[done:]
         if done and isinstance(self._parameter, Iv):
             self._parameter = replace(self._parameter, iv=self._next_iv(whole[:done], result))

@@ -68,7 +68,8 @@ class Operations(Calls):
             if name in ("sign", "verify"):
                 operations[name] = Signing(self._session, key, row, parameter, attributes)
             else:
-                encrypts, refuse = name == "encrypt", self._refuse_as_aws
+                encrypts = name == "encrypt"
+                refuse = self._refuse_as_aws
                 operations[name] = Ciphering(self._session, key, row, parameter, attributes, encrypts, refuse)
         state.last = None if iv else ((name, mechanism, key), operations[name])
         if self._refused.open:
@@ -79,7 +80,8 @@ class Operations(Calls):
     def _continue_operation(self, session: int, name: str) -> Iterator[Any]:
         """Yield an active operation; a refusal ends it, as PKCS#11 requires."""
         state = self._state(session)
-        operations, state.last = state.operations, None
+        operations = state.operations
+        state.last = None
         if name not in operations:
             raise inactive_error(name)
         try:
@@ -186,7 +188,8 @@ class Operations(Calls):
         with self._continue_operation(session, name) as running:
             if name != "digest":
                 self._expect_parts(running)
-            has_parts, running.has_parts = running.has_parts, False
+            has_parts = running.has_parts
+            running.has_parts = False
         result = self.process_whole(session, name, b"", room)
         running.has_parts = has_parts
         return result

@@ -204,7 +204,8 @@ class KeyCalls(Calls):
         self._refused.settle(self._session)
         iv = None
         if row.engine is MechanismType.AES_GCM:
-            iv, wrapped = wrapped[:IV_BYTES], wrapped[IV_BYTES:]
+            iv = wrapped[:IV_BYTES]
+            wrapped = wrapped[IV_BYTES:]
         fits = room is not None and room >= len(wrapped)
         return [iv if fits else None, wrapped if fits else len(wrapped)]
 

@@ -127,7 +127,8 @@ def _pss(required_hash: int | None = None) -> _Parser:
 
     def parse(sent: Any, key: Attributes) -> Parameter:
         digest, mgf, salt = _fields(sent, 3)
-        bits, size = key.get(Attribute.MODULUS_BITS), hash_of(digest).digest_size
+        bits = key.get(Attribute.MODULUS_BITS)
+        size = hash_of(digest).digest_size
         if digest != (required_hash or digest) or (isinstance(bits, int) and salt > bits // 8 - size - 2):
             raise _invalid_parameter("hashAlg or sLen")
         return Pss(digest, _mgf(mgf), salt)
@@ -183,18 +184,22 @@ def _counter_kdf(sent: Any, key: Attributes) -> Parameter:
     data = dict(elements)
     if _PLAIN in data:
         return _ordered_counter_kdf(prf, elements, 8 * number(key, Attribute.VALUE_LEN))
-    counter, length = data.get(_COUNTER, b""), data.get(_LENGTH, b"")
+    counter = data.get(_COUNTER, b"")
+    length = data.get(_LENGTH, b"")
     if len(counter) != 8 or len(length) != 16 or len(data) < len(elements):
         raise _invalid_parameter("pDataParams")
-    label, context = data.get(_LABEL, b""), data.get(_CONTEXT, b"")
+    label = data.get(_LABEL, b"")
+    context = data.get(_CONTEXT, b"")
     return LabelledKdf(prf, parse_long(counter), parse_long(length[:8]), parse_long(length[8:]), label, context)
 
 
 def _ordered_counter_kdf(prf: int, elements: Any, size: int) -> Parameter:
     """Parse a list of the whole input, which may include ``size``, the bits of the new key."""
-    bits, parts = 0, [b"", b""]
+    bits = 0
+    parts = [b"", b""]
     for kind, value in elements:
-        after_counter, width = bits > 0, parse_long(value[8:])
+        after_counter = bits > 0
+        width = parse_long(value[8:])
         if kind == _COUNTER and len(value) == 8 and not after_counter:
             bits = parse_long(value)
         elif kind == _PLAIN:
@@ -218,9 +223,13 @@ def _invalid_parameter(what: str) -> HsmError:
     return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is invalid: {what}.")
 
 
-_EC, _ML_DSA, _NONE = (224, 521), (1312, 2592), (0, 0)
-_BYTES, _DES3 = (min(limits.AES_KEY_BITS) // 8, max(limits.AES_KEY_BITS) // 8), 2 * (limits.DES3_KEY_BYTES,)
-_RSA, _HMAC = (limits.MIN_RSA_BITS, limits.MAX_RSA_BITS), (1, limits.MAX_GENERIC_SECRET_BYTES)
+_EC = (224, 521)
+_ML_DSA = (1312, 2592)
+_NONE = (0, 0)
+_BYTES = (min(limits.AES_KEY_BITS) // 8, max(limits.AES_KEY_BITS) // 8)
+_DES3 = 2 * (limits.DES3_KEY_BYTES,)
+_RSA = (limits.MIN_RSA_BITS, limits.MAX_RSA_BITS)
+_HMAC = (1, limits.MAX_GENERIC_SECRET_BYTES)
 _CIPHER = ("encrypt", "decrypt")
 _WRAP = ("wrap", "unwrap")
 _SIGN = ("sign", "verify")

@@ -79,7 +79,8 @@ class Calls:
         self._session: Session = served.session
         self._home = Path(served.home)
         self._numbers = numbers_in(self._home)
-        behavior, configuration = _words(options, "behavior"), _words(options, "configuration")
+        behavior = _words(options, "behavior")
+        configuration = _words(options, "configuration")
         if unknown := ", ".join(sorted(behavior - {"", "standard", "certificates", _AVAILABILITY})):
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"HSMBRIDGE_PKCS11 is `standard` or not set, not {unknown!r}.")
         self._wants_standard = "standard" in behavior

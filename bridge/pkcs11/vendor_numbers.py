@@ -43,7 +43,8 @@ def numbers_in(home: Path) -> Numbers:
 
 @lru_cache(maxsize=16)
 def _numbers(file: Path, _mtime: int) -> Numbers:
-    ours, theirs = _parse_header(_OURS), _parse_header(file)
+    ours = _parse_header(_OURS)
+    theirs = _parse_header(file)
     attributes, sets, kdfs, inputs = (
         {theirs.get(name, number): number for name, number in ours.items() if name.startswith(kind)}
         for kind in ("CKA_", "CKP_", "CKD_", "CK_")

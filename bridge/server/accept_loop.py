@@ -40,7 +40,8 @@ _MAX_BEFORE_HELLO = 100  # TCP connections before certificate and hello; one mor
 _SWITCH_SECONDS = 0.0002  # Python's thread switch interval; a signature may wait for five of them
 _HIGH_TRAFFIC_BYTES = 16 * 1024 * 1024  # per check; above it, free memory is needed again at once, so keep it
 _CHECK_SECONDS = 1.0
-_DRAIN_SECONDS, _DRAIN_POLL_SECONDS = 10.0, 0.02
+_DRAIN_SECONDS = 10.0
+_DRAIN_POLL_SECONDS = 0.02
 
 
 @dataclass(eq=False)
@@ -192,7 +193,8 @@ class Server:
 
     def _run_checks(self) -> bool:
         """Do the periodic work; return False if the daemon has been idle for too long."""
-        now, connections = time.monotonic(), list(self._connections)
+        now = time.monotonic()
+        connections = list(self._connections)
         limit = self.idle_seconds
         if limit is not None and not connections and now - self._idle_since >= limit and not self.is_needed():
             _log.info("stopping", extra={"reason": f"no connection for {limit:g} s"})
@@ -211,7 +213,8 @@ class Server:
             write_tallies(self.home, tallies)
             self._tallies = tallies
         self.clusters.close_removed()
-        before, self._traffic = self._traffic, self.counters.traffic()
+        before = self._traffic
+        self._traffic = self.counters.traffic()
         if self._traffic - before < _HIGH_TRAFFIC_BYTES:
             memory_release.trim_heap()
         if self.hsms.update():

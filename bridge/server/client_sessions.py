@@ -90,7 +90,8 @@ class Sessions:
         if interface is not None:
             rules |= {"repeats": True, **interface.rules(options)}
         reword = _rewording(rules.get("component"), interface)
-        client, door = options.get("client", ""), door_of(identity)
+        client = options.get("client", "")
+        door = door_of(identity)
         client_name = client if isinstance(client, str) and _CLIENT_NAME.fullmatch(client) else "?"
         # Other peers can reach only this home's cluster, whose address they called.
         cluster = self.clusters.find(identifier if door.reveals_home else None)

@@ -135,7 +135,8 @@ class Connection(Peer):
 
     def _answer_all(self, quick_only: bool) -> bool:
         """Answer all complete requests in the buffer; the result is that of :meth:`serve`."""
-        received, is_slow = self._received, False
+        received = self._received
+        is_slow = False
         while len(received) >= LENGTH_BYTES and not self.ended:
             length = length_of(received, MAX_FRAME)
             if length > MAX_FRAME_BEFORE_LOGIN and not (self._entry and self._entry.state.user):
@@ -157,7 +158,8 @@ class Connection(Peer):
 
     def _answer(self, frame: bytes | memoryview, quick_only: bool) -> bool:
         """Answer a request, unless it is slow and ``quick_only`` is set; return whether it is slow."""
-        began, served = time.perf_counter_ns(), self.served
+        began = time.perf_counter_ns()
+        served = self.served
         number, name, arguments = decode_request(frame)
         method = served.methods.get(name) if served else None
         is_slow = method is None or len(arguments) > method.quick or name in self._slow_methods
@@ -204,7 +206,8 @@ class Connection(Peer):
 
     def _send(self, answer: bytes | memoryview) -> None:
         """Block until the peer has read an answer, or the deadline passes; no requests are read meanwhile."""
-        deadline, self.deadline = self.deadline, time.monotonic() + self._timeouts.frame
+        deadline = self.deadline
+        self.deadline = time.monotonic() + self._timeouts.frame
         self.socket.setblocking(True)
         self.socket.sendall(answer)
         self.socket.setblocking(False)

@@ -16,7 +16,9 @@ from bridge.server.home_lock import LOCK, LOG, RECORD, is_served
 from bridge.server.listeners import SOCKET
 from bridge.store.disk.layout import options_for_hsm
 
-_START_SECONDS, _STOP_SECONDS, _POLL_SECONDS = 30.0, 20.0, 0.02
+_START_SECONDS = 30.0
+_STOP_SECONDS = 20.0
+_POLL_SECONDS = 0.02
 _FIRST_POLL_SECONDS = 0.0005
 
 

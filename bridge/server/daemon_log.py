@@ -49,7 +49,8 @@ class RateLimit(logging.Filter):
 
     def __init__(self, max_count: int = 50, seconds: float = 10.0) -> None:
         super().__init__()
-        self._max_count, self._seconds = max_count, seconds
+        self._max_count = max_count
+        self._seconds = seconds
         self._windows: dict[str, tuple[float, int]] = {}
 
     def filter(self, record: logging.LogRecord) -> bool:
@@ -61,7 +62,8 @@ class RateLimit(logging.Filter):
         if record.created - began >= self._seconds:
             if count > self._max_count:
                 record.left_out = count - self._max_count
-            began, count = record.created, 0
+            began = record.created
+            count = 0
         self._windows[text] = began, count + 1
         return count < self._max_count
 

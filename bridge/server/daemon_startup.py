@@ -41,7 +41,8 @@ from bridge.store.disk.sqlite import DATABASE, is_read_only
 _log = logging.getLogger(__name__)
 
 _MAX_OPEN_FILES = 4096
-_CLOSE_SECONDS, _POLL_SECONDS = 2.0, 0.05
+_CLOSE_SECONDS = 2.0
+_POLL_SECONDS = 0.05
 
 
 @dataclass(frozen=True)
@@ -159,7 +160,8 @@ class _Daemon:
             is_needed=service.is_needed,
             as_aws=as_aws,
         )
-        self._home, self._listeners = home, listeners
+        self._home = home
+        self._listeners = listeners
 
     def run(self, ready: Callable[[], None], pipe: BinaryIO | None = None) -> None:
         """Serve until stopped, then clean up; :func:`run_in_background` explains the arguments."""

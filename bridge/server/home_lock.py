@@ -18,7 +18,8 @@ from bridge.store.disk.private_files import open_shared, replace_file
 from bridge.store.disk.sqlite import DATABASE
 
 LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"  # the lock file holds the process id
-_LOCK_TRIES, _PAUSE_SECONDS = 5, 0.02
+_LOCK_TRIES = 5
+_PAUSE_SECONDS = 0.02
 _PID_BYTES = 20
 
 

@@ -30,7 +30,8 @@ _HEADER_BYTES = 4096
 _FORMAT = "hsmbridge metrics 1"
 _WORD_BYTES = 8
 
-_MIN_BITS, _MAX_BITS = 12, 34
+_MIN_BITS = 12
+_MAX_BITS = 34
 BOUNDS = tuple((1 << bits) / 1e9 for bits in range(_MIN_BITS, _MAX_BITS + 1))  # upper bounds in seconds, 4 µs to 17 s
 BUCKETS = len(BOUNDS) + 1  # the last bucket has no bound
 _BUCKET_OF_BITS = tuple(min(max(bits - _MIN_BITS, 0), BUCKETS - 1) for bits in range(65))  # by bits of nanoseconds
@@ -51,8 +52,11 @@ class Scalar(IntEnum):
     TLS_CONNECTIONS = 9  # gauge
 
 
-_BYTES_IN, _BYTES_OUT = int(Scalar.BYTES_IN), int(Scalar.BYTES_OUT)
-_FAILED, _NANOSECONDS, _FIRST_BUCKET = 0, 1, 2
+_BYTES_IN = int(Scalar.BYTES_IN)
+_BYTES_OUT = int(Scalar.BYTES_OUT)
+_FAILED = 0
+_NANOSECONDS = 1
+_FIRST_BUCKET = 2
 _METHOD_WORDS = _FIRST_BUCKET + BUCKETS
 
 
@@ -86,7 +90,8 @@ class Counters:
 
     def count(self, method: str, failed: bool, nanoseconds: int, received: int, sent: int) -> None:
         """Count one answered or refused request, with the time from its last byte to the answer, and its bytes."""
-        words, at = self._words, self._methods[method]
+        words = self._words
+        at = self._methods[method]
         words[_BYTES_IN] += received
         words[_BYTES_OUT] += sent
         if failed:

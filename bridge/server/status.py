@@ -64,7 +64,8 @@ class Status:
     @property
     def hsm_metrics(self) -> dict[str, int]:
         """The HSM's metrics by CloudWatch's names (user guide, "hsm-metrics-cw"); without a daemon, the stored ones."""
-        stored, scalars = self.contents, {} if self.counters is None else self.counters.scalars
+        stored = self.contents
+        scalars = {} if self.counters is None else self.counters.scalars
         metrics = {
             "HsmUnhealthy": None if self.state is State.STOPPED else int(self.state is not State.RUNNING),
             "HsmKeysSessionOccupied": scalars.get(Scalar.SESSION_KEYS),
@@ -124,7 +125,8 @@ def _contents(home: Path) -> Contents | None:
 def _request_info(path: str, timeout: float) -> dict[str, str]:
     """Ask a daemon for its version, home and mode; raises :class:`_NoAnswer`."""
     timeout = min(_MAX_TIMEOUT, timeout)  # in this order, NaN is ignored
-    end, info = time.monotonic() + timeout, None
+    end = time.monotonic() + timeout
+    info = None
     try:
         with socket.socket(socket.AF_UNIX) as connection:
             connection.settimeout(timeout)

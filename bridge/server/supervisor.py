@@ -20,7 +20,9 @@ from types import FrameType
 _log = logging.getLogger(__name__)
 
 _STOP_SECONDS = 12.0
-_QUICK_DEATHS, _QUICK_SECONDS, _PAUSE_SECONDS = 5, 10.0, 1.0
+_QUICK_DEATHS = 5
+_QUICK_SECONDS = 10.0
+_PAUSE_SECONDS = 1.0
 
 _CHECK_SECONDS = 1.0
 _MAX_IDLE_CHECKS = 3  # kill the process after this many checks in a row without a pulse or processor time
@@ -73,7 +75,8 @@ class Supervisor:
             self._become_server(child_pulse, restarts)
         child_pulse.close()
         _log.info("worker started", extra={"worker": pid})
-        is_stopping, health = False, Health(pid)
+        is_stopping = False
+        health = Health(pid)
         sockets = select.poll()
         sockets.register(pulse, select.POLLIN)
         sockets.register(self._wakeup_reader, select.POLLIN)
@@ -146,7 +149,8 @@ class Health:
 
     def hangs(self) -> bool:
         """Check again, and return whether to give up. It counts checks, not time: the whole machine may be paused."""
-        before, self._cpu_time = self._cpu_time, _cpu_time_of(self._pid)
+        before = self._cpu_time
+        self._cpu_time = _cpu_time_of(self._pid)
         self._missed += 1
         self._idle = self._idle + 1 if self._cpu_time == before else 0
         return self._idle >= _MAX_IDLE_CHECKS or self._missed >= _MAX_MISSED_PULSES

@@ -81,7 +81,8 @@ def handshake(connection: ssl.SSLSocket) -> bytes:
         # Errors about a certificate have a field of their own.
         why = getattr(error, "verify_message", None) or error.reason or "the peer ended it"
         raise MalformedFrame(f"TLS failed: {why}.") from None
-    context, certificate = connection.context, connection.getpeercert(binary_form=True)
+    context = connection.context
+    certificate = connection.getpeercert(binary_form=True)
     if not certificate:
         return ANONYMOUS
     if isinstance(context, _Context) and context.is_revoked(x509.load_der_x509_certificate(certificate)):
@@ -128,7 +129,8 @@ class _Files:
                 context = self.read(anchors, *self.paths)
                 context.files = self
                 context.sni_callback = self._select_context
-                self._context, self._version = context, version
+                self._context = context
+                self._version = version
             return self._context
         except FileNotFoundError as error:
             message = f"There is no file {error.filename}: create the certificates with `hsmbridge certs create`."

@@ -119,7 +119,8 @@ class Cryptography(Contender):
 def calls_per_second(work: Callable[[], object], seconds: float) -> float:
     """Call a function repeatedly for some time and return its rate."""
     began = time.perf_counter_ns()
-    end, done = began + round(seconds * 1e9), 0
+    end = began + round(seconds * 1e9)
+    done = 0
     while (now := time.perf_counter_ns()) < end or not done:
         work()
         done += 1

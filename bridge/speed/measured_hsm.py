@@ -42,7 +42,8 @@ def measured_hsm(keys: int = 0) -> Iterator[MeasuredHsm]:
     """Create a temporary HSM. With ``keys``, it has the AES keys ``key-0``, ``key-1`` … and a P-256 pair ``signer``."""
     with tempfile.TemporaryDirectory(prefix="hsmbridge-speed-") as folder:
         home = Path(folder) / "hsm"
-        user, password = "speed", secrets.token_hex(12)
+        user = "speed"
+        password = secrets.token_hex(12)
         create_home(home, admin_password=secrets.token_hex(12).encode(), user=user, password=password.encode())
         others = {name: value for name, value in os.environ.items() if not name.startswith(_VARIABLE_PREFIXES)}
         ours = {"HSMBRIDGE_HOME": str(home), "HSM_USER": user, "HSM_PASSWORD": password}

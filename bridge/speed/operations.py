@@ -45,12 +45,16 @@ def _verify(algorithm: str, size: int) -> Work:
 
 
 def _gcm(size: int) -> Work:
-    key, data = os.urandom(32), bytes(size)
+    key = os.urandom(32)
+    data = bytes(size)
     return lambda: AESGCM(key).encrypt(os.urandom(12), data, b"")
 
 
 def _stream(mode: type[CBC] | type[CTR], size: int) -> Work:
-    key, iv, data, output = os.urandom(32), bytes(16), bytes(BUFFER), bytearray(BUFFER + 16)
+    key = os.urandom(32)
+    iv = bytes(16)
+    data = bytes(BUFFER)
+    output = bytearray(BUFFER + 16)
 
     def encrypt() -> None:
         context = Cipher(AES(key), mode(iv)).encryptor()
@@ -67,7 +71,8 @@ def buffer_sizes(size: int) -> Iterator[int]:
 
 
 def _hmac(size: int) -> Work:
-    key, data = os.urandom(32), bytes(size)
+    key = os.urandom(32)
+    data = bytes(size)
 
     def compute() -> bytes:
         mac = hmac.HMAC(key, hashes.SHA256())
@@ -88,7 +93,8 @@ class Operation(NamedTuple):
     profiled: bool = False  # whether --profile supports it
 
 
-_cbc, _ctr = partial(_stream, CBC), partial(_stream, CTR)
+_cbc = partial(_stream, CBC)
+_ctr = partial(_stream, CTR)
 _STREAM = "a stream of 64 KiB buffers"
 
 OPERATIONS = {

@@ -78,7 +78,9 @@ def _engine_call(case: Case, session: Session) -> Work:
     key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
     if case.operation == "aes256-gcm":
         return partial(session.encrypt, key, MechanismType.CLOUDHSM_AES_GCM, bytes(case.size), Gcm(b"", b""))
-    mechanism, iv, memory = _STREAMS[case.operation], Iv(bytes(16)), memoryview(bytearray(BUFFER))
+    mechanism = _STREAMS[case.operation]
+    iv = Iv(bytes(16))
+    memory = memoryview(bytearray(BUFFER))
 
     def encrypt_stream() -> None:
         for size in buffer_sizes(case.size):

@@ -16,7 +16,8 @@ from bridge.speed.program_benchmarks import time_jarsigner, time_opening
 from bridge.typing_override import override
 
 _THREADS = 8
-_MANY, _FEW = 16_000, 100
+_MANY = 16_000
+_FEW = 100
 
 
 class Limit(NamedTuple):

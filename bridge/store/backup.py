@@ -77,7 +77,8 @@ def with_progress(records: Sequence[Encoded], activity: str, progress: Progress)
 
 def seal(backup: Backup, passphrase: str, progress: Progress, *, random: bool = False) -> bytes:
     """Return the content of the backup file; see :func:`seal_key` for ``random`` and the errors."""
-    key, nonce = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(_NONCE)
+    key = secrets.token_bytes(KEY_BYTES)
+    nonce = secrets.token_bytes(_NONCE)
     about = {"created": backup.created, **seal_key(key, passphrase, _FORMAT.decode(), random=random)}
     header = b"%s\n%s\n" % (_FORMAT, json.dumps(about).encode())
     content = b"".join(_LENGTHS.pack(*map(len, part)) + b"".join(part) for part in _parts(backup, progress))
@@ -99,7 +100,8 @@ def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
     Raises ``PIN_INCORRECT`` for a wrong passphrase, and ``ENCRYPTED_DATA_INVALID`` for a damaged, foreign or newer
     file.
     """
-    sealed, checksum = data[:-_CHECKSUM], data[-_CHECKSUM:]
+    sealed = data[:-_CHECKSUM]
+    checksum = data[-_CHECKSUM:]
     if hashlib.sha256(sealed).digest() != checksum:
         raise _changed_error(path)
     version, about, rest = (*sealed.split(b"\n", 2), b"", b"")[:3]
@@ -121,7 +123,10 @@ def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
 
 def _parse(created: str, content: bytes) -> Backup:
     stream = BytesIO(content)
-    masking, membership, records, files = None, Membership(), list[Encoded](), dict[str, bytes]()
+    masking = None
+    membership = Membership()
+    records = list[Encoded]()
+    files = dict[str, bytes]()
     while lengths := stream.read(_LENGTHS.size):
         name, readable, secret = map(stream.read, _LENGTHS.unpack(lengths))
         if name == CLUSTER_NAME:

@@ -67,7 +67,10 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
     """
     if name not in DRILLS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no drill {name!r}; there are {', '.join(DRILLS)}.")
-    outcome, fault, used, logs_in = Outcome(name), ExitStack(), list[int](), name == "refuse-login"
+    outcome = Outcome(name)
+    fault = ExitStack()
+    used = list[int]()
+    logs_in = name == "refuse-login"
 
     def end_fault(lost: str) -> None:
         used.append(count_operations(cluster))

@@ -76,7 +76,9 @@ class _Server:
     """Serves one home after another. The next home is prepared in the background."""
 
     def __init__(self, folder: Path, address: Address, parse_options: Callable[[list[str]], Shape]) -> None:
-        self._folder, self._address, self._parse_options = folder, address, parse_options
+        self._folder = folder
+        self._address = address
+        self._parse_options = parse_options
         self._strictness = parse_shape(parse_options([]))[1]
         self._worker = ThreadPoolExecutor(1)
         self._removals: list[Future[None]] = []
@@ -123,7 +125,8 @@ class _Server:
         uses = usage_rows(self._home)
         # The prepared home has the old strictness: skip it if that changes.
         for _ in range(1 if strictness is self._strictness else 2):
-            old, (self._home, self.current) = (self._home, self.current), self._next.result()
+            old = (self._home, self.current)
+            self._home, self.current = self._next.result()
             self._strictness = strictness
             self._next = self._worker.submit(self._create_home)
             self._removals.append(self._worker.submit(_remove, *old))

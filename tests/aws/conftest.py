@@ -68,9 +68,12 @@ def kms(region: Customer) -> Any:
 @pytest.fixture(scope="module")
 def account(region: Customer, kms: Any) -> Customer:
     """The shared account with a resource of each kind. Tables of calls use its ``names`` as placeholders."""
-    tags, ec2, names = [{"Key": "team", "Value": "blue"}], region.client("ec2"), region.names
+    tags = [{"Key": "team", "Value": "blue"}]
+    ec2 = region.client("ec2")
+    names = region.names
     names |= {"CLUSTER": region.active_cluster(), "EMPTY": region.new_cluster(TagList=tags)}
-    (backup,), (hsm,) = region.backups(), region.described(names["CLUSTER"])["Hsms"]
+    (backup,) = region.backups()
+    (hsm,) = region.described(names["CLUSTER"])["Hsms"]
     names |= {"BACKUP": backup["BackupId"], "ARN": backup["BackupArn"], "HSM": hsm["HsmId"]}
     vpc = ec2.create_vpc(CidrBlock="10.0.0.0/16", TagSpecifications=[{"ResourceType": "vpc", "Tags": tags}])
     names["VPC"] = vpc["Vpc"]["VpcId"]

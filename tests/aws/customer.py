@@ -33,7 +33,8 @@ from bridge.engine import Role, Session
 from bridge.engine.model.profiles import HsmType
 from bridge.store import Passphrase
 
-_BEGIN, _END = datetime(2020, 1, 1, tzinfo=UTC), datetime(2060, 1, 1, tzinfo=UTC)
+_BEGIN = datetime(2020, 1, 1, tzinfo=UTC)
+_END = datetime(2060, 1, 1, tzinfo=UTC)
 CA = (x509.BasicConstraints(ca=True, path_length=None),)
 ADMIN_PASSWORD = PASSWORDS["admin"]
 NEW = {"HsmType": "hsm2m.medium", "SubnetIds": ["subnet-11111111"], "Mode": "NON_FIPS"}
@@ -110,7 +111,8 @@ class Customer(Account):
         records = Records(aws_folder(folder) / DATABASE)
         self.hsm = CloudHsm(records, Homes(folder, passphrase), Place(FIRST_ACCOUNT, REGION), **options)
         self.service = Kms(records, self.hsm, Mock(TrailFile, events=lambda _: ()))
-        homes, self.samples = Homes(folder, lambda: None), Samples(folder / "metrics.db")
+        homes = Homes(folder, lambda: None)
+        self.samples = Samples(folder / "metrics.db")
         metrics = CloudWatch(records, homes, self.samples)
         services = {
             "kms": self.service,

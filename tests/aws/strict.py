@@ -16,7 +16,8 @@ def recording(
     customer: Customer, strictness: Strictness = Strictness.OFF
 ) -> Iterator[Callable[[], dict[tuple[str, str], int]]]:
     """Record what an account's existing users do in a block. The yielded function returns the counts."""
-    folder, before = customer.folder / "aws", customer.api.additions
+    folder = customer.folder / "aws"
+    before = customer.api.additions
     clear_uses(folder)
     customer.clock.move(60)
     with closing(Uses(folder)) as uses:

@@ -38,7 +38,8 @@ def test_each_service_has_its_own_error_for_a_revoked_key(region, name, operatio
 
 @pytest.mark.parametrize("code", ["InvalidParameterValue", "InvalidParameterValueException"])
 def test_query_compatible_service_names_errors_for_both_protocols(code):
-    error, model = AwsError(code, "why"), service_model("cloudwatch")
+    error = AwsError(code, "why")
+    model = service_model("cloudwatch")
     for form in (Json(), Cbor()):
         answer = form.refuse(error, "1", model)
         assert answer.headers["x-amzn-query-error"] == "InvalidParameterValue;Sender"

@@ -144,7 +144,8 @@ def test_shape_options_require_ready(tmp_path):
 
 
 def test_restart_with_another_shape_is_refused(tmp_path):
-    home, twin = tmp_path / "home", twin_in(tmp_path)
+    home = tmp_path / "home"
+    twin = twin_in(tmp_path)
     make_ready(home, [str(twin)], mode="FIPS")
     before = files_of(home)
     make_ready(home)
@@ -191,7 +192,8 @@ def test_shape_is_refused_for_a_cluster_that_ready_did_not_create(home):
     ("owner", "name"), [(Homes, "create"), (Homes, "write_identity"), (Session, "create_user"), (hsm_lifecycle, "add")]
 )
 def test_killed_start_is_redone_with_the_next_options(tmp_path, owner, name):
-    home, twin = tmp_path / "home", [str(twin_in(tmp_path))]
+    home = tmp_path / "home"
+    twin = [str(twin_in(tmp_path))]
     with pytest.raises(KeyboardInterrupt), patch.object(owner, name, side_effect=KeyboardInterrupt):
         make_ready(home, twin, hsms=2)
     make_ready(home, twin, mode="FIPS")

@@ -30,7 +30,8 @@ def test_network_is_found_with_terraforms_filters(ec2):
 
 def test_networks_are_created_and_deleted_as_terraform_does(customer):
     """The calls of aws_vpc and aws_subnet before and after those of aws_cloudhsm_v2_cluster, in their order."""
-    ec2, name = customer.client("ec2"), [{"Key": "Name", "Value": "example"}]
+    ec2 = customer.client("ec2")
+    name = [{"Key": "Name", "Value": "example"}]
     of_vpc, of_subnet = ([{"ResourceType": kind, "Tags": name}] for kind in ("vpc", "subnet"))
     vpc = ec2.create_vpc(
         AmazonProvidedIpv6CidrBlock=False, InstanceTenancy="default", CidrBlock="10.0.0.0/16", TagSpecifications=of_vpc
@@ -135,7 +136,8 @@ def test_invalid_request_has_ec2s_error(ec2, operation, params, code):
 
 
 def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer):
-    ec2, elsewhere = customer.client("ec2"), customer.client("ec2", "us-east-1")
+    ec2 = customer.client("ec2")
+    elsewhere = customer.client("ec2", "us-east-1")
     first = ec2.describe_subnets()["Subnets"][0]
     names = [first["SubnetId"], "subnet-11111111", "subnet-0123456789abcdef0"]
     named = ec2.describe_subnets(SubnetIds=names)["Subnets"]
@@ -147,7 +149,8 @@ def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer):
 
 
 def test_default_subnets_are_recreated_if_all_are_deleted(customer):
-    subnets, place = customer.hsm.subnets, customer.hsm.home_place
+    subnets = customer.hsm.subnets
+    place = customer.hsm.home_place
     first = subnets.default_subnets(place)
     subnets.delete(place, first[0]["SubnetId"])
     assert subnets.default_subnets(place) == first[1:]
@@ -157,7 +160,8 @@ def test_default_subnets_are_recreated_if_all_are_deleted(customer):
 
 
 def test_naming_too_many_subnets_creates_none(customer):
-    subnets, place = customer.hsm.subnets, customer.hsm.home_place
+    subnets = customer.hsm.subnets
+    place = customer.hsm.home_place
     with pytest.raises(AwsError, match="'subnet-000000fb' does not exist"):
         subnets.find(place, [f"subnet-{number:08x}" for number in range(252)])
     assert len(subnets.all(place)) == 3

@@ -55,7 +55,9 @@ def require_whole(customer: Customer) -> None:
 @pytest.mark.parametrize("stride", [pytest.param(1, marks=pytest.mark.soak), 9])
 def test_killed_server_leaves_nothing_half_done(customer, stride):
     client = customer.cloudhsm
-    cluster, empty, going = customer.active_cluster(), customer.new_cluster(), customer.new_cluster()
+    cluster = customer.active_cluster()
+    empty = customer.new_cluster()
+    going = customer.new_cluster()
     customer.add_hsm(going)
     (backup,) = client.describe_backups()["Backups"]
     client.create_hsm(ClusterId=cluster, AvailabilityZone="eu-central-1b")

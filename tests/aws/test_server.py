@@ -189,7 +189,8 @@ def test_injected_fault_fails_one_call(served):
     ("own", "region"), [("region = eu-west-1", "eu-west-1"), ("", "us-east-1"), ("[", "us-east-1")]
 )
 def test_users_region_is_the_default_region(tmp_path, monkeypatch, own, region):
-    config, credentials = tmp_path / "config", tmp_path / "credentials"
+    config = tmp_path / "config"
+    credentials = tmp_path / "credentials"
     config.write_text(f"[default]\n{own}\n")
     for name in ("AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE", "AWS_DEFAULT_PROFILE"):
         monkeypatch.delenv(name, raising=False)
@@ -290,7 +291,8 @@ def test_oversized_body_is_refused_before_it_is_read(served):
 
 def test_timer_survives_failing_tasks(monkeypatch, caplog):
     monkeypatch.setattr(server, "_TIMER_SECONDS", 0)
-    ended, failures = threading.Event(), [RuntimeError("defect"), HsmError(ReturnCode.DEVICE_ERROR, "disk full")]
+    ended = threading.Event()
+    failures = [RuntimeError("defect"), HsmError(ReturnCode.DEVICE_ERROR, "disk full")]
 
     def step() -> None:
         if failures:
@@ -303,7 +305,8 @@ def test_timer_survives_failing_tasks(monkeypatch, caplog):
 
 def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path):
     """A missing AWS_PROFILE in its environment does not matter."""
-    home, printed = tmp_path / "home", tmp_path / "printed"
+    home = tmp_path / "home"
+    printed = tmp_path / "printed"
     with printed.open("wb") as output, (tmp_path / "errors").open("wb") as errors:
         arguments = ["-m", "bridge.cli", "aws", "--foreground", "--listen", "0"]
         environment = clean_environment(home, {"AWS_PROFILE": "gone"})

@@ -34,7 +34,8 @@ def store(region: Customer) -> KeyStore:
 
 
 def test_program_that_aws_accepts_records_no_addition(customer):
-    kms, ec2 = customer.client("kms"), customer.client("ec2")
+    kms = customer.client("kms")
+    ec2 = customer.client("ec2")
     with recording(customer, LIMITS) as rows:
         subnets = [subnet["SubnetId"] for subnet in ec2.describe_subnets()["Subnets"]]
         created = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
@@ -102,7 +103,8 @@ def test_first_user_is_not_new(customer):
 @pytest.mark.parametrize(("action", "count"), [("cloudhsm:Connect", 1), ("cloudhsm:*", 0)])
 def test_policy_naming_the_connect_action_is_recorded(region, action, count):
     policy = {"Statement": [{"Effect": "Allow", "Action": [action], "Resource": "*"}]}
-    caller, place = Caller(FIRST_ACCOUNT, "officer", "key", (policy,)), Place(FIRST_ACCOUNT, REGION)
+    caller = Caller(FIRST_ACCOUNT, "officer", "key", (policy,))
+    place = Place(FIRST_ACCOUNT, REGION)
     with recording(region, LIMITS) as rows:
         region.api.authorize_action("cloudhsmv2", Call("Connect", {"ClusterId": "cluster-1"}, caller, place, 0, ""))
         assert rows().get(("connect-action", ""), 0) == count
@@ -110,7 +112,8 @@ def test_policy_naming_the_connect_action_is_recorded(region, action, count):
 
 @pytest.mark.parametrize("strictness", [ON, LIMITS])
 def test_new_grant_needs_its_token(region, kms, strictness):
-    key, grantee = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
+    key = new_key(kms)
+    grantee = region.client("kms", policy=NOTHING, user="grantee")
     arn = f"arn:aws:iam::{FIRST_ACCOUNT}:user/grantee"
     params = {"KeyId": key, "Plaintext": b"x"}
     with recording(region, strictness) as rows:
@@ -136,7 +139,8 @@ def test_new_grant_needs_its_token(region, kms, strictness):
 
 
 def test_new_grant_that_would_never_help_is_not_recorded(region, kms):
-    key, user = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
+    key = new_key(kms)
+    user = region.client("kms", policy=NOTHING, user="grantee")
     with recording(region) as rows:
         kms.create_grant(KeyId=key, GranteePrincipal=f"arn:aws:iam::{FIRST_ACCOUNT}:root", Operations=["Encrypt"])
         with refused("AccessDeniedException"):
@@ -229,7 +233,8 @@ def test_key_store_has_its_quota(store, strictness):
 
 
 def test_using_a_key_store_without_waiting_is_recorded(store, monkeypatch):
-    params, named = {"KeyId": store.new_key(), "Plaintext": b"x"}, {"CustomKeyStoreId": store.identifier}
+    params = {"KeyId": store.new_key(), "Plaintext": b"x"}
+    named = {"CustomKeyStoreId": store.identifier}
     with recording(store.customer) as rows:
         store.disconnect()
         store.client.connect_custom_key_store(**named)
@@ -251,7 +256,8 @@ def test_using_a_key_store_without_waiting_is_recorded(store, monkeypatch):
 
 
 def test_using_an_hsm_without_waiting_is_recorded(customer, monkeypatch):
-    kms, named = customer.client("kms"), {"ClusterId": customer.active_cluster()}
+    kms = customer.client("kms")
+    named = {"ClusterId": customer.active_cluster()}
 
     def create_hsm() -> str:
         return str(customer.cloudhsm.create_hsm(**named, AvailabilityZone=f"{REGION}b")["Hsm"]["HsmId"])

@@ -134,7 +134,8 @@ def test_an_old_compiler_is_skipped(monkeypatch, tmp_path):
     for name in ("libjvm.so", "libjvm.dylib"):
         (tmp_path / "lib/server" / name).touch()
     javac.touch(0o755)
-    java, script = javac.with_name("java"), "#!/bin/sh\necho '    java.specification.version = {}' >&2\n"
+    java = javac.with_name("java")
+    script = "#!/bin/sh\necho '    java.specification.version = {}' >&2\n"
     java.write_text(script.format(11), encoding="utf-8")
     java.chmod(0o755)
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))

@@ -13,7 +13,8 @@ from cli.openssl import openssl
 
 def write_keys(folder: Path, name: str) -> Path:
     """Write an approver's key to ``NAME.key`` and ``NAME.pub``; return the path of the public key."""
-    key, public = key_of(name), folder / f"{name}.pub"
+    key = key_of(name)
+    public = folder / f"{name}.pub"
     private = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
     (folder / f"{name}.key").write_bytes(private)
     public.write_bytes(key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo))

@@ -65,7 +65,8 @@ class Cli:
     """Runs command lines in this process. Keyword arguments change variables."""
 
     def __init__(self, home: Path, environment: Mapping[str, str]) -> None:
-        self.home, self.environment = home, environment
+        self.home = home
+        self.environment = environment
 
     def run(self, line: str, **variables: str) -> Result:
         return run(self.home, {**self.environment, **variables}, *shlex.split(line))

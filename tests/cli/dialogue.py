@@ -14,7 +14,8 @@ from cli.command import clean_environment
 
 class Dialogue:
     def __init__(self, stdin: TextIO, output: TextIO) -> None:
-        self._input, self._output = stdin, output
+        self._input = stdin
+        self._output = output
 
     def send(self, line: str) -> None:
         self._input.write(f"{line}\n")
@@ -47,7 +48,8 @@ class Dialogue:
 
 @contextmanager
 def dialogue(home: Path, environment: Mapping[str, str] | None = None) -> Iterator[Dialogue]:
-    (commands, enter), (answers, say) = os.pipe(), os.pipe()
+    commands, enter = os.pipe()
+    answers, say = os.pipe()
     arguments = ["-m", "bridge.cli", "interactive"]
     process = start(arguments, clean_environment(home, environment or {}), stdin=commands, stdout=say, stderr=2)
     os.close(commands)

@@ -30,7 +30,8 @@ def in_terminal(
     terminal, theirs = pty.openpty()
     process = forking.start(arguments, environment, stdin=theirs, stdout=theirs, stderr=theirs)
     os.close(theirs)
-    shown, waited_from = b"", 0
+    shown = b""
+    waited_from = 0
     for prompt, text in answers:
         while prompt.encode() not in shown[waited_from:]:
             piece = _read(terminal)

@@ -70,7 +70,8 @@ def write_keystore(
     path: str | Path, kind: str, keys: Mapping[str, Entry], trusted: Mapping[str, Any], *, java_8: bool = False
 ) -> None:
     """Have the JDK write a keystore with PASSWORD, and with as few iterations as it allows."""
-    system, stream = JClass("java.lang.System"), JClass("java.io.ByteArrayOutputStream")()
+    system = JClass("java.lang.System")
+    stream = JClass("java.io.ByteArrayOutputStream")()
     properties = {**_QUICK, **(_JAVA_8 if java_8 else {}), "jdk.jceks.iterationCount": "10000"}
     for name, value in properties.items():
         system.setProperty(name, value)

@@ -265,7 +265,8 @@ def test_format_matches_the_documentation():
     first, second, content = data[:-32].split(b"\n", 2)
     assert first == b"hsmbridge backup 1"
     about = json.loads(second)
-    scrypt, sealed = about["scrypt"], base64.b64decode(about["sealed"])
+    scrypt = about["scrypt"]
+    sealed = base64.b64decode(about["sealed"])
     cost = {name: scrypt[name] for name in "nrp"}
     kek = hashlib.scrypt(PASSPHRASE.encode(), salt=base64.b64decode(scrypt["salt"]), dklen=32, **cost)
     key = AESGCM(kek).decrypt(sealed[:12], sealed[12:], first)

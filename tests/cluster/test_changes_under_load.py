@@ -18,7 +18,8 @@ from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine.state.membership import Power
 
-THREADS, HSMS = 8, 3
+THREADS = 8
+HSMS = 3
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 SOAK_SECONDS = float(os.environ.get("HSMBRIDGE_SOAK_SECONDS", "600"))
 
@@ -87,7 +88,8 @@ def test_load_continues_while_hsms_change(daemon, classes):
 @pytest.mark.timeout(SOAK_SECONDS + 600)
 def test_long_load_survives_changes_and_kills_of_the_daemon(daemon, classes, capsys):
     with closing(Cluster(daemon.home)) as cluster:
-        owner, end = Owner(cluster), time.monotonic() + SOAK_SECONDS
+        owner = Owner(cluster)
+        end = time.monotonic() + SOAK_SECONDS
         with loading(daemon.home, jdks()[-1], classes, THREADS, SEED, LOAD_PAUSE_MS="5") as load:
             while time.monotonic() < end:
                 owner.change_an_hsm()

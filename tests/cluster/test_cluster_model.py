@@ -63,7 +63,8 @@ class ClusterMachine(UsersMachine):
     @rule()
     def lose_the_region(self) -> None:
         """Continue with a clone from a backup, where no user is logged in."""
-        home, clone = self.folder / "home", self.folder / "clone"
+        home = self.folder / "home"
+        clone = self.folder / "clone"
         backups.restore(backups.take(self.owner), clone, None, lambda *_: None)
         for cluster in (*self.hsms, self.owner):
             cluster.close()

@@ -75,7 +75,8 @@ def test_session_does_not_use_an_hsm_that_has_stopped(home, pristine_home, clust
     """Another home has the same passwords, so the login checks them before it tries."""
     shutil.copytree(pristine_home, home / "clusters/blue")
     hsm_lifecycle.add(cluster)
-    admin, alice = log_in(cluster, "admin"), cluster.open_session()
+    admin = log_in(cluster, "admin")
+    alice = cluster.open_session()
     assert (admin.settings, len(alice.hsms())) == (other.settings, 2)
     hsm_lifecycle.stop(other, "0")
     assert admin.settings == other.settings

@@ -70,7 +70,8 @@ def program(start: Callable[..., Program]) -> Program:
 
 
 def test_failures_are_counted_across_programs(cluster, start):
-    one, other = start(), start()
+    one = start()
+    other = start()
     order(cluster, fail="sign", times=3)
     one.session.random(1)
     assert one.outcomes(1) + other.outcomes(1) + one.outcomes(2) + other.outcomes(1) == "EEE.."
@@ -82,7 +83,8 @@ def test_failures_are_counted_across_programs(cluster, start):
 
 
 def test_seed_decides_which_operations_fail(cluster, start):
-    program, seen = start(), []
+    program = start()
+    seen = []
     for seed in (1, 1, 2):
         order(cluster, fail="sign", percent=30, seed=seed)
         seen.append(program.outcomes(40))
@@ -115,7 +117,8 @@ def test_session_with_retries_survives_three_busy_answers(cluster, start):
 
 
 def test_operation_that_discovers_a_new_order_still_runs_correctly(cluster, start):
-    session, key = (program := start()).session, program.key
+    session = (program := start()).session
+    key = program.key
     known = key, MechanismType.AES_CMAC, b"data"
     signature = session.sign(*known)
 
@@ -148,7 +151,8 @@ def test_full_hsm_accepts_only_session_keys(cluster, program):
 
 
 def test_limit_applies_to_all_programs_together(cluster, start):
-    one, other = start(), start()
+    one = start()
+    other = start()
     order(cluster, limit=4)
     assert one.outcomes(3) + other.outcomes(3) == "....BB"
     one.now += 0.5

@@ -111,7 +111,8 @@ def test_half_copied_key_works_by_its_handle(two):
 
 @pytest.mark.parametrize("destroys", [False, True])
 def test_half_copied_ban_applies_everywhere_once_one_hsm_refuses(two, half, destroys):
-    key, hsms = new_aes(two.writer, TOKEN=True), len(two.cluster.reachable_hsms())
+    key = new_aes(two.writer, TOKEN=True)
+    hsms = len(two.cluster.reachable_hsms())
 
     def signs() -> bool:
         with suppress(HsmError):
@@ -154,7 +155,8 @@ def test_returning_hsm_does_not_undo_the_change_of_a_certificate(two, away):
 
 @pytest.mark.parametrize("destroys", [False, True])
 def test_a_listing_waits_only_for_the_key_that_is_being_copied(two, destroys):
-    kept, old = new_aes(two.writer, TOKEN=True, LABEL="kept"), new_aes(two.writer, TOKEN=True)
+    kept = new_aes(two.writer, TOKEN=True, LABEL="kept")
+    old = new_aes(two.writer, TOKEN=True)
     enter = InterProcessLock.__enter__
     with ThreadPoolExecutor(1) as writer:
         writer.submit(two.cluster.lock.__enter__).result()
@@ -211,14 +213,17 @@ def test_key_that_no_other_hsm_accepts_is_refused_without_retrying(two, hinder):
 
 
 def test_a_key_counts_once_a_second_hsm_has_its_owner(two):
-    admin, user = log_in(two.cluster, "admin"), (Role.CRYPTO_USER, "carol", b"carols-password")
+    admin = log_in(two.cluster, "admin")
+    user = (Role.CRYPTO_USER, "carol", b"carols-password")
     hsm_lifecycle.stop(two.cluster, "1")
     admin.create_user(*user)
     hsm_lifecycle.start(two.cluster, "1")
-    unchecked, carol = two.cluster.open_session(SessionRules(min_hsms=1)), two.listing.open_session()
+    unchecked = two.cluster.open_session(SessionRules(min_hsms=1))
+    carol = two.listing.open_session()
     unchecked.login(*user)
     carol.login(*user)
-    key, before = new_aes(unchecked, TOKEN=True), two.generations()
+    key = new_aes(unchecked, TOKEN=True)
+    before = two.generations()
     with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
         carol.find({})
     assert two.generations() == before

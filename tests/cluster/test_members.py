@@ -60,7 +60,8 @@ def test_new_hsm_is_deleted_if_the_cluster_cannot_record_it(cluster, monkeypatch
 
 @pytest.mark.parametrize("user", ["alice", "admin"])
 def test_key_or_user_created_during_an_add_reaches_the_new_hsm(cluster, other, monkeypatch, user):
-    session, begin = log_in(cluster, user), SqlStorage.transaction
+    session = log_in(cluster, user)
+    begin = SqlStorage.transaction
 
     def add_and_begin(storage: SqlStorage) -> object:
         monkeypatch.undo()
@@ -118,7 +119,8 @@ def test_managing_processes_see_each_others_changes(cluster, other):
 
 
 def test_old_password_on_one_hsm_gives_no_access_to_another(cluster):
-    one, two = "0", add(cluster)
+    one = "0"
+    two = add(cluster)
     hsm_lifecycle.stop(cluster, two)
     log_in(cluster, "admin").change_password(Role.CRYPTO_USER, "alice", b"new-password")
     hsm_lifecycle.stop(cluster, one)
@@ -133,7 +135,8 @@ def test_old_password_on_one_hsm_gives_no_access_to_another(cluster):
 
 def test_failure_of_one_hsm_to_change_a_password_is_logged(cluster, caplog):
     """The old password still works there."""
-    two, admin = add(cluster), log_in(cluster, "admin")
+    two = add(cluster)
+    admin = log_in(cluster, "admin")
     fault_settings.order(cluster, two, fail="all", code="DEVICE_ERROR")
     admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
     assert "An HSM of the cluster did not do what the others did. The operation change_password failed" in caplog.text
@@ -163,7 +166,8 @@ def test_login_uses_hsms_that_were_started(cluster, other):
     ],
 )
 def test_returning_hsm_gets_the_current_tokens(cluster, stop, start):
-    two, admin = add(cluster), log_in(cluster, "admin")
+    two = add(cluster)
+    admin = log_in(cluster, "admin")
     admin.generate_token(Service.REGISTRATION)
     stop(cluster, two)
     admin.delete_tokens()
@@ -193,7 +197,9 @@ def test_approval_is_used_up_on_an_hsm_that_refused_too(cluster):
 
 
 def test_last_change_of_a_key_wins(cluster):
-    one, two, alice = "0", add(cluster), log_in(cluster, "alice")
+    one = "0"
+    two = add(cluster)
+    alice = log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     hsm_lifecycle.stop(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "first"})
@@ -205,7 +211,8 @@ def test_last_change_of_a_key_wins(cluster):
 
 
 def test_hsm_with_the_only_current_copy_of_a_key_cannot_be_removed(cluster):
-    two, alice = add(cluster), log_in(cluster, "alice")
+    two = add(cluster)
+    alice = log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     hsm_lifecycle.stop(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "new"})
@@ -214,7 +221,10 @@ def test_hsm_with_the_only_current_copy_of_a_key_cannot_be_removed(cluster):
 
 
 def test_a_destroyed_key_does_not_come_back(cluster):
-    one, two, away, alice = "0", add(cluster), add(cluster), log_in(cluster, "alice")
+    one = "0"
+    two = add(cluster)
+    away = add(cluster)
+    alice = log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     hsm_lifecycle.stop(cluster, away)
     alice.destroy(key)
@@ -253,7 +263,8 @@ def test_files_of_an_interrupted_removal_are_deleted_later(cluster, home, monkey
 
 def test_session_key_on_a_new_hsm_survives_another_workers_call(cluster, other, home):
     state = SessionState(HomePresence(home))
-    alice, at_other = cluster.open_session(state=state), other.open_session(state=state)
+    alice = cluster.open_session(state=state)
+    at_other = other.open_session(state=state)
     add(cluster)
     alice.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     keys = [new_aes(alice) for _ in range(2)]
@@ -262,7 +273,8 @@ def test_session_key_on_a_new_hsm_survives_another_workers_call(cluster, other, 
 
 def test_a_new_key_is_used_at_once_by_another_process(cluster, other):
     add(cluster)
-    here, there = log_in(cluster, "alice"), log_in(other, "alice")
+    here = log_in(cluster, "alice")
+    there = log_in(other, "alice")
     there.sign(new_aes(here, TOKEN=True), MechanismType.AES_CMAC, b"data")
     key = new_aes(here, TOKEN=True)
     assert there.info(key).handle == key
@@ -297,7 +309,8 @@ def test_missing_user_is_added_only_with_the_same_password(cluster):
 
 
 def test_differences_between_copies_of_a_user_are_reported(cluster):
-    two, admin = add(cluster), log_in(cluster, "admin")
+    two = add(cluster)
+    admin = log_in(cluster, "admin")
     assert admin.unequal_users() == {}
     hsm_lifecycle.stop(cluster, two)
     guess_password(cluster, 5)

@@ -76,7 +76,8 @@ class Doors:
     def __init__(self, programs: dict[str, Any], cluster: Cluster, admin: Session) -> None:
         self.programs = programs
         self.cluster = cluster
-        self.alice, self.admin = cluster.open_session(), cluster.open_session()
+        self.alice = cluster.open_session()
+        self.admin = cluster.open_session()
         self.alice.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
         self.admin.login(Role.ADMIN, "admin", PASSWORDS["admin"])
         self.remote_admin = admin
@@ -108,7 +109,8 @@ def open_doors(pristine: Path, classes: Path) -> Iterator[Doors]:
     """Serve a copy of a home, and start the programs without a login."""
     with ExitStack() as stack:
         tls = stack.enter_context(listening(pristine))
-        home, client = tls.daemon.home, tls.client("tests")
+        home = tls.daemon.home
+        client = tls.client("tests")
         environment = clean_environment(home, {"HSMBRIDGE_AUTOSTART": "false"})
 
         def java(where: Path | dict[str, object], *command: object) -> Java:

@@ -25,10 +25,14 @@ from bridge.store import create_home
 from bridge.store.home.audit_reader import AuditReader
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors
 
-M, R = MechanismType, ReturnCode
+M = MechanismType
+R = ReturnCode
 USES = ("sign", "verify", "encrypt", "decrypt")
-DIGEST, IV = bytes(range(32)), Iv(bytes(16))
-BOB, PASSWORD, ANOTHER = (Role.CRYPTO_USER, "bob"), PASSWORDS["bob"], b"another-password"
+DIGEST = bytes(range(32))
+IV = Iv(bytes(16))
+BOB = (Role.CRYPTO_USER, "bob")
+PASSWORD = PASSWORDS["bob"]
+ANOTHER = b"another-password"
 WORKS = None
 
 
@@ -51,7 +55,9 @@ class Use:
     """One use of a key that alice shares with bob."""
 
     def __init__(self, doors: Doors, name: str) -> None:
-        self.doors, self.name, self.alice = doors, name, doors.alice
+        self.doors = doors
+        self.name = name
+        self.alice = doors.alice
         self.hsms = doors.hsms()
         self.make_key()
 
@@ -173,9 +179,11 @@ def fault_row(words: str, outcome: ReturnCode | None, **fields: Any) -> dict[str
     return {f"fault {words}": Row(change, outcome, order("--clear"), **fields)}
 
 
-FIRST, OTHERS = slice(1), slice(1, None)
+FIRST = slice(1)
+OTHERS = slice(1, None)
 NEW_LOGIN = steps(log_out, log_in())
-NO_KEY, NO_LOGIN = R.OBJECT_HANDLE_INVALID, R.USER_NOT_LOGGED_IN
+NO_KEY = R.OBJECT_HANDLE_INVALID
+NO_LOGIN = R.USER_NOT_LOGGED_IN
 SLOW = "--slow 5"
 
 TABLE = {
@@ -278,7 +286,8 @@ def check_uses(title: str, row: Row, doors: Doors, config: pytest.Config) -> Non
     for name in USES if config.getoption("--every-jdk") else [sample]:
         # Four programs share the daemon. Each is the first to meet the change with one of the uses.
         first = 2 + USES.index(name)
-        use, turn = Use(doors, name), names[first:] + names[:first]
+        use = Use(doors, name)
+        turn = names[first:] + names[:first]
         for group in [[door] for door in turn] if row.once else [turn]:
             check_row(row, use, group)
 
@@ -348,7 +357,8 @@ def test_one_approval_gives_one_signature(doors):
     with closing(doors.cluster.open_session()) as carol:
         carol.login(Role.CRYPTO_USER, "carol", ANOTHER)
         register(carol, "carol")
-    public, private = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: True}, {Attribute.TOKEN: True}
+    public = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: True}
+    private = {Attribute.TOKEN: True}
     _, use.key = doors.alice.generate_key_pair(M.EC_KEY_PAIR_GEN, public, private, ["bob", "carol"], KeyQuorum(2, 2))
     for door, program in doors.programs.items():
         for _ in range(len(use.hsms) + 1):

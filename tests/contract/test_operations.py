@@ -56,7 +56,8 @@ def test_new_method_gets_its_codecs_from_its_signature(session, monkeypatch):
     new_aes(session, LABEL="two")
     link = FakeLink(session)
     monkeypatch.setattr(client, "_OPERATIONS", {each.name: each for each in operations_of(Extended)})
-    labels_like, remote = forward(Extended.labels_like), client.RemoteSession(link)
+    labels_like = forward(Extended.labels_like)
+    remote = client.RemoteSession(link)
     templates = [{Attribute.LABEL: "two"}, {Attribute.LABEL: "one"}]
     assert labels_like(remote, templates) == ["two", "one"]
     assert labels_like(remote, templates, quorum=KeyQuorum(manage=0, use=2)) == ["two", "one", "used by 2"]

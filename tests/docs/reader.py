@@ -21,7 +21,8 @@ import forking
 from short_lived import QUICK_KEYSTORES, QUICK_START
 
 ROOT = Path(__file__).parents[2]
-README, GETTING_STARTED = "README.md", "docs/getting-started.md"
+README = "README.md"
+GETTING_STARTED = "docs/getting-started.md"
 (GO_ON,) = re.findall(r"`(\. ~/\S+)`", (ROOT / GETTING_STARTED).read_text())
 """What that page says to type in another terminal."""
 

@@ -14,7 +14,9 @@ from bridge.engine.mechanisms import parameters as p
 from engine.samples import AES_KEY, Template, private_info, public_info, software_rsa
 
 M = MechanismType
-SECRET, PUBLIC, PRIVATE = ObjectClass.SECRET_KEY, ObjectClass.PUBLIC_KEY, ObjectClass.PRIVATE_KEY
+SECRET = ObjectClass.SECRET_KEY
+PUBLIC = ObjectClass.PUBLIC_KEY
+PRIVATE = ObjectClass.PRIVATE_KEY
 
 USAGE = {
     "sign": Attribute.SIGN,
@@ -145,7 +147,8 @@ def perform(session: Session, use: Use, key: int, parameter: p.Parameter | None,
 
     ``data`` is the signature, the ciphertext, the wrapped key, or the handle of the key to wrap.
     """
-    mechanism, message = use.mechanism, _data(use.mechanism)
+    mechanism = use.mechanism
+    message = _data(use.mechanism)
     return {
         "sign": lambda: session.sign(key, mechanism, message, parameter),
         "verify": lambda: session.verify(key, mechanism, message, data, parameter),
@@ -175,5 +178,6 @@ def prepare(session: Session, use: Use) -> Callable[[int, Template], object]:
     parameter = parameter_of(use.mechanism, use.key_type)
     data = new_payload(session) if use.operation == "wrap" else valid_input(session, use)
     if use.mechanism is M.AES_GCM and use.operation != "wrap":
-        parameter, data = p.Gcm(data[:12], b"aad"), data[12:]
+        parameter = p.Gcm(data[:12], b"aad")
+        data = data[12:]
     return lambda key, given: perform(session, use, key, parameter, data, given)

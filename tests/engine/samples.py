@@ -30,7 +30,8 @@ Template = dict[Attribute, Value]
 _RSA_KEYS = Path(__file__).with_name("rsa")
 AES_KEY: Template = {Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.KEY_TYPE: KeyType.AES}
 GENERIC_KEY: Template = {**AES_KEY, Attribute.KEY_TYPE: KeyType.GENERIC_SECRET}
-NO_PAD, ZERO_PAD = MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD, MechanismType.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD
+NO_PAD = MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD
+ZERO_PAD = MechanismType.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD
 
 
 @dataclass

@@ -19,7 +19,8 @@ from bridge.engine.model.quorum import Approval, KeyQuorum, Service
 from bridge.store import open_home
 from engine.approvers import approval, key_of, register
 
-ADMIN, CRYPTO_USER = Role.ADMIN, Role.CRYPTO_USER
+ADMIN = Role.ADMIN
+CRYPTO_USER = Role.CRYPTO_USER
 NAMES = ("admin", "officer", "alice", "bob", "carol")
 ROLES = (ADMIN, CRYPTO_USER)
 PASSWORDS_GIVEN = ("first-password", "second-password")
@@ -93,11 +94,13 @@ class UsersMachine(RuleBasedStateMachine):
 
     def check(self, expected: Code, call: Callable[[], object]) -> bool:
         """Make a call, compare its code with the expected one, and return whether it succeeded."""
-        got, message = None, ""
+        got = None
+        message = ""
         try:
             call()
         except HsmError as error:
-            got, message = error.code, error.message
+            got = error.code
+            message = error.message
         assert got is expected, message
         return got is None
 
@@ -118,7 +121,8 @@ class UsersMachine(RuleBasedStateMachine):
 
     @rule(number=number, account=account, right=st.integers(0, 5), wrong=password)
     def log_in(self, number: int, account: Account, right: int, wrong: str) -> None:
-        seat, user = self.seats[number], self.users.get(account)
+        seat = self.seats[number]
+        user = self.users.get(account)
         given = user.password if user is not None and right else wrong
         expected: Code = None
         if seat.account is not None:
@@ -134,7 +138,8 @@ class UsersMachine(RuleBasedStateMachine):
             user.failures = 0
         if self.check(expected, lambda: seat.session.login(*account, given.encode())):
             self.logins += 1
-            seat.account, seat.login = account, self.logins
+            seat.account = account
+            seat.login = self.logins
 
     @rule(number=number)
     def log_out(self, number: int) -> None:
@@ -179,7 +184,8 @@ class UsersMachine(RuleBasedStateMachine):
             given, expected = self.approve(number, Service.USER, signers, expected)
         expected = expected or self.logged_in_code(seat, account)
         if self.check(expected, lambda: seat.session.change_password(*account, password.encode(), given)):
-            self.users[account].password, self.users[account].failures = password, 0
+            self.users[account].password = password
+            self.users[account].failures = 0
 
     @rule(number=number)
     def register(self, number: int) -> None:
@@ -207,7 +213,8 @@ class UsersMachine(RuleBasedStateMachine):
         self, number: int, service: Service, signers: Iterable[str], expected: Code
     ) -> tuple[Approval | None, Code]:
         """Get an approval if the seat is an admin's; return it with the expected code."""
-        seat, signers = self.seats[number], frozenset(signers)
+        seat = self.seats[number]
+        signers = frozenset(signers)
         who = self.current_account(seat)
         if who is None or who[0] is not ADMIN or not signers:
             required = ReturnCode.QUORUM_REQUIRED if self.values[service] > 1 else None
@@ -277,7 +284,8 @@ class UsersMachine(RuleBasedStateMachine):
 
     @rule(number=number, draw=st.integers(0, 50), name=st.sampled_from(NAMES), signers=signers)
     def share(self, number: int, draw: int, name: str, signers: frozenset[str]) -> None:
-        seat, handle = self.seats[number], self.key(draw)
+        seat = self.seats[number]
+        handle = self.key(draw)
         expected = self.ownership_code(seat, handle)
         if expected is None and ((CRYPTO_USER, name) not in self.users or name in self.keys[handle].users):
             expected = ReturnCode.ARGUMENTS_BAD
@@ -287,7 +295,8 @@ class UsersMachine(RuleBasedStateMachine):
 
     @rule(number=number, draw=st.integers(0, 50), name=st.sampled_from(NAMES), signers=signers)
     def unshare(self, number: int, draw: int, name: str, signers: frozenset[str]) -> None:
-        seat, handle = self.seats[number], self.key(draw)
+        seat = self.seats[number]
+        handle = self.key(draw)
         expected = self.ownership_code(seat, handle)
         if expected is None and name not in self.keys[handle].shared:
             expected = ReturnCode.ARGUMENTS_BAD
@@ -299,14 +308,16 @@ class UsersMachine(RuleBasedStateMachine):
 
     @rule(number=number, draw=st.integers(0, 50), signers=signers)
     def sign(self, number: int, draw: int, signers: frozenset[str]) -> None:
-        seat, handle = self.seats[number], self.key(draw)
+        seat = self.seats[number]
+        handle = self.key(draw)
         expected = self.visibility_code(seat, handle)
         given, expected = self.approve_key(seat, Service.KEY_USAGE, handle, signers, expected)
         self.check(expected, lambda: seat.session.sign(handle, MechanismType.AES_CMAC, b"data", None, given))
 
     @rule(number=number, draw=st.integers(0, 50))
     def destroy(self, number: int, draw: int) -> None:
-        seat, handle = self.seats[number], self.key(draw)
+        seat = self.seats[number]
+        handle = self.key(draw)
         if self.check(self.ownership_code(seat, handle), lambda: seat.session.destroy(handle)):
             del self.keys[handle]
 

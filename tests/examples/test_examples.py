@@ -172,7 +172,8 @@ def test_examples_with_explicit_login_refuse_login_variables(home, classes):
 
 
 def test_the_keystore_example_creates_finds_and_deletes_its_key(home, classes, tmp_path, hsm):
-    runner, file = runner_for(home, KEYSTORE_PASSWORD="store-password"), tmp_path / "keys.p12"
+    runner = runner_for(home, KEYSTORE_PASSWORD="store-password")
+    file = tmp_path / "keys.p12"
     program = f"KeyStoreExample {file} example"
     signed = "signed with example:Private, verified with its certificate\n"
     assert run_in_one_jvm(runner, classes, program) == {program: f"created example:Private\n{signed}"}

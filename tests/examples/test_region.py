@@ -56,7 +56,8 @@ def lost(pristine_home: Path) -> Iterator[Region]:
 
 def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, monkeypatch, capsys):
     # A program on another machine has only the cluster's address and certificates.
-    config, files = tmp_path / "cloudhsm-jce.cfg", tmp_path / "files"
+    config = tmp_path / "cloudhsm-jce.cfg"
+    files = tmp_path / "files"
     lost.run_command("certs", "client", "program", "--out", files)
     own = ("--server-client-cert-file", files / "client.crt", "--server-client-key-file", files / "client.key")
     lost.run_command("configure", "--config", config, "-a", lost.address, "--hsm-ca-cert", files / "ca.crt", *own)
@@ -96,7 +97,8 @@ def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, 
     assert objections(other.home) == {}
 
     assert describe_keys(other) == describe_keys(lost)
-    before, address = use_keys("old", "by-java", "by-python"), lost.address
+    before = use_keys("old", "by-java", "by-python")
+    address = lost.address
     lost.daemon.kill()
     shutil.rmtree(lost.home)
 

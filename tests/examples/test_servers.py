@@ -21,7 +21,8 @@ from examples.findings import objections
 from examples.projects import copy_of, package, running, tomcat
 
 pytestmark = needs("mvn")
-TLS12, TLS13 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
+TLS12 = ssl.TLSVersion.TLSv1_2
+TLS13 = ssl.TLSVersion.TLSv1_3
 
 
 def get(port: int, trusted: Path, version: ssl.TLSVersion, client: tuple[Path, Path] | None = None) -> tuple[int, str]:

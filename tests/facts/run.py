@@ -29,7 +29,10 @@ from facts.public_classes import compare_with_ours  # noqa: E402
 from facts.report import Result, Run, without_secrets, write  # noqa: E402
 from facts.worker import NotStarted, Worker  # noqa: E402
 
-SAME, DIFFERENT, REFUSED, INTERRUPTED = 0, 1, 2, 130
+SAME = 0
+DIFFERENT = 1
+REFUSED = 2
+INTERRUPTED = 130
 _TIMEOUT = 60.0
 _HOURS_OF_A_MONTH = 730
 _NEUTRAL = ("AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CA_BUNDLE", "AWS_REGION", "AWS_DEFAULT_REGION")

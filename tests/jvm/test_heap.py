@@ -37,8 +37,11 @@ def test_imported_keys_in_use_leave_no_trace(runner, classes, home, tmp_path):
         "rsa": (rsa.generate_private_key(65537, 2048), "SHA256withRSA"),
         "ec": (ec.generate_private_key(ec.SECP256R1()), "SHA256withECDSA"),
     }
-    keystore, dump = tmp_path / "known.p12", tmp_path / "heap.hprof"
-    text, arguments, known = "", [], []
+    keystore = tmp_path / "known.p12"
+    dump = tmp_path / "heap.hprof"
+    text = ""
+    arguments = []
+    known = []
     for label, (key, algorithm) in keys.items():
         pem = tmp_path / f"{label}.pem"
         pem.write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))

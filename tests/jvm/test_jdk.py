@@ -27,13 +27,15 @@ def link_jdk(folder: Path, *names: str) -> Path:
 
 
 def test_jdk_behind_a_shim_takes_precedence(tmp_path, monkeypatch):
-    real, chosen = find_jdk().resolve(), link_jdk(tmp_path / "jörg's choice", "bin", "lib", "conf")
+    real = find_jdk().resolve()
+    chosen = link_jdk(tmp_path / "jörg's choice", "bin", "lib", "conf")
     install_shims(tmp_path, monkeypatch, f'exec "{real}/bin/${{0##*/}}" "-Djava.home={chosen}" "$@"')
     assert find_jdk() == chosen
 
 
 def test_shim_without_a_version_is_skipped(tmp_path, monkeypatch):
-    real, glob = find_jdk().resolve(), Path.glob
+    real = find_jdk().resolve()
+    glob = Path.glob
     monkeypatch.setattr(Path, "glob", lambda path, names: [real] if path.name == "jvm" else glob(path, names))
     install_shims(tmp_path, monkeypatch, "echo 'No version is set' >&2; exit 126")
     assert find_jdk() == real

@@ -29,7 +29,8 @@ def script(path: Path, text: str = "exit 9") -> Path:
 
 
 def test_daemon_starts_from_the_path_with_few_variables(new_probe, short_home, tmp_path):
-    folder, shown = tmp_path / "bin", tmp_path / "environment"
+    folder = tmp_path / "bin"
+    shown = tmp_path / "environment"
     script(folder / "hsmbridge", f'cat /proc/$$/environ >{shown}\nexec {HSMBRIDGE} "$@"')
     path = f".:{folder}:{os.environ['PATH']}"
     others = {"AWS_SECRET_ACCESS_KEY": "s", "DB_PASSWORD": "s", "PYTHONPATH": "/nowhere", "LC_ALL": "C.UTF-8"}
@@ -118,7 +119,8 @@ def test_command_of_another_user_is_used_only_with_that_users_jar(probe, tmp_pat
 
 
 def test_command_that_created_the_home_is_used_unless_others_can_change_it(probe, tmp_path):
-    jar, home = Path(shutil.copy(jar_path(), tmp_path)), tmp_path / "home"
+    jar = Path(shutil.copy(jar_path(), tmp_path))
+    home = tmp_path / "home"
     assert run(home, {**ADMIN, **ALICE}, "init").exit_code == 0
     probe("set", "hsmbridge.home", home)
     assert probe("program", jar) == str(HSMBRIDGE)

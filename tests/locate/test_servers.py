@@ -75,7 +75,8 @@ def foreign(pristine_home: Path) -> Iterator[Server]:
 
 
 def test_foreign_ca_is_refused_on_both_sides(server, foreign, probe, tmp_path):
-    config, files = tmp_path / "own.cfg", shutil.copytree(foreign.client, tmp_path / "client")
+    config = tmp_path / "own.cfg"
+    files = shutil.copytree(foreign.client, tmp_path / "client")
     server.configure(tmp_path, "-a", server.address, "--config", config, files=files)
     probe("set", "hsmbridge.config", config)
     message = probe.refuses("default")

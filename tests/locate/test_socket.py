@@ -95,7 +95,8 @@ def test_session_rules_reach_the_daemon(probe, daemon, tmp_path):
 @needs("root")
 def test_another_user_cannot_use_the_home(pristine_home, probe_classes):
     with running(pristine_home) as daemon:
-        home, folder = daemon.home, daemon.home.parent
+        home = daemon.home
+        folder = daemon.home.parent
         shutil.copy(jar_path(), shutil.copytree(probe_classes, folder / "classes"))
         for path in (folder, folder / "classes", *(folder / "classes").rglob("*")):
             path.chmod(0o755)

@@ -16,7 +16,9 @@ TYPES = {
     Kind.SECRET: (KeyType.AES, ObjectClass.SECRET_KEY),
 }
 
-SHARED_USER, OTHER_USER, LABEL = "bob", "dave", "matrix"
+SHARED_USER = "bob"
+OTHER_USER = "dave"
+LABEL = "matrix"
 
 
 def make_key(owner: Session, kind: Kind, state: State) -> int:

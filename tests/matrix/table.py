@@ -61,7 +61,8 @@ class Operation(StrEnum):
     EXPORT = "export"
 
 
-_O, _K = Operation, Kind
+_O = Operation
+_K = Kind
 
 USES = {
     _K.PRIVATE: {_O.SIGN, _O.DECRYPT, _O.UNWRAP},
@@ -142,7 +143,9 @@ def _use(case: Case) -> Outcome:
 
 
 def _manage(case: Case) -> Outcome:
-    operation, kind, state = case.operation, case.kind, case.state
+    operation = case.operation
+    kind = case.kind
+    state = case.state
     if operation is Operation.TAKE_OUT and kind is Kind.PUBLIC:
         return ReturnCode.KEY_NOT_WRAPPABLE
     if case.who is not Who.OWNER:

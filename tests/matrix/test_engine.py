@@ -20,7 +20,8 @@ def test_matrix_is_complete():
 
 @pytest.mark.parametrize("kind", Kind)
 def test_every_cell_has_the_documented_outcome(users, kind):
-    owner, wrong = users[Who.OWNER], []
+    owner = users[Who.OWNER]
+    wrong = []
     inputs = {operation: valid_input(owner, use_of(kind, operation)) for operation in ALL_USES}
     own = {who: new_aes(users[who]) for who in (Who.OWNER, Who.SHARED, Who.FOREIGN)}
     for state in STATES:

@@ -16,7 +16,9 @@ from bridge.engine.mechanisms.parameters import Ecdh, Gcm, Iv, Oaep, Parameter, 
 
 Template = Mapping[int, object]
 
-_USER, _READ_WRITE, _FOUND = 1, 0x2 | 0x4, 100
+_USER = 1
+_READ_WRITE = 0x2 | 0x4
+_FOUND = 100
 # PKCS#11's codes for a missing key, where the engine has OBJECT_HANDLE_INVALID.
 _HANDLES = {
     *(ReturnCode.KEY_HANDLE_INVALID, ReturnCode.WRAPPING_KEY_HANDLE_INVALID),
@@ -39,7 +41,8 @@ class Program:
         self.room = room
         self._kept: list[object] = []
         self._call("C_Initialize", 0)
-        slot, count = c_size_t(), c_size_t(1)
+        slot = c_size_t()
+        count = c_size_t(1)
         self._call("C_GetSlotList", 1, addressof(slot), addressof(count))
         self.slot = slot.value
         self.open_session()
@@ -99,7 +102,8 @@ class Program:
 
     def _bytes(self, name: str, *arguments: int | bytes) -> bytes:
         """Call a function whose last arguments receive bytes."""
-        kept, length = list(self._kept), c_size_t(self.room or 0)
+        kept = list(self._kept)
+        length = c_size_t(self.room or 0)
         if self.room is None:
             self._call(name, *arguments, 0, addressof(length))
         self._kept = kept

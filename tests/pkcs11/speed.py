@@ -11,7 +11,8 @@ from statistics import median
 from bridge.pkcs11 import build
 from bridge.speed.measured_hsm import COMMAND, measured_hsm, softhsm2_token
 
-_ROUNDS, _SECONDS = 25, 0.2
+_ROUNDS = 25
+_SECONDS = 0.2
 # The minimum share of SoftHSM2's rate, by key and threads.
 _LIMITS = {("ec", 1): 0.65, ("ec", 8): 0.45, ("rsa", 1): 1.25, ("rsa", 8): 1.3}
 

@@ -28,7 +28,8 @@ from pkcs11.cryptoki import Program
 
 R = ReturnCode
 
-STANDARD, STRICT = "HSMBRIDGE_PKCS11=standard", "HSMBRIDGE_AS_AWS=true"
+STANDARD = "HSMBRIDGE_PKCS11=standard"
+STRICT = "HSMBRIDGE_AS_AWS=true"
 # The attempts of additions.c that pass by default, with their additions and details, and AWS's codes.
 ALWAYS = {
     "two-hashes": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
@@ -275,7 +276,8 @@ def test_a_handle_of_no_key_is_no_finding(module, program):
     [("no-pad", {}), ("pkcs5-pad", {"HSMBRIDGE_PKCS11": "standard"}), ("zero-pad", {"HSMBRIDGE_AS_AWS": "true"})],
 )
 def test_a_mapping_chooses_the_key_wrap(module, start, mapping, variables):
-    outer, inner = bytes(range(32)), bytes(range(16))
+    outer = bytes(range(32))
+    inner = bytes(range(16))
     expected = {
         "no-pad": aes_key_wrap(outer, inner),
         "pkcs5-pad": aes_key_wrap(outer, inner + bytes([8]) * 8),
@@ -289,7 +291,8 @@ def test_a_mapping_chooses_the_key_wrap(module, start, mapping, variables):
 
 
 def test_configure_writes_the_mapping_for_c_programs(module, run_c):
-    home, option = module.daemon.home, "--aes-key-wrap-mapping"
+    home = module.daemon.home
+    option = "--aes-key-wrap-mapping"
     result = run(home, {}, "configure", option, "pad")
     assert result.exit_code == 2
     assert "must be one of no-pad, pkcs5-pad, zero-pad, none" in result.output

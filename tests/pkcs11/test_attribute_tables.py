@@ -21,9 +21,12 @@ from pkcs11.cryptoki import Program, Template
 A = Attribute
 M = MechanismType
 
-EC_PRIVATE, EC_PUBLIC = (ObjectClass.PRIVATE_KEY, KeyType.EC), (ObjectClass.PUBLIC_KEY, KeyType.EC)
-RSA_PRIVATE, RSA_PUBLIC = (ObjectClass.PRIVATE_KEY, KeyType.RSA), (ObjectClass.PUBLIC_KEY, KeyType.RSA)
-ML_DSA_PRIVATE, ML_DSA_PUBLIC = (ObjectClass.PRIVATE_KEY, KeyType.ML_DSA), (ObjectClass.PUBLIC_KEY, KeyType.ML_DSA)
+EC_PRIVATE = (ObjectClass.PRIVATE_KEY, KeyType.EC)
+EC_PUBLIC = (ObjectClass.PUBLIC_KEY, KeyType.EC)
+RSA_PRIVATE = (ObjectClass.PRIVATE_KEY, KeyType.RSA)
+RSA_PUBLIC = (ObjectClass.PUBLIC_KEY, KeyType.RSA)
+ML_DSA_PRIVATE = (ObjectClass.PRIVATE_KEY, KeyType.ML_DSA)
+ML_DSA_PUBLIC = (ObjectClass.PUBLIC_KEY, KeyType.ML_DSA)
 AES, DES3, GENERIC = ((ObjectClass.SECRET_KEY, each) for each in (KeyType.AES, KeyType.DES3, KeyType.GENERIC_SECRET))
 PAIRS = (EC_PRIVATE, EC_PUBLIC, RSA_PRIVATE, RSA_PUBLIC, ML_DSA_PRIVATE, ML_DSA_PUBLIC)
 SECRETS = (AES, DES3, GENERIC)

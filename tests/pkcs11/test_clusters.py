@@ -64,7 +64,8 @@ def test_the_customers_authority_is_enough(run_c):
 def test_a_relay_is_restarted_without_leaking_descriptors(start, server, home, tmp_path):
     file = home / "cloudhsm-pkcs11.cfg"  # as before, so that the relay runs already
     server.configure(home, "--config", file, "-a", f"127.0.0.1:{server.port}")
-    command, inherited = tmp_path / "hsmbridge", tmp_path / "inherited"
+    command = tmp_path / "hsmbridge"
+    inherited = tmp_path / "inherited"
     # List the descriptors that a child of the host program would inherit at this moment.
     real = Path(sys.executable).with_name("hsmbridge")
     command.write_text(f"#!/bin/sh\ngrep -L 'flags:.*2......$' /proc/$PPID/fdinfo/* >{inherited}\nexec {real} \"$@\"\n")

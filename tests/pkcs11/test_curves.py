@@ -17,7 +17,8 @@ def test_numbers_of_an_ecdsa_signature_may_be_shorter(program):
     public = {Attribute.CLASS: ObjectClass.PUBLIC_KEY, Attribute.KEY_TYPE: KeyType.EC, Attribute.VERIFY: True}
     p521 = {Attribute.EC_PARAMS: bytes.fromhex("06052b81040023"), Attribute.EC_POINT: b"\x04\x81\x85" + point}
     key = program.create(public | p521)
-    digest, size = bytes(64), 65
+    digest = bytes(64)
+    size = 65
     signatures = (pair.sign(digest, ec.ECDSA(Prehashed(hashes.SHA512()))) for _ in range(1000))
     short = next(each for each in map(decode_dss_signature, signatures) if max(each) < 1 << 8 * size)
     signature = b"".join(number.to_bytes(size, "big") for number in short)

@@ -20,8 +20,12 @@ FUNCTIONS = {
     name: [argument.split()[0] for argument in arguments.split(",")]
     for name, arguments in re.findall(r"F\((C_\w+),\s*\(([^)]*)\)\)", HEADER)
 }
-NOT_INITIALIZED, HANDLE_INVALID, SLOT_INVALID, ARGUMENTS_BAD = 0x190, 0xB3, 0x3, 0x7
-NOT_PARALLEL, NOT_SUPPORTED = 0x51, 0x54
+NOT_INITIALIZED = 0x190
+HANDLE_INVALID = 0xB3
+SLOT_INVALID = 0x3
+ARGUMENTS_BAD = 0x7
+NOT_PARALLEL = 0x51
+NOT_SUPPORTED = 0x54
 OBSOLETE = {"C_GetFunctionStatus", "C_CancelFunction"}
 # CloudHSM's library does not support these.
 MISSING = {

@@ -17,9 +17,18 @@ from bridge.pkcs11.application import Application
 from bridge.pkcs11.attributes import long_bytes
 from bridge.store import create_home, open_home
 
-CLASS, KEY_TYPE, MODULUS, PUBLIC_EXPONENT, PRIVATE_EXPONENT = 0x00, 0x100, 0x120, 0x122, 0x123
-EC_PARAMS, SIGN, DECRYPT, VALUE_LEN, MODULUS_BITS = 0x180, 0x108, 0x105, 0x161, 0x121
-SHA256, AES_GCM = 0x250, 0x1087
+CLASS = 0x00
+KEY_TYPE = 0x100
+MODULUS = 0x120
+PUBLIC_EXPONENT = 0x122
+PRIVATE_EXPONENT = 0x123
+EC_PARAMS = 0x180
+SIGN = 0x108
+DECRYPT = 0x105
+VALUE_LEN = 0x161
+MODULUS_BITS = 0x121
+SHA256 = 0x250
+AES_GCM = 0x1087
 
 
 @pytest.fixture

@@ -70,7 +70,8 @@ def test_a_session_outlives_the_daemon(module, compiled):
 
 
 def test_closing_does_not_start_a_daemon(module, start, tmp_path):
-    command, started = tmp_path / "hsmbridge", tmp_path / "started"
+    command = tmp_path / "hsmbridge"
+    started = tmp_path / "started"
     command.write_text(f"#!/bin/sh\ntouch {started}\n")
     command.chmod(0o755)
     program = start(pin=None, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))

@@ -19,11 +19,17 @@ from bridge.store.home.audit_reader import AuditReader
 from pkcs11.conftest import Module
 from pkcs11.cryptoki import Program
 
-A, M, R = Attribute, MechanismType, ReturnCode
-SECRET, OTHER_SECRET, DATA, IV = bytes(range(32)), bytes(range(1, 33)), bytes(range(2, 34)), bytes(16)
+A = Attribute
+M = MechanismType
+R = ReturnCode
+SECRET = bytes(range(32))
+OTHER_SECRET = bytes(range(1, 33))
+DATA = bytes(range(2, 34))
+IV = bytes(16)
 LONG = bytes(1_200_000)  # too long for one message
 ROOM = 256
-OK, BUFFER_TOO_SMALL = b"", 0x150
+OK = b""
+BUFFER_TOO_SMALL = 0x150
 
 
 def cbc(data: bytes, secret: bytes = SECRET, iv: bytes = IV) -> bytes:
@@ -37,7 +43,8 @@ def aes(program: Program, secret: bytes, token: bool = False) -> int:
 
 
 def ec_pair(program: Program) -> tuple[int, int]:
-    public, private = c_size_t(), c_size_t()
+    public = c_size_t()
+    private = c_size_t()
     how = program._mechanism(M.EC_KEY_PAIR_GEN, None)
     templates = *program._template({A.EC_PARAMS: P256, A.VERIFY: True}), *program._template({A.SIGN: True})
     program._call("C_GenerateKeyPair", program.session, how, *templates, addressof(public), addressof(private))
@@ -58,7 +65,8 @@ class Calls:
 
     def __init__(self, program: Program) -> None:
         self.program = program
-        self.key, self.other_key = aes(program, SECRET), aes(program, OTHER_SECRET)
+        self.key = aes(program, SECRET)
+        self.other_key = aes(program, OTHER_SECRET)
         self.public, self.private = ec_pair(program)
 
     def call(self, name: str, *arguments: int | bytes) -> Answer:
@@ -70,7 +78,8 @@ class Calls:
         return self.call(f"{name}Init", self.program._mechanism(M.AES_CBC_PAD, parameter or Iv(IV)), key or self.key)
 
     def get(self, name: str, *data: bytes, room: int = ROOM) -> Answer:
-        result, length = create_string_buffer(room), c_size_t(room)
+        result = create_string_buffer(room)
+        length = c_size_t(room)
         answer = self.call(name, *data, addressof(result), addressof(length))
         return length.value if answer == BUFFER_TOO_SMALL else answer or result.raw[: length.value]
 
@@ -159,7 +168,9 @@ def log(module: Module) -> Iterator[AuditReader]:
 
 @pytest.mark.parametrize("edge", EDGES)
 def test_a_repeated_operation_answers_as_the_first(program, log, edge):
-    calls, name, (make, expected) = Calls(program), edge.split()[0], EDGES[edge]
+    calls = Calls(program)
+    name = edge.split()[0]
+    make, expected = EDGES[edge]
     data, result = USUAL[name]
     records = []
     for repeats in (0, 3):

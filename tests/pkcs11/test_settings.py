@@ -66,7 +66,8 @@ def test_a_configuration_may_be_saved_by_windows(module, encoding):
 
 
 def test_the_availability_check_needs_two_hsms(module, start, tmp_path):
-    file, option = tmp_path / "checked.cfg", "--enable-key-availability-check"
+    file = tmp_path / "checked.cfg"
+    option = "--enable-key-availability-check"
     command.answer(command.run(module.daemon.home, {}, "configure", "--config", file, option))
     program = start(CLOUDHSM_CONFIG_FILENAME=str(file))
     with refused(ReturnCode.FUNCTION_FAILED):

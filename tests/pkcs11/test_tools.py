@@ -104,7 +104,8 @@ def test_openssl_signs_through_the_provider_with_a_reference_file(module, tmp_pa
     user, _, password = PIN.partition(":")
     hsm = partial(command.run, module.daemon.home, {"HSM_USER": user, "HSM_PASSWORD": password}, "key")
     variables = (f"OPENSSL_CONF={configuration(module, tmp_path, 'provider')}", f"CLOUDHSM_PIN={PIN}")
-    key, made = tmp_path / "key.pem", tmp_path / "made"
+    key = tmp_path / "key.pem"
+    made = tmp_path / "made"
     for label, kind, encoding, env in (
         ("p521", "ec --curve secp521r1", "pkcs11-provider-pem", ("env",)),
         ("rsa", "rsa --modulus-size-bits 2048 --public-exponent 65537", "cloudhsm-reference-pem", ("env",)),

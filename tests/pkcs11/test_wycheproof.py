@@ -21,7 +21,8 @@ from bridge.store import open_home
 from pkcs11.conftest import Module
 from pkcs11.cryptoki import Program
 
-A, M = Attribute, MechanismType
+A = Attribute
+M = MechanismType
 VECTORS = Path(__file__).parents[1] / "vectors/wycheproof"
 SECRET = {A.CLASS: ObjectClass.SECRET_KEY, A.KEY_TYPE: KeyType.GENERIC_SECRET}
 AES = {**SECRET, A.KEY_TYPE: KeyType.AES, **dict.fromkeys((A.ENCRYPT, A.DECRYPT, A.WRAP, A.UNWRAP), True)}
@@ -31,7 +32,9 @@ class Vector:
     """A vector, whose hexadecimal fields and those of its group are attributes, and the ways to run it."""
 
     def __init__(self, fields: dict[str, Any], program: Program, session: Session) -> None:
-        self.fields, self.program, self.session = fields, program, session
+        self.fields = fields
+        self.program = program
+        self.session = session
 
     def __getattr__(self, name: str) -> bytes:
         return bytes.fromhex(self.fields[name])
@@ -76,11 +79,13 @@ class Vector:
 
     def ecdh(self) -> bool:
         private = {A.CLASS: ObjectClass.PRIVATE_KEY, A.KEY_TYPE: KeyType.EC, A.DERIVE: True, A.EC_PARAMS: P256}
-        key, peer = self.program.create({**private, A.VALUE: self.private}), Ecdh(1, b"", self.public)
+        key = self.program.create({**private, A.VALUE: self.private})
+        peer = Ecdh(1, b"", self.public)
         return self.has_value(self.program.derive(key, M.ECDH1_DERIVE, {**SECRET, A.VALUE_LEN: 32}, peer), self.shared)
 
 
-BAD_DATA, BAD_SIGNATURE = "ENCRYPTED_DATA_INVALID ENCRYPTED_DATA_LEN_RANGE", "SIGNATURE_INVALID SIGNATURE_LEN_RANGE"
+BAD_DATA = "ENCRYPTED_DATA_INVALID ENCRYPTED_DATA_LEN_RANGE"
+BAD_SIGNATURE = "SIGNATURE_INVALID SIGNATURE_LEN_RANGE"
 BAD_WRAP = "WRAPPED_KEY_INVALID WRAPPED_KEY_LEN_RANGE"
 # By file: how to run a vector, and the outcomes that an invalid one may have.
 FILES: dict[str, tuple[Callable[[Vector], bool], str]] = {

@@ -27,7 +27,8 @@ from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import Uses, clear_uses, read_uses
 
 ROOT = Path(__file__).parents[2]
-P256, RSA = Use("sign", "EC secp256r1"), Use("sign", "RSA 2048")
+P256 = Use("sign", "EC secp256r1")
+RSA = Use("sign", "RSA 2048")
 
 
 def run_program(home: Path, *additions: tuple[str, ...]) -> None:

@@ -37,7 +37,8 @@ from bridge.server.metrics import Counters
 from bridge.server.peer_identity import identity_of_user
 from bridge.store.disk.layout import set_strictness
 
-A, M = Attribute, MechanismType
+A = Attribute
+M = MechanismType
 OFF, ON, LIMITS = Strictness
 ROOT = Path(__file__).parents[2]
 
@@ -159,7 +160,8 @@ def test_certificates_need_the_newer_type(home, log_in):
 
 def test_a_key_is_shared_with_seven_users_at_most(home, log_in):
     names = [f"user{number}" for number in range(8)]
-    admin, strict = log_in("admin"), log_in(as_aws=ON, min_hsms=1)
+    admin = log_in("admin")
+    strict = log_in(as_aws=ON, min_hsms=1)
     for name in names:
         admin.create_user(Role.CRYPTO_USER, name, b"a-password")
     key = log_in().generate_key(M.AES_KEY_GEN, {A.VALUE_LEN: 16, A.TOKEN: True}, names[:7])
@@ -232,7 +234,8 @@ def test_a_password_with_a_line_break_is_only_reported(home, cluster):
 
 
 def test_the_real_rate_applies_with_the_limits_only(home, log_in):
-    strict, limited = log_in(as_aws=ON), log_in(as_aws=LIMITS)
+    strict = log_in(as_aws=ON)
+    limited = log_in(as_aws=LIMITS)
     for session, signatures in ((strict, 1501), (limited, 1500)):
         _, private = new_pair(session)
         for _ in range(signatures):

@@ -128,7 +128,8 @@ def private_key(algorithm: str, pkcs8: bytes) -> Any:
 
 def software_pair(key: rsa.RSAPrivateKey) -> Any:
     """Return an RSA key pair of the JDK's."""
-    public, private = public_key("RSA", public_info(key.public_key())), private_key("RSA", private_info(key))
+    public = public_key("RSA", public_info(key.public_key()))
+    private = private_key("RSA", private_info(key))
     return java("java.security.KeyPair")(public, private)
 
 

@@ -291,15 +291,19 @@ def test_renewing_a_chain_is_not_an_addition(jvm, providers):
 
 
 def test_bouncycastle_spec_is_recorded(jvm, providers, classes):
-    material, provider = new_helper(classes, "KeyingMaterial"), providers("true")
+    material = new_helper(classes, "KeyingMaterial")
+    provider = providers("true")
     with recording(jvm.home) as uses:
         agreement("ECDHwithX963SHA256KDF", new_ec_pair(provider, DERIVE=True).getPrivate(), material, provider=provider)
     assert [use.name for use in uses] == ["ecdh-bouncycastle-spec"]
 
 
 def test_aws_spec_for_unwrapping_is_not_an_addition(jvm, providers):
-    provider, name, parameters = providers("true"), "RSA/ECB/OAEPPadding", oaep("SHA-256")
-    pair, spec = generate("RSA", provider), java(f"{PROVIDER}.spec.OAEPUnwrapKeySpec")
+    provider = providers("true")
+    name = "RSA/ECB/OAEPPadding"
+    parameters = oaep("SHA-256")
+    pair = generate("RSA", provider)
+    spec = java(f"{PROVIDER}.spec.OAEPUnwrapKeySpec")
     wrapped = cipher(name, ENCRYPT, pair.getPublic(), parameters, "SunJCE").doFinal(bytes(32))
     with recording(jvm.home) as uses:
         one = cipher(name, UNWRAP, pair.getPrivate(), spec(parameters, attributes(LABEL="by OAEP")), provider)
@@ -391,7 +395,8 @@ def test_open_operations_are_limited(jvm, providers):
 
 
 def test_use_is_sent_once_and_a_refusal_each_time(jvm, providers):
-    lax, strict = providers("false"), providers("true")
+    lax = providers("false")
+    strict = providers("true")
     with recording(jvm.home) as uses:
         for _ in range(3):
             signature(P1363, lax)

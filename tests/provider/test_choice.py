@@ -88,7 +88,8 @@ def test_refusal_by_all_providers_has_our_reason(account, algorithm):
 
 
 def test_software_keys_use_the_hsm_if_no_other_provider_has_the_algorithm(jvm, software_pairs):
-    pair, name = software_pairs["RSA"], "SHA256withRSA/PSS"
+    pair = software_pairs["RSA"]
+    name = "SHA256withRSA/PSS"
     assert verifies(name, pair.getPublic(), DATA, sign(name, pair.getPrivate()))
     aes = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES")
     mac = java("javax.crypto.Mac").getInstance("AESCMAC")

@@ -28,12 +28,14 @@ Row = dict[str, str]
 def tables() -> dict[str, list[Row]]:
     """Return the rows of all tables by their headings; a second table of a section is called ``heading 2``."""
     found: dict[str, list[Row]] = {}
-    heading, title = "", ""
+    heading = ""
+    title = ""
     names: list[str] = []
     for line in DOCUMENT.read_text().splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         if line.startswith("#"):
-            heading, names = line.lstrip("# "), []
+            heading = line.lstrip("# ")
+            names = []
         elif not line.startswith("|"):
             names = []
         elif not names:
@@ -97,7 +99,8 @@ def test_each_link_names_an_addition():
 def test_algorithm_is_an_addition_if_it_has_a_link(jvm, new_user_name):
     strict = provider_in_mode(new_user_name(), "true")
     for row in rows("Algorithms 2"):
-        kind, links = word(row["type"]), linked_additions(row["algorithms"])
+        kind = word(row["type"])
+        links = linked_additions(row["algorithms"])
         factory = java(FACTORIES[kind])
         # A provider sends each name once, and two types can share a name.
         provider = provider_in_mode(None, "false") if links else strict
@@ -183,7 +186,8 @@ def is_ours(loaded: Any) -> bool:
 
 def describe(member: Any) -> str:
     """Return the parameters and the exceptions, which programs must catch."""
-    given, thrown = member.getParameterTypes(), member.getExceptionTypes()
+    given = member.getParameterTypes()
+    thrown = member.getExceptionTypes()
     parameters, exceptions = (", ".join(str(kind.getSimpleName()) for kind in kinds) for kinds in (given, thrown))
     return f"({parameters}) throws {exceptions}".removesuffix(" throws ")
 

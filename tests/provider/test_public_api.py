@@ -6,8 +6,11 @@ from provider.jca import java
 from provider.test_compatibility import is_public, public_classes
 
 JCE = "com.amazonaws.cloudhsm.jce"
-P, A, X = f"{JCE}.provider", f"{JCE}.provider.attributes", f"{JCE}.jni.exception"
-MAP, PAIR = f"{A}.KeyAttributesMap", f"{A}.KeyPairAttributesMap"
+P = f"{JCE}.provider"
+A = f"{JCE}.provider.attributes"
+X = f"{JCE}.jni.exception"
+MAP = f"{A}.KeyAttributesMap"
+PAIR = f"{A}.KeyPairAttributesMap"
 
 SUPERTYPES = {
     f"{P}.CloudHsmProvider": ["java.security.AuthProvider"],

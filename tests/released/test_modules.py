@@ -42,7 +42,8 @@ def test_token_info_equals_the_current_modules(module, tmp_path, monkeypatch):
         monkeypatch.setenv(name, value)
     infos = []
     for path in (module.path, build.build()):
-        program, info = Program(path, tmp_path), create_string_buffer(256)
+        program = Program(path, tmp_path)
+        info = create_string_buffer(256)
         program._call("C_GetTokenInfo", program.slot, addressof(info))
         program.close()
         infos.append(info.raw)

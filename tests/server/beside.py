@@ -16,8 +16,10 @@ from bridge.engine import Attribute, HsmError, MechanismType, Role
 from bridge.server.client import RemoteSession, connect
 from bridge.speed.measured_hsm import COMMAND, P256, MeasuredHsm, measured_hsm
 
-A, M = Attribute, MechanismType
-_ROUNDS, _SIGNATURES = 7, 1000
+A = Attribute
+M = MechanismType
+_ROUNDS = 7
+_SIGNATURES = 1000
 _TOKEN = {A.VALUE_LEN: 32, A.TOKEN: True}
 
 # Prepares heavy work, and returns a function that does it once.
@@ -67,7 +69,8 @@ _KINDS: dict[str, tuple[int, Work]] = {
 def _background_load(hsm: MeasuredHsm, clients: int, work: Work) -> Iterator[None]:
     """Repeat some work in other processes during the block."""
     forks = multiprocessing.get_context("fork")
-    ready, done = forks.Barrier(clients + 1), forks.RawValue("b")
+    ready = forks.Barrier(clients + 1)
+    done = forks.RawValue("b")
 
     def run() -> None:
         with closing(_client(hsm)) as session:

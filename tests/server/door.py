@@ -91,7 +91,8 @@ def make_certificate(
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
         .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(by_key.public_key()), critical=False)
     )
-    certificate, key_file = folder / "client.crt", folder / "client.key"
+    certificate = folder / "client.crt"
+    key_file = folder / "client.key"
     certificate.write_bytes(builder.sign(by_key, hashes.SHA256()).public_bytes(Encoding.PEM))
     key_file.write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
     return certificate, key_file

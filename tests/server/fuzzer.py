@@ -145,7 +145,8 @@ class Fuzzer:
 
     def _broken_ending(self) -> bytes:
         """Return the end of a peer that leaves in mid-frame, or sends a false length."""
-        rng, request = self._random, self._request()
+        rng = self._random
+        request = self._request()
         invalid_length = struct.pack(">I", rng.choice((0, MIB + 1, 2**31, 2**32 - 1)))
         long_start = struct.pack(">I", MIB) + bytes(rng.randrange(100_000))
         cut_request = with_length(request)[: -rng.randint(1, len(request))]

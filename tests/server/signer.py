@@ -34,7 +34,8 @@ class Signer:
 @contextmanager
 def undisturbed_signer(daemon: Daemon) -> Iterator[None]:
     """Sign in another thread during the block; all signatures must be valid, and nearly all quick."""
-    times, done = [], Event()
+    times = []
+    done = Event()
 
     def sign() -> None:
         while not done.wait(0.005) or len(times) <= 50:

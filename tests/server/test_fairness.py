@@ -106,7 +106,8 @@ def test_half_open_connections_time_out(pristine_home):
     with running(pristine_home, "--timeout", "3") as daemon, ExitStack() as stack:
         idle, slow_reader = (stack.enter_context(daemon.alice()) for _ in range(2))
         slow_reader.send("random", 1_000_000)
-        stalled, dripping = [], []
+        stalled = []
+        dripping = []
         with undisturbed_signer(daemon):
             for _ in range(30):
                 for start in (b"", hello[:2], hello[:-3]):

@@ -48,7 +48,8 @@ def test_load_recovers_from_kills_and_restarts(daemon, classes):
             disturb(daemon)
             load.next_chapter()
             load.work(100)
-        heap, processes = load.work(200), memory_of_all(daemon, load)
+        heap = load.work(200)
+        processes = memory_of_all(daemon, load)
         assert load.work(300) - heap < MIB / 8
         assert all(late - early < 2 * MIB for early, late in zip(processes, memory_of_all(daemon, load), strict=True))
     assert load.report["problems"] == [], "\n".join([again, *load.report["problems"]])

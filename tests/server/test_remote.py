@@ -20,7 +20,8 @@ from bridge.server.client import RemoteSession, connect
 from bridge.store import open_home
 from server.daemon import Daemon
 
-A, M = Attribute, MechanismType
+A = Attribute
+M = MechanismType
 AES: Attributes = {A.VALUE_LEN: 32}
 UNWRAPPED: Attributes = {A.CLASS: ObjectClass.SECRET_KEY, A.KEY_TYPE: KeyType.AES}
 NOBODYS = 1 << 40
@@ -166,7 +167,8 @@ def test_a_key_is_the_same_locally_and_remotely(here, remote):
 def test_an_unwrapped_key_gets_its_users_and_quorum_values(remote):
     remote.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     key = remote.generate_key(M.AES_KEY_GEN, {**AES, A.WRAP: True, A.UNWRAP: True, A.EXTRACTABLE: True})
-    way, token = M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, {**UNWRAPPED, A.TOKEN: True}
+    way = M.CLOUDHSM_AES_KEY_WRAP_NO_PAD
+    token = {**UNWRAPPED, A.TOKEN: True}
     new = remote.unwrap(key, way, remote.wrap(key, way, key), token, shared_with=["bob"], quorum=KeyQuorum(2, 2))
     assert (remote.info(new).shared_with, remote.info(new).quorum) == ({"bob"}, (2, 2))
     remote.destroy(new)

@@ -47,7 +47,8 @@ def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daem
 
 @pytest.mark.parametrize("daemon", [256], indirect=True)
 def test_a_low_file_limit_is_shared_fairly_and_named(daemon):
-    joined, files = [], 256
+    joined = []
+    files = 256
     with ExitStack() as stack:
         first = stack.enter_context(daemon.peer())
         with refused(ReturnCode.SESSION_COUNT, f"open {files} files (ulimit -n", "kept for other clients"):

@@ -105,7 +105,8 @@ def test_a_session_can_give_up_clear_extraction(shared):
 
 
 def test_connections_share_their_sessions_mfa_and_quorum_tokens(daemon):
-    key, user = key_of("alice"), ("crypto-user", "alice", PASSWORDS["alice"])
+    key = key_of("alice")
+    user = ("crypto-user", "alice", PASSWORDS["alice"])
     with daemon.alice() as first, join(daemon, first) as (second,), daemon.alice() as stranger:
         data = first.call("generateToken", "registration", None)
         proof = (pem(key), data, signed(key, hashlib.sha256(data).digest()))

@@ -48,7 +48,8 @@ def test_a_certificate_admits_a_client_but_is_not_a_login(door, known):
 def test_openssl_connects_with_a_clients_files(door, known):
     command = ["openssl", "s_client", "-connect", "{}:{}".format(*door.address), "-CAfile", known / "ca.crt", "-quiet"]
     command += ["-verify_return_error", "-verify_ip", "127.0.0.1"]
-    request, own = frame(1, "hello", [2], {}), ["-cert", known / "client.crt", "-key", known / "client.key"]
+    request = frame(1, "hello", [2], {})
+    own = ["-cert", known / "client.crt", "-key", known / "client.key"]
     assert b"speaks version 1" in subprocess.run([*command, *own], input=request, capture_output=True).stdout
     assert b"certificate required" in subprocess.run(command, input=request, capture_output=True).stderr
 
@@ -68,7 +69,8 @@ def test_trust_anchors_apply_from_the_next_handshake(door, known, tmp_path):
 
 
 def test_enforcement_shuts_out_clients_without_a_certificate(door, known):
-    alice, unix = (Role.CRYPTO_USER, "alice", PASSWORDS["alice"]), f"unix:{door.daemon.socket}"
+    alice = (Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    unix = f"unix:{door.daemon.socket}"
     sessions = admin, over_tls, before, user = door.session(known), door.session(known), connect(unix), connect(unix)
     for session in (admin, before):
         session.login(Role.ADMIN, "admin", PASSWORDS["admin"])
@@ -141,7 +143,8 @@ def test_a_session_belongs_to_the_certificate(door, known):
 
 def test_half_open_handshakes_time_out(door, known):
     with ExitStack() as stack:
-        others, client = [], context_in(known)
+        others = []
+        client = context_in(known)
         with undisturbed_signer(door.daemon):
             for number in range(100):
                 connection = stack.enter_context(socket.create_connection(door.address, 20))

@@ -25,7 +25,8 @@ class Site:
     """A CA with a client, a foreign CA that may be a trust anchor, and the server's context."""
 
     def __init__(self, folder: Path) -> None:
-        self.folder, self.authority = folder / "certs", Authority(folder / "certs")
+        self.folder = folder / "certs"
+        self.authority = Authority(folder / "certs")
         self.authority.create([], NOW)
         self.issued, files = self.authority.issue("alice", None, NOW)
         self.alice = context_in(files)
@@ -125,7 +126,8 @@ def test_a_renewed_server_certificate_applies_without_a_restart(site):
 def test_an_invalid_revocation_list_keeps_everybody_out(any_site, tmp_path, caplog):
     Authority(tmp_path / "other").create([], NOW)
     path = any_site.folder / "crl.pem"
-    good, foreign = path.read_bytes(), (tmp_path / "other/crl.pem").read_bytes()
+    good = path.read_bytes()
+    foreign = (tmp_path / "other/crl.pem").read_bytes()
     for content in (None, b"", b"nonsense", foreign):
         path.unlink()
         if content is not None:

@@ -10,8 +10,10 @@ from pathlib import Path
 from server.daemon import until
 
 ROOT = Path(__file__).parents[2]
-BASE, IMAGE = "docker.io/library/debian:trixie-slim", "localhost/hsmbridge-test"
-HOST, CONTAINER = "10.9.9.1", "10.9.9.2"
+BASE = "docker.io/library/debian:trixie-slim"
+IMAGE = "localhost/hsmbridge-test"
+HOST = "10.9.9.1"
+CONTAINER = "10.9.9.2"
 FOR_THE_IMAGE = ("root", "mount", "debootstrap", "ip", "podman", "runc")
 """What a test needs that builds and runs the image."""
 _CONFIGURATION = Path(__file__).with_name("containers.conf")

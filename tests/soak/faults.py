@@ -31,7 +31,8 @@ class Scene:
         (address,) = door.daemon.facts()["listen"]
         # Those that are started later listen there too.
         door.daemon.options = ("--listen", address)
-        client, elsewhere = door.client("jvm"), door.clients / "home"
+        client = door.client("jvm")
+        elsewhere = door.clients / "home"
         files = ["--hsm-ca-cert", client / "ca.crt", "--server-client-cert-file", client / "client.crt"]
         files += ["--server-client-key-file", client / "client.key"]
         answer(run(elsewhere, {}, "configure", "-a", address, *files))

@@ -49,7 +49,8 @@ def describe(chapter: dict[str, Any]) -> str:
 
 def latencies(chapters: list[dict[str, Any]]) -> list[str]:
     """Describe the quiet chapters, and those in which something happened."""
-    calm, unrest = chapters[::2], chapters[1::2]
+    calm = chapters[::2]
+    unrest = chapters[1::2]
     p99 = statistics.median(quantile(chapter, 0.99) for chapter in calm)
     lines = [f"p99 of a calm chapter, median of {len(calm)}: {p99:.2f} ms"]
     lines += [f"  calm   {describe(chapter)}" for chapter in calm]

@@ -58,7 +58,8 @@ def stub(monkeypatch: pytest.MonkeyPatch, module: object, name: str, result: obj
 
 
 def test_contenders_warm_up_and_then_take_turns():
-    log, progress = list[str](), Mock()
+    log = list[str]()
+    progress = Mock()
     contenders = [Fake("a", 1e6, log), Fake("b", 20, log), Fake("c", 1, log, able=False)]
     assert measure([CASE], contenders, Effort(2, 0.1), progress) == [
         Result(CASE, {"a": [1e6] * 2, "b": [20] * 2}, ("c",))
@@ -122,7 +123,8 @@ def test_every_limit_is_measured_with_its_contenders(monkeypatch):
     stub(monkeypatch, speed_limits, "time_jarsigner", ({1000: [2.0, 3.0], 5000: [8.0, 24.0]}, [2.0, 2.0]))
     rows = json.loads(run("--limits --json --workers 3"))
     for row, limit in zip(rows[:-4], speed_limits.LIMITS, strict=True):
-        ours, theirs = RATES[limit.ours], RATES[limit.theirs]
+        ours = RATES[limit.ours]
+        theirs = RATES[limit.theirs]
         expected = theirs / ours if limit.of_time else ours / theirs
         assert (row["value"], row["limit"], row["at_most"]) == (expected, limit.limit, limit.of_time)
     assert [(row["value"], row["spread"], row["limit"], row["note"], row["met"]) for row in rows[-4:]] == [

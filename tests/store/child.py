@@ -26,7 +26,8 @@ def reply(content: object) -> None:
 
 class Commands:
     def __init__(self, hsm: Hsm) -> None:
-        self.hsm, self.session = hsm, hsm.open_session()
+        self.hsm = hsm
+        self.session = hsm.open_session()
 
     def run(self, command: list) -> dict[str, object]:
         """Run a method of this class, or else of the session."""
@@ -66,7 +67,8 @@ class Commands:
 
     def die(self, after_commit: bool) -> None:
         """Be killed in the next transaction: after it is announced, or after it is committed."""
-        announce, begin = ChangeCounter.set, self.hsm._storage.transaction
+        announce = ChangeCounter.set
+        begin = self.hsm._storage.transaction
 
         @contextmanager
         def commit_and_die():
@@ -96,7 +98,8 @@ class Commands:
 
     def churn(self, seed: int) -> None:
         """Create and destroy keys until killed, and print a line before and after each operation."""
-        rng, handles = random.Random(seed), []
+        rng = random.Random(seed)
+        handles = []
         for number in count():
             if handles and rng.random() < 0.4:
                 reply(["destroying", handle := handles.pop(rng.randrange(len(handles)))])

@@ -39,10 +39,13 @@ def keys_in_the_log(home: Path) -> set[int]:
     ("rounds", "operations"), [(5, 100), pytest.param(120, 3000, marks=[pytest.mark.soak, pytest.mark.timeout(3600)])]
 )
 def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home, rounds, operations):
-    rng, keys, seed = random.Random(rounds), dict[int, str](), 0
+    rng = random.Random(rounds)
+    keys = dict[int, str]()
+    seed = 0
     while seed < rounds or operations > 0:
         # An operation that began and did not return may have happened or not.
-        creating, destroying = set[str](), dict[int, str]()
+        creating = set[str]()
+        destroying = dict[int, str]()
         for step, subject, *handles in churn_and_kill(home, seed := seed + 1, rng.uniform(0.02, 0.3)):
             operations -= step in ("created", "destroyed")
             if step == "creating":
@@ -74,7 +77,8 @@ def test_killed_init_leaves_a_whole_home_or_none(tmp_path, rounds):
         "import sys; from pathlib import Path; from bridge.store import create_home; print('on', flush=True)\n"
         "create_home(Path(sys.argv[1]), admin_password=b'admin-password', user='alice', password=b'alice-password')"
     )
-    rng, outcomes = random.Random(rounds), set()
+    rng = random.Random(rounds)
+    outcomes = set()
     for number in range(rounds):
         home = tmp_path / str(number)
         process, output = start("-c", program, str(home))

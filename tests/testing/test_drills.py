@@ -109,7 +109,8 @@ def test_a_drill_that_the_program_never_met_fails(one, name):
 
 
 def test_a_program_that_caches_its_result_never_meets_the_fault(two):
-    sign, kept = signer(two), []
+    sign = signer(two)
+    kept = []
     with pytest.raises(AssertionError, match="never met"):
         two.drill("lose-hsm", lambda: kept or kept.append(sign()))
 

@@ -51,7 +51,8 @@ def test_a_strict_cluster_has_two_hsms_by_default(shape, hsms, strictness):
 
 def test_it_is_removed_while_a_neighbour_looks_for_clones(tmp_path, monkeypatch):
     """The neighbour has opened the database, and SQLite makes its two files at the worst moments."""
-    late, rmdir = ["hsm.db-shm", "hsm.db-wal"], os.rmdir
+    late = ["hsm.db-shm", "hsm.db-wal"]
+    rmdir = os.rmdir
 
     def after_a_new_file(path: str | Path, **more: int | None) -> None:
         if late and Path(path).parent == tmp_path:

@@ -77,7 +77,9 @@ class Tools:
 
     def make_signer(self, authority: Authority, alias: str = "signer") -> None:
         """Make an EC key and a CloudHSM keystore ``keys.p12`` with its certificates, without a JVM."""
-        home, request, reply = Path(self.environment["HSMBRIDGE_HOME"]), self.folder / "csr", self.folder / "crt"
+        home = Path(self.environment["HSMBRIDGE_HOME"])
+        request = self.folder / "csr"
+        reply = self.folder / "crt"
         labels = ("--public-label", f"{alias}:public", "--private-label", alias, "--private-attributes", "sign=true")
         pair = ("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", *labels)
         command.answer(command.run(home, command.ALICE, *pair))

@@ -26,7 +26,8 @@ def normalize(output: str) -> str:
 
 
 def test_generation_prompts_for_password_and_name(tools):
-    password, name = [STOREPASS, STOREPASS], ["Ann", "Unit", "Organisation", "City", "State", "CC", "yes"]
+    password = [STOREPASS, STOREPASS]
+    name = ["Ann", "Unit", "Organisation", "City", "State", "CC", "yes"]
     arguments = ("-genkeypair", "-alias", "ann", "-keyalg", "EC", "-groupname", "secp256r1")
     hosted, stock = run_both(tools, arguments, [*password, *name])
     assert hosted == stock

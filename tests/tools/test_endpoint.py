@@ -93,7 +93,8 @@ def test_daemon_that_ignores_the_rules_is_refused(door, monkeypatch):
 
 def test_program_survives_a_restart_of_the_daemon(laptop, pristine_home, classes):
     with running(pristine_home) as daemon:
-        (reader, writer), (output, sink) = os.pipe(), os.pipe()
+        reader, writer = os.pipe()
+        output, sink = os.pipe()
         environment = laptop.changed(HSMBRIDGE_ENDPOINT=f"unix:{daemon.socket}").environment
         arguments = ["-m", "bridge.cli", "java", *QUICK_START, "-cp", str(classes), "CountKeys"]
         program = forking.start(arguments, environment, stdin=reader, stdout=sink)

@@ -41,7 +41,8 @@ def test_ed25519_pair_is_generated_in_the_hsm(tools):
 def test_secp256k1_pair_is_generated_in_the_hsm(any_tools):
     """The JDK has not verified signatures on this curve since version 16."""
     any_tools.keytool(*EC_PAIR, "-groupname", "secp256k1", "-sigalg", "SHA256withECDSA", EXTRACTABLE, *STORE)
-    key, certificate = any_tools.keys()["new"], certificate_in(any_tools)
+    key = any_tools.keys()["new"]
+    certificate = certificate_in(any_tools)
     assert (key[Attribute.EC_PARAMS], key[Attribute.LOCAL]) == (curve_named("secp256k1").params, True)
     assert (key[Attribute.EXTRACTABLE], key[Attribute.NEVER_EXTRACTABLE]) == (True, False)
     assert certificate.public_key().curve.name == "secp256k1"

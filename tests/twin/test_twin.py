@@ -48,7 +48,9 @@ def without_values(keys: list[Any]) -> tuple[list[str], list[list[str]]]:
 
 
 def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path):
-    original, twin, folder = tmp_path / "original", tmp_path / "twin", tmp_path / "lists"
+    original = tmp_path / "original"
+    twin = tmp_path / "twin"
+    folder = tmp_path / "lists"
     create(original, plan_of(), **QUICK)
     pair = "key generate-asymmetric-pair"
     for user, command in [
@@ -92,7 +94,8 @@ def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path):
     assert "the crypto user 'bob'" in made.stdout
     assert "twin with 13 new keys" in made.stdout
     for user in ("alice", "bob"):
-        before, after = keys_of(original, user), keys_of(twin, user)
+        before = keys_of(original, user)
+        after = keys_of(twin, user)
         checks = [{each["attributes"]["check-value"] for each in keys} for keys in (before, after)]
         assert checks[0] & checks[1] == {"0x"}
         assert without_values(after) == without_values(before)
@@ -130,7 +133,8 @@ def test_file_sets_type_mode_and_size_and_options_override_it(tmp_path):
     hsms = [{"State": "ACTIVE"}, {"State": "DEGRADED"}, {}, {"State": "DELETE_IN_PROGRESS"}]
     cluster = {"HsmType": "hsm2m.medium", "Mode": "FIPS", "Hsms": hsms, "Certificates": {}}
     files = save_files(tmp_path, {"Clusters": [{"State": "DELETED"}, cluster]})
-    plan, other = plan_of(files), plan_of(files, hsm_type="hsm1.medium", hsms=1)
+    plan = plan_of(files)
+    other = plan_of(files, hsm_type="hsm1.medium", hsms=1)
     assert (plan.hsm_type, plan.mode, plan.hsms) == (HsmType.HSM2M_MEDIUM, Mode.FIPS, 3)
     assert (other.hsm_type, other.mode, other.hsms) == (HsmType.HSM1_MEDIUM, Mode.FIPS, 1)
     made = answer(run(tmp_path / "home", {}, "cluster", "create", "--unactivated", "--twin", files[0]))

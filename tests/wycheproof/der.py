@@ -3,7 +3,10 @@
 from bridge.der import encode_value
 from wycheproof.limits import CURVES
 
-_BIT_STRING, _OCTET_STRING, _SEQUENCE, _SEED = 0x03, 0x04, 0x30, 0x80
+_BIT_STRING = 0x03
+_OCTET_STRING = 0x04
+_SEQUENCE = 0x30
+_SEED = 0x80
 _EC_PUBLIC_KEY = bytes.fromhex("06072a8648ce3d0201")
 _VERSION_0 = bytes.fromhex("020100")
 _ML_DSA = bytes.fromhex("06096086480165030403")

@@ -30,7 +30,9 @@ from bridge.store import create_home  # noqa: E402
 from wycheproof.runner import FileReport, run_file  # noqa: E402
 from wycheproof.vectors import Malformed  # noqa: E402
 
-PASSED, FAILED, UNREADABLE = 0, 1, 2
+PASSED = 0
+FAILED = 1
+UNREADABLE = 2
 _USER = "wycheproof"
 
 

@@ -72,7 +72,8 @@ class Backups(BackupRetention):
             raise invalid(f"There is no region {region}.")
         with self.records.transaction():
             backup = require_ready(self.backup(call))
-            destination, identifier = Place(call.place.account, region), new_identifier("backup")
+            destination = Place(call.place.account, region)
+            identifier = new_identifier("backup")
             copied = {
                 "CreateTimestamp": backup["CreateTimestamp"],
                 "SourceRegion": call.place.region,

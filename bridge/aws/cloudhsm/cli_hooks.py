@@ -23,7 +23,8 @@ class CliHooks:
     """The hooks for one cluster."""
 
     def __init__(self, records: Records, homes: Homes, place: Place, cluster: Record) -> None:
-        self._place, self._cluster = place, cluster
+        self._place = place
+        self._cluster = cluster
         self._service = CloudHsm(records, homes, place)
         self._now = Clock(records).now()
 
@@ -42,7 +43,9 @@ class CliHooks:
         self._service.save(HSM, self._place, {**hsm, **hsm["_shown"], "State": "ACTIVE"})
 
     def _new_hsm(self, address: str | None) -> Record:
-        service, place, cluster = self._service, self._place, self._cluster
+        service = self._service
+        place = self._place
+        cluster = self._cluster
         if not service.homes.devices(cluster["ClusterId"])[0].activated:
             raise not_activated(cluster["ClusterId"])
         used = Counter(hsm["AvailabilityZone"] for hsm in service.hsms(place, cluster))
@@ -55,7 +58,8 @@ class CliHooks:
     @contextmanager
     def remove_hsm(self, identifier: str) -> Iterator[None]:
         """Save the log of the HSM that the block removes, then back up."""
-        homes, cluster = self._service.homes, self._cluster["ClusterId"]
+        homes = self._service.homes
+        cluster = self._cluster["ClusterId"]
         for device in homes.devices(cluster):
             if device.membership.identifier == identifier:
                 homes.save_log(self._place, cluster, device)

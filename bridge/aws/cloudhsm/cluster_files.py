@@ -211,7 +211,8 @@ class Homes:
         with translate_errors(folder):
             if not (folder / MASTER_KEY).exists():
                 make_folder(folder)
-                key, identifier = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(16)
+                key = secrets.token_bytes(KEY_BYTES)
+                identifier = secrets.token_bytes(16)
                 master_key.write(folder / MASTER_KEY, key, identifier, self.passphrase())
                 sync(folder)
             return read_master_key(folder, self.passphrase)

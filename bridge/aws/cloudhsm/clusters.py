@@ -54,7 +54,8 @@ class Clusters(BackupRetention, Waiting):
 
     def create_cluster(self, call: Call) -> Record:
         """Create a cluster. One from a backup is usable as soon as it has an HSM."""
-        params, place = call.params, call.place
+        params = call.params
+        place = call.place
         if params["HsmType"] != CREATABLE:
             raise invalid("Provided HsmType is not supported.")
         retention = validate_retention(params.get("BackupRetentionPolicy") or DEFAULT_RETENTION)
@@ -66,7 +67,8 @@ class Clusters(BackupRetention, Waiting):
             source = self._source_backup(call)
             identifier = new_identifier("cluster")
             subnets = self._require_subnets(place, params["SubnetIds"])
-            mode, more = _mode(params.get("Mode"), source), {}
+            mode = _mode(params.get("Mode"), source)
+            more = {}
             if source:
                 # The backup may be deleted before the cluster has an HSM.
                 self.homes.copy_backup(source["BackupId"], identifier)
@@ -134,7 +136,8 @@ class Clusters(BackupRetention, Waiting):
 
     def modify_cluster(self, call: Call) -> Record:
         """Change the backup retention or the HSM type. A change of type can be rolled back for a day."""
-        params, place = call.params, call.place
+        params = call.params
+        place = call.place
         if not (params.get("HsmType") or params.get("BackupRetentionPolicy")):
             raise invalid("Specify an HsmType or a BackupRetentionPolicy.")
         with self.records.transaction():
@@ -163,7 +166,8 @@ class Clusters(BackupRetention, Waiting):
             cluster |= {"State": "ROLLBACK_IN_PROGRESS" if is_rollback else "MODIFY_IN_PROGRESS", "_due": call.now}
         else:
             raise _wrong_state(cluster, "ACTIVE")
-        cluster["_before"], cluster["HsmType"] = cluster["HsmType"], wanted
+        cluster["_before"] = cluster["HsmType"]
+        cluster["HsmType"] = wanted
         # AWS loses nothing if the migration is still under way.
         if cluster["State"] == "ROLLBACK_IN_PROGRESS" and not call.additions.is_early(cluster["ClusterId"]):
             call.additions.use("rollback")
@@ -221,10 +225,12 @@ class Clusters(BackupRetention, Waiting):
 
     def create_hsm(self, call: Call) -> Record:
         """Create an HSM. It gets its address when it becomes ACTIVE."""
-        params, place = call.params, call.place
+        params = call.params
+        place = call.place
         with self.records.transaction():
             cluster = self.cluster(call)
-            identifier, state = cluster["ClusterId"], cluster["State"]
+            identifier = cluster["ClusterId"]
+            state = cluster["State"]
             existing = self.hsms(place, cluster)
             if existing and state != "ACTIVE":
                 raise not_activated(identifier)

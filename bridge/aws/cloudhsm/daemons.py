@@ -28,7 +28,8 @@ class Daemons:
     """Starts missing daemons, and stops those that no user started. With ``foreground`` they log to stderr."""
 
     def __init__(self, *, foreground: bool = False, as_aws: Strictness = Strictness.OFF) -> None:
-        self._foreground, self._as_aws = foreground, as_aws
+        self._foreground = foreground
+        self._as_aws = as_aws
         self._children: list[subprocess.Popen[bytes]] = []
         self._homes: Mapping[Path, Address | None] = {}
         self._failed: dict[Path, float] = {}

@@ -49,7 +49,8 @@ def begin_cluster(clusters: CloudHsm, now: float, plan: Plan = _DEFAULT_PLAN, id
 def finish_cluster(clusters: CloudHsm, now: float, cluster: str, users: Users, plan: Plan = _DEFAULT_PLAN) -> None:
     """Make a new cluster ACTIVE with its users and the plan's contents, ignoring delays and the HSM quota."""
     clusters = copy(clusters)  # the copy shares the lock
-    clusters.delays, clusters.max_hsms = AT_ONCE, sys.maxsize
+    clusters.delays = AT_ONCE
+    clusters.max_hsms = sys.maxsize
     call = partial(_call, clusters, now, ClusterId=cluster)
     record = partial(clusters.require, CLUSTER, clusters.home_place, cluster)
     zones = cycle(sorted(record()["SubnetMapping"]))

@@ -24,7 +24,9 @@ from bridge.engine import HsmError
 from bridge.engine.state.membership import Membership
 from bridge.server.listeners import Address
 
-CLUSTER, HSM, BACKUP = "cluster", "hsm", "backup"
+CLUSTER = "cluster"
+HSM = "hsm"
+BACKUP = "backup"
 _ID_MEMBERS = {CLUSTER: "ClusterId", HSM: "HsmId", BACKUP: "BackupId"}
 _STATE_MEMBERS = {CLUSTER: "State", HSM: "State", BACKUP: "BackupState"}
 
@@ -78,7 +80,8 @@ class Resources:
     daemons: Daemons | None = None
     outside: Address | None = None
 
-    max_clusters, max_hsms = quotas.MAX_CLUSTERS, quotas.MAX_ACCOUNT_HSMS
+    max_clusters = quotas.MAX_CLUSTERS
+    max_hsms = quotas.MAX_ACCOUNT_HSMS
 
     def __post_init__(self) -> None:
         self.subnets = Subnets(self.records)
@@ -173,7 +176,8 @@ class Resources:
             return dict.fromkeys(homes.values())
         clusters = sorted(self.records.scan(CLUSTER), key=lambda each: float(each[2]["CreateTimestamp"]))
         # A cluster without HSMs keeps its port.
-        taken, found = {record.get(PORT) for _, _, record in clusters if record["State"] != "DELETED"}, {}
+        taken = {record.get(PORT) for _, _, record in clusters if record["State"] != "DELETED"}
+        found = {}
         for place, name, record in clusters:
             if name not in homes:
                 continue

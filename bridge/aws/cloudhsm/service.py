@@ -28,8 +28,10 @@ class CloudHsm(Clusters, Backups, Tags, StateTransitions, Service):
 
         Inferred: the new cluster of CreateCluster, the cluster of DeleteHsm, and TagResource for a new tagged resource.
         """
-        params, place = call.params, call.place
-        action, new = f"cloudhsm:{call.operation}", tags(params)
+        params = call.params
+        place = call.place
+        action = f"cloudhsm:{call.operation}"
+        new = tags(params)
         if "ResourceArn" in params:
             resource = self._resource(*named_backup(call, params["ResourceArn"]), new)
         elif call.operation == "CreateCluster":

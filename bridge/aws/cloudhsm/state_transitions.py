@@ -39,7 +39,8 @@ class StateTransitions(BackupRetention):
                 self.homes.delete_orphaned_backups(known)
                 self._started = True
             self._adopt_clusters(now)
-            records, kinds = self.records, (CLUSTER, HSM, BACKUP)
+            records = self.records
+            kinds = (CLUSTER, HSM, BACKUP)
             while any([self._step(kind, *due, now) for kind in kinds for due in records.due(kind, now)]):
                 pass
             if self.daemons is not None:
@@ -171,7 +172,8 @@ class StateTransitions(BackupRetention):
         self.update(HSM, place, hsm, **hsm["_shown"], _shown=None, State="ACTIVE", StateMessage=None, _due=None)
 
     def _hsm_delete_in_progress(self, place: Place, hsm: Record, now: float) -> None:
-        identifier, name = hsm["ClusterId"], hsm["HsmId"]
+        identifier = hsm["ClusterId"]
+        name = hsm["HsmId"]
         cluster = self.require(CLUSTER, place, identifier)
         devices = {device.membership.identifier: device for device in self.homes.devices(identifier)}
         if devices.keys() == {name}:

@@ -139,7 +139,8 @@ class Subnets:
 
 def zone_id(name: str) -> str:
     """Return a zone's ID, such as ``apse2-az1`` for ``ap-southeast-2a``."""
-    region, words = name[:-1], re.findall(r"gov|north|south|east|west|central", name)
+    region = name[:-1]
+    words = re.findall(r"gov|north|south|east|west|central", name)
     return f"{region[:2]}{''.join(word[0] for word in words)}{region[-1]}-az{ord(name[-1]) - ord('a') + 1}"
 
 

@@ -64,13 +64,15 @@ class Logs(Service):
         It has no resource for DescribeLogGroups; AWS's denials name a group with an empty name. Actions on a whole
         group were seen to be allowed by its ARN with and without a final ``:*``.
         """
-        params, group = call.params, _arn(call, _group_name(call.params) or "")
+        params = call.params
+        group = _arn(call, _group_name(call.params) or "")
         stream = "" if "resourceArn" in params else f":log-stream:{params.get('logStreamName', '')}"
         whole = call.operation not in ("DescribeLogGroups", "GetLogEvents")
         yield f"logs:{call.operation}", Resource(group if whole else group + stream, legacy_arn=group + stream)
 
     def describe_log_groups(self, call: Call) -> Record:
-        params, place = call.params, call.place
+        params = call.params
+        place = call.place
         available = self._homes.all() & self._records.all(CLUSTER, place).keys()
         names = [f"{PREFIX}{cluster}" for cluster in sorted(available | self._homes.clusters_with_logs(place))]
         if (prefix := params.get("logGroupNamePrefix")) and params.get("logGroupNamePattern"):
@@ -127,9 +129,13 @@ class Logs(Service):
         """Search events. A token holds the direction and the position in each stream."""
         params = call.params
         group, folders = self._require_group(call)
-        names, matches = _select_streams(folders, params), _compile_filter(params.get("filterPattern") or "")
-        limit, events = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS), list[Record]()
-        (forward, positions), until, streams = _filter_positions(params), params.get("endTime"), []
+        names = _select_streams(folders, params)
+        matches = _compile_filter(params.get("filterPattern") or "")
+        limit = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS)
+        events = list[Record]()
+        forward, positions = _filter_positions(params)
+        until = params.get("endTime")
+        streams = []
         with ExitStack() as stack:
             for name in names if forward else names[::-1]:
                 log = stack.enter_context(closing(AuditReader(folders[name])))
@@ -150,7 +156,8 @@ class Logs(Service):
         return {"events": events, "searchedLogStreams": [], **({"nextToken": token} if has_more else {})}
 
     def put_retention_policy(self, call: Call) -> None:
-        group, days = self._require_group(call)[0], call.params["retentionInDays"]
+        group = self._require_group(call)[0]
+        days = call.params["retentionInDays"]
         if days not in _RETENTION_DAYS:
             raise _invalid(f"Invalid retention value. Valid values are: {list(_RETENTION_DAYS)}")
         self._update_settings(call.place, group, retentionInDays=days)
@@ -184,7 +191,9 @@ class Logs(Service):
         return {"tags": {}}
 
     def _describe_group(self, call: Call, name: str) -> Record:
-        arn, begins, days = _arn(call, name), [], self._settings(call.place, name).get("retentionInDays")
+        arn = _arn(call, name)
+        begins = []
+        days = self._settings(call.place, name).get("retentionInDays")
         # A damaged log must not hide the other groups.
         with suppress(HsmError):
             for folder in self._log_folders(call.place, name).values():
@@ -234,7 +243,8 @@ def _arn(call: Call, group: str) -> str:
 
 
 def _select_streams(folders: Mapping[str, Path], params: Mapping[str, Any]) -> Sequence[str]:
-    wanted, prefix = params.get("logStreamNames"), params.get("logStreamNamePrefix") or ""
+    wanted = params.get("logStreamNames")
+    prefix = params.get("logStreamNamePrefix") or ""
     if wanted and prefix:
         raise _invalid("logStreamNames and logStreamNamePrefix are mutually exclusive parameters.")
     if unknown := set(wanted or ()) - folders.keys():

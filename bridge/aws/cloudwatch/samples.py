@@ -67,7 +67,8 @@ class Samples:
     """The database of samples. Thread-safe."""
 
     def __init__(self, file: Path) -> None:
-        self._file, self._folder = file, file.parent
+        self._file = file
+        self._folder = file.parent
         self._lock = threading.Lock()
         with translate_errors(self._folder), self._reset_if_damaged():
             self._open()

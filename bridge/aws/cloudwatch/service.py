@@ -24,7 +24,8 @@ _UNIT = "Count"
 _LIST_PAGE_SIZE = 500
 _MAX_STATISTICS_POINTS = 1440
 _MAX_DATA_POINTS = 100_800  # per page of GetMetricData
-_TWO_WEEKS, _THREE_HOURS = 14 * 24 * 3600, 3 * 3600
+_TWO_WEEKS = 14 * 24 * 3600
+_THREE_HOURS = 3 * 3600
 
 _STATISTICS: Mapping[str, Callable[[Sequence[float]], float]] = {
     "SampleCount": len,
@@ -73,7 +74,8 @@ class CloudWatch(Service):
 
     def list_metrics(self, call: Call) -> Record:
         """List each metric once per HSM, and once for the whole cluster."""
-        params, found = call.params, set[tuple[str, str, tuple[tuple[str, str], ...]]]()
+        params = call.params
+        found = set[tuple[str, str, tuple[tuple[str, str], ...]]]()
         since = self._clock() - (_THREE_HOURS if params.get("RecentlyActive") else _TWO_WEEKS)
         for sample in self._samples.newest(call.place, since):
             cluster = ("ClusterId", sample.cluster)
@@ -94,8 +96,10 @@ class CloudWatch(Service):
         }
 
     def get_metric_statistics(self, call: Call) -> Record:
-        params, period = call.params, _period(call.params["Period"])
-        names, extended = params.get("Statistics") or [], params.get("ExtendedStatistics") or []
+        params = call.params
+        period = _period(call.params["Period"])
+        names = params.get("Statistics") or []
+        extended = params.get("ExtendedStatistics") or []
         if not names and not extended:
             raise AwsError("MissingParameter", "The request must have Statistics or ExtendedStatistics.")
         start, end = _time_range(params)
@@ -105,7 +109,8 @@ class CloudWatch(Service):
                 f"You have requested up to {ceil((end - start) / period)} datapoints, which exceeds the limit of "
                 f"{_MAX_STATISTICS_POINTS}. Ask for a longer period or a shorter time.",
             )
-        points, functions = [], {name: _statistic(name) for name in (*names, *extended)}
+        points = []
+        functions = {name: _statistic(name) for name in (*names, *extended)}
         for timestamp, values in self._points(call.place, params, period, start, end):
             point = {"Timestamp": timestamp, "Unit": _UNIT, **{name: functions[name](values) for name in names}}
             if extended:
@@ -115,7 +120,8 @@ class CloudWatch(Service):
 
     def get_metric_data(self, call: Call) -> Record:
         """Return metric data. Expressions are not supported."""
-        params, results = call.params, list[_Result]()
+        params = call.params
+        results = list[_Result]()
         start, end = _time_range(params)
         for query in params["MetricDataQueries"]:
             metric_stat = query.get("MetricStat")
@@ -144,7 +150,8 @@ class CloudWatch(Service):
         ):
             return []
         found = defaultdict[int, list[float]](list)
-        first, cluster = start // period * period, dimensions["ClusterId"]
+        first = start // period * period
+        cluster = dimensions["ClusterId"]
         for sample in self._samples.between(place, cluster, first, end, dimensions.get("HsmId", "")):
             if name in sample.values:
                 found[sample.time // period * period].append(sample.values[name])
@@ -156,7 +163,8 @@ def _namespace(metric: str) -> str:
 
 
 def _time_range(params: Mapping[str, Any]) -> tuple[float, float]:
-    start, end = params["StartTime"].timestamp(), params["EndTime"].timestamp()
+    start = params["StartTime"].timestamp()
+    end = params["EndTime"].timestamp()
     if start >= end:
         raise AwsError("ValidationError", "The parameter StartTime must be less than the parameter EndTime.")
     return start, end
@@ -184,7 +192,8 @@ def _offset(params: Mapping[str, Any]) -> int:
 
 def _data_page(results: Sequence[_Result], start: int, limit: int) -> Record:
     """Return up to ``limit`` points from offset ``start``, counted across all queries. Each page lists every query."""
-    page, before = [], 0
+    page = []
+    before = 0
     for identifier, label, points in results:
         part = points[max(start - before, 0) : max(start + limit - before, 0)]
         before += len(points)

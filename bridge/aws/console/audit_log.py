@@ -12,13 +12,18 @@ from bridge.aws.core.pagination import parse_token
 
 _PAGE_SIZE = 100
 _SEARCH_SECONDS = 2.0  # per page; the next page continues the search
-_FIRST_SLICE_MS, _SLICE_GROWTH, _MAX_SLICE_MS = 60_000, 4, 6 * HOUR * 1000
+_FIRST_SLICE_MS = 60_000
+_SLICE_GROWTH = 4
+_MAX_SLICE_MS = 6 * HOUR * 1000
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
-    cluster, last, search = visit.describe(), visit.span(), visit.query.get("search", "")
+    cluster = visit.describe()
+    last = visit.span()
+    search = visit.query.get("search", "")
     content = {"cluster": cluster, "last": last, "spans": list(SPANS), "search": search}
-    group, now = f"{PREFIX}{cluster['ClusterId']}", int(time.time() * 1000)
+    group = f"{PREFIX}{cluster['ClusterId']}"
+    now = int(time.time() * 1000)
     if not visit.call("logs", "DescribeLogGroups", logGroupNamePrefix=group)["logGroups"]:
         return content
     end = min(parse_token(visit.query.get("after", "")) or now + 1, now + 1)
@@ -35,11 +40,13 @@ def _newest_events(
     CloudWatch Logs returns the oldest first, so this searches slices of time backward.
     """
     found: list[Mapping[str, Any]] = []
-    length, deadline = _FIRST_SLICE_MS, time.monotonic() + _SEARCH_SECONDS
+    length = _FIRST_SLICE_MS
+    deadline = time.monotonic() + _SEARCH_SECONDS
     while end > start and len(found) < _PAGE_SIZE and time.monotonic() < deadline:
         begin = max(end - length, start)
         found = [*_events_between(visit, query, begin, end), *found]
-        end, length = begin, min(length * _SLICE_GROWTH, _MAX_SLICE_MS)
+        end = begin
+        length = min(length * _SLICE_GROWTH, _MAX_SLICE_MS)
     if len(found) > _PAGE_SIZE:
         # Keep events of the same millisecond together, since the next page starts before it.
         end = found[-_PAGE_SIZE]["timestamp"]

@@ -95,7 +95,8 @@ def _set_retention(visit: Visit) -> Done:
 
 
 def _certificate(visit: Visit) -> Response:
-    cluster, name = visit.describe(), visit.path_params["name"]
+    cluster = visit.describe()
+    name = visit.path_params["name"]
     if name not in _FILES or name not in cluster["Certificates"]:
         raise AwsError("CloudHsmResourceNotFoundException", "The cluster has no such certificate.", 404)
     return download(f"{cluster['ClusterId']}_{_FILES[name][0]}", cluster["Certificates"][name])

@@ -35,7 +35,8 @@ def _list(visit: Visit) -> Mapping[str, Any]:
 
 def _aliases(visit: Visit, key: str | None = None) -> Mapping[str, Sequence[str]]:
     """Return the aliases of one key, or of all keys, by key ID."""
-    names, page = defaultdict[str, list[str]](list), dict[str, Any](Truncated=True)
+    names = defaultdict[str, list[str]](list)
+    page = dict[str, Any](Truncated=True)
     while page["Truncated"]:
         page = dict(visit.call("kms", "ListAliases", KeyId=key, Limit=100, Marker=page.get("NextMarker")))
         for alias in page["Aliases"]:

@@ -27,7 +27,8 @@ _MAX_GAP_PERIODS = 2.5  # a longer gap between values breaks the line
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
-    cluster, last = visit.describe(), visit.span()
+    cluster = visit.describe()
+    last = visit.span()
     period = -(-SPANS[last] // _MAX_POINTS // MINUTE) * MINUTE
     end = time.time() // MINUTE * MINUTE + MINUTE
     start = end - SPANS[last]
@@ -62,7 +63,8 @@ def _plot(
     for timestamp, value in points:
         if previous is None or timestamp - previous > _MAX_GAP_PERIODS * period:
             lines.append([])
-        x, y = _WIDTH * (timestamp - start) / (end - start), _HEIGHT * (1 - value / top)
+        x = _WIDTH * (timestamp - start) / (end - start)
+        y = _HEIGHT * (1 - value / top)
         # A line needs two points, even for a single value.
         lines[-1] += [f"{x:.1f},{y:.1f}"] if lines[-1] else [f"{x - 1:.1f},{y:.1f}", f"{x:.1f},{y:.1f}"]
         previous = timestamp

@@ -21,7 +21,8 @@ def new_link(records: Records, url: str) -> str:
     key = next((key for user in users if user["user"] == FIRST_USER for key in user["access-keys"]), None)
     if key is None:
         return f"{url}{PATH}/login"
-    code, now = secrets.token_urlsafe(24), time.time()
+    code = secrets.token_urlsafe(24)
+    now = time.time()
     with records.transaction():
         for name, link in records.all(_KIND, GLOBAL).items():
             if link["until"] < now:

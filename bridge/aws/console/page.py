@@ -26,7 +26,8 @@ from bridge.engine.operations.doors import Door
 from bridge.engine.strict_mode import Strictness
 from bridge.store.disk.layout import home_strictness
 
-HOUR, DAY = 3600, 24 * 3600
+HOUR = 3600
+DAY = 24 * 3600
 SPANS: Mapping[str, int] = {"hour": HOUR, "day": DAY, "week": 7 * DAY, "two weeks": 14 * DAY}
 """The time ranges that pages offer, in seconds."""
 
@@ -149,7 +150,8 @@ def operation_form(service: str, operation: str, notice: str, path: str = "", **
     return submit
 
 
-cloudhsm_form, kms_form = partial(operation_form, "cloudhsmv2"), partial(operation_form, "kms")
+cloudhsm_form = partial(operation_form, "cloudhsmv2")
+kms_form = partial(operation_form, "kms")
 
 
 def _tag(visit: Visit) -> Done:

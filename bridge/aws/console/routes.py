@@ -96,7 +96,9 @@ class Console:
         except AwsError:
             self.sessions.end(_cookie_value(request))
             return None
-        client, names, query = client_of(request), request.path_params, dict(request.query_params)
+        client = client_of(request)
+        names = request.path_params
+        query = dict(request.query_params)
         return Visit(self._api, session, caller, client, self._homes, names, query, fields, session.region)
 
     def _log_in(self, request: Request, fields: Fields) -> Response:
@@ -108,10 +110,12 @@ class Console:
             key = redeem(self._records, code)
             message = "This link was used, or is older than ten minutes. `hsmbridge aws console` prints a new one."
         else:
-            key, message = None, ""
+            key = None
+            message = ""
         if key is not None:
             self.sessions.end(_cookie_value(request))
-            response, cookie = redirect("/"), self.sessions.begin(key)
+            response = redirect("/")
+            cookie = self.sessions.begin(key)
             response.set_cookie(_cookie_name(request), cookie, path=PATH, httponly=True, samesite="strict")
             return response
         if request.method == "GET" and self._visit(request, fields):
@@ -179,7 +183,8 @@ def _render_page(page: Page, visit: Visit, failure: AwsError | None) -> Response
         template = page.template
     except (AwsError, HsmError) as error:
         failure = failure or for_display(error)
-    notice, visit.session.notice = visit.session.notice, ""
+    notice = visit.session.notice
+    visit.session.notice = ""
     content |= {"visit": visit, "regions": regions(), "notice": notice, "refusal": failure and failure.message}
     content["moved"] = visit.api.clock() - time.time() > _MOVED_CLOCK_SECONDS
     return render(template, failure.status if failure else 200, **content)

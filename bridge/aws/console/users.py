@@ -33,7 +33,8 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     if login is None or login.role is None:
         digest = base64.b64encode(login.digest).decode() if login else ""
         return {"cluster": cluster, "login": None, "roles": _login_roles(visit, cluster["ClusterId"]), "digest": digest}
-    wanted, first = visit.query.get("label", ""), parse_token(visit.query.get("after", "")) or 0
+    wanted = visit.query.get("label", "")
+    first = parse_token(visit.query.get("after", "")) or 0
     handles = login.hsm.find({Attribute.LABEL: wanted} if wanted else {})
     keys = [_key_row(key) for key in describe_keys(login.hsm, handles[first : first + _PAGE_SIZE])]
     after = str(first + _PAGE_SIZE) if first + _PAGE_SIZE < len(handles) else None
@@ -101,7 +102,8 @@ def _selected_role(visit: Visit) -> Role:
 
 
 def _log_in(visit: Visit) -> Done:
-    cluster, signature = visit.describe()["ClusterId"], _signature(visit)
+    cluster = visit.describe()["ClusterId"]
+    signature = _signature(visit)
     login = _pending_login(visit, cluster) if signature else visit.connect(cluster)
     try:
         role = _selected_role(visit)

@@ -46,7 +46,8 @@ def service_model(name: str) -> ServiceModel:
 @cache
 def mirror_operation(operation: OperationModel) -> OperationModel:
     """Return a mirror operation whose input is this operation's output, so botocore can serialize it."""
-    name, raw = operation.name, description(operation.service_model.service_name)
+    name = operation.name
+    raw = description(operation.service_model.service_name)
     output = raw["operations"][name]["output"]
     result = {"locationName": output.get("resultWrapper", f"{name}Result"), **output}
     metadata = {"targetPrefix": "", "jsonVersion": "", **raw["metadata"]}

@@ -20,7 +20,9 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE, options_for_hsm
 from bridge.store.disk.private_files import make_folder
 
-DATABASE, CREDENTIALS, TRAIL = "state.db", "credentials", "cloudtrail.jsonl"
+DATABASE = "state.db"
+CREDENTIALS = "credentials"
+TRAIL = "cloudtrail.jsonl"
 
 
 ServerInfo = Mapping[str, Any]

@@ -21,7 +21,8 @@ from botocore.utils import parse_timestamp
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import mirror_operation
 
-_parser, _serializer = cache(create_parser), cache(partial(create_serializer, include_validation=False))
+_parser = cache(create_parser)
+_serializer = cache(partial(create_serializer, include_validation=False))
 _MAX_FIELDS = 1000
 
 _PARSE_ERRORS = (ResponseParserError, ValueError, TypeError, AttributeError, ArithmeticError, RuntimeError, MemoryError)
@@ -156,7 +157,8 @@ class Query(WireFormat):
 
     def read(self, operation: OperationModel, body: bytes) -> dict[str, Any]:
         """Parse the form fields."""
-        fields, shape = parse_fields(body), operation.input_shape
+        fields = parse_fields(body)
+        shape = operation.input_shape
         try:
             return {} if shape is None else self._parse_value(shape, fields, "") or {}
         except _PARSE_ERRORS as error:
@@ -164,7 +166,8 @@ class Query(WireFormat):
 
     def write(self, operation: OperationModel, result: Mapping[str, Any], request_id: str) -> Response:
         """Return the result as XML."""
-        name, namespace = f"{operation.name}Response", operation.service_model.metadata["xmlNamespace"]
+        name = f"{operation.name}Response"
+        namespace = operation.service_model.metadata["xmlNamespace"]
         content = _serialize_result("rest-xml", operation, result).decode()
         if self._ec2:
             # EC2 has no Result element around the members.

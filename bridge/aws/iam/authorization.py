@@ -45,7 +45,8 @@ def _denial_message(call: Call, action: str, resource: Resource, reason: str) ->
     """Return the message of a denial in each service's wording (IAM user guide, "troubleshoot_access-denied")."""
     if call.caller.web_identity:
         return f"Not authorized to perform {action}"
-    service, name = action.partition(":")[0], resource.display_name or resource.arn
+    service = action.partition(":")[0]
+    name = resource.display_name or resource.arn
     if service == "kms" and "resource-based" in reason and name.split(":")[4] != call.caller.account:
         return concealed_denial(call, action)
     prefix = "You are not authorized to perform this operation. " if service == "ec2" else ""
@@ -60,7 +61,8 @@ def _denial_reason(call: Call, action: str, resource: Resource) -> str:
     AWS names only one kind. It was seen to name the resource's Deny before the caller's; the rest of the order is
     inferred from its evaluation logic.
     """
-    context, caller = context_of(resource, call), call.caller
+    context = context_of(resource, call)
+    caller = call.caller
 
     def decision(*policies: Mapping[str, Any], principals: Collection[str] | None = None) -> bool | None:
         return decide(policies, action, resource.arn, context, resource.legacy_arn, principals)

@@ -124,7 +124,8 @@ def context_of(resource: Resource, call: Call) -> Context:
     """Return the condition keys of a request."""
     removed = call.params.get("TagKeyList") or call.params.get("TagKeys") or ()
     changed_tags = [*resource.new_tags, *removed]
-    caller, client = call.caller, call.client
+    caller = call.caller
+    client = call.client
     return {
         **{f"aws:ResourceTag/{key}": value for key, value in resource.tags.items()},
         **{f"aws:RequestTag/{key}": value for key, value in resource.new_tags.items()},

@@ -45,7 +45,8 @@ def matches_pattern(value: str, pattern: str, variables: Variables) -> bool:
 def _matches_arn(value: str, pattern: str, variables: Variables) -> bool:
     """Match the six parts of an ARN one by one. That a pattern with fewer parts never matches is inferred."""
     glob = "arn:*:*:*:*:*" if pattern == "*" else _glob(pattern, variables) or ""
-    parts, patterns = value.split(":", 5), glob.split(":", 5)
+    parts = value.split(":", 5)
+    patterns = glob.split(":", 5)
     return len(parts) == len(patterns) == 6 and all(map(fnmatchcase, parts, patterns))
 
 
@@ -182,7 +183,8 @@ def condition_holds(name: str, wanted: Sequence[Any], actual: str | Sequence[str
     texts = [str(each).lower() if isinstance(each, bool) else str(each) for each in wanted]
     if base == "Null":
         return any((text.lower() == "true") is (actual is None) for text in texts)
-    negated, test = "Not" in base, _TESTS[base.replace("Not", "")]
+    negated = "Not" in base
+    test = _TESTS[base.replace("Not", "")]
     if actual is None:
         return if_exists or scope == "ForAllValues" or (negated and not scope)
     values = [actual] if isinstance(actual, str) else list(actual)

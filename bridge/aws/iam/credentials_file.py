@@ -23,7 +23,8 @@ from bridge.store.disk.private_files import replace_file
 FIRST_USER = "admin"  # may do everything
 
 # The first user has two profiles. A user's own configuration can override "default", but not "hsmbridge".
-PROFILE, _DEFAULT = "hsmbridge", "default"
+PROFILE = "hsmbridge"
+_DEFAULT = "default"
 
 _NAME = re.compile(r"[\w+=,.@-]{1,64}", re.ASCII)
 
@@ -81,7 +82,9 @@ class Profiles:
         return user
 
     def _write(self) -> None:
-        profiles, text, region = ConfigParser(interpolation=None), StringIO(), first_place(self._records).region
+        profiles = ConfigParser(interpolation=None)
+        text = StringIO()
+        region = first_place(self._records).region
         for user in self._identities.users():
             names = (PROFILE, _DEFAULT) if user["user"] == FIRST_USER else (user["user"],)
             for key in user["access-keys"][:1]:

@@ -23,8 +23,12 @@ _EMPTY_POLICY: Mapping[str, Any] = {"Version": "2012-10-17", "Statement": []}
 FIRST_ACCOUNT = "111122223333"  # of the first user, without a twin; AWS's documentation uses it in examples
 FIRST_REGION = "us-east-1"  # for clients that name no region
 
-ROLE, PROVIDER = "role", "identity-provider"
-_USER, _KEY, _OLD_KEY, _SESSION = "user", "access-key", "old-access-key", "session-key"
+ROLE = "role"
+PROVIDER = "identity-provider"
+_USER = "user"
+_KEY = "access-key"
+_OLD_KEY = "old-access-key"
+_SESSION = "session-key"
 _FIRST_PLACE = "first-place", GLOBAL, "first"
 _KEY_LENGTH = 20
 _TEMPORARY_PREFIX = "ASIA"  # prefix of temporary access keys
@@ -116,7 +120,8 @@ class Identities:
 
         They also end when the original access key is revoked, so ``remove-key`` locks a user out.
         """
-        now, key = self.clock(), _new_key(_TEMPORARY_PREFIX)
+        now = self.clock()
+        key = _new_key(_TEMPORARY_PREFIX)
         origin = self._key_record(caller.access_key) or {}
         content = {
             "account": account,
@@ -239,7 +244,8 @@ class Identities:
 
     def users(self) -> list[dict[str, Any]]:
         """Return all users, with their access keys but not the secrets."""
-        keys, record = self._records.all(_KEY, GLOBAL), []
+        keys = self._records.all(_KEY, GLOBAL)
+        record = []
         for place, name, _ in self._records.scan(_USER):
             user = {"account": place.account, "user": name}
             record.append({**user, "access-keys": [key for key, of in keys.items() if user.items() <= of.items()]})

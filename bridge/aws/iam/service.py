@@ -58,10 +58,12 @@ class Iam(Service):
     source = "iam.amazonaws.com"
 
     def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        session, shape = call.caller.session, service_model("iam").operation_model(call.operation).input_shape
+        session = call.caller.session
+        shape = service_model("iam").operation_model(call.operation).input_shape
         if session and not session.role:
             raise invalid_token()  # without MFA, a user's temporary credentials cannot call IAM
-        action, iam = f"iam:{call.operation}", f"arn:aws:iam::{call.caller.account}"
+        action = f"iam:{call.operation}"
+        iam = f"arn:aws:iam::{call.caller.account}"
         if shape is not None and {"UserName", "RoleName"} & shape.members.keys():
             owner = self._target(call)
             yield action, Resource(owner.arn, display_name=f"{owner.kind.lower()} {owner.name.rpartition('/')[2]}")
@@ -97,7 +99,8 @@ class Iam(Service):
 
     def list_users(self, call: Call) -> Record:
         kind = call.operation.removeprefix("List").removesuffix("s")
-        owners, prefix = [owner.describe() for owner in self._all(call, kind)], call.params.get("PathPrefix") or "/"
+        owners = [owner.describe() for owner in self._all(call, kind)]
+        prefix = call.params.get("PathPrefix") or "/"
         return _page(call, [owner for owner in owners if owner["Path"].startswith(prefix)])
 
     list_roles = list_users
@@ -108,7 +111,8 @@ class Iam(Service):
     list_role_policies = list_user_policies
 
     def get_user_policy(self, call: Call) -> Record:
-        owner, name = self._existing_target(call), call.params["PolicyName"]
+        owner = self._existing_target(call)
+        name = call.params["PolicyName"]
         policy = owner.record["policies"].get(name)
         if policy is None:
             raise AwsError("NoSuchEntity", f"The {owner.kind.lower()} policy with name {name} cannot be found.", 404)

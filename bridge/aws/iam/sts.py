@@ -40,7 +40,8 @@ class Sts(Service):
 
     def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """Return the permissions; a role's trust policy is its resource policy."""
-        params, current = _params(call), call.caller.session or Session()
+        params = _params(call)
+        current = call.caller.session or Session()
         if len(params.get("PolicyArns") or ()) > 10:
             message = "The limit of ARNs for the PolicyArns parameter was exceeded. 10 ARNs can be requested at most in"
             raise AwsError("ValidationException", f"{message} an API request.")
@@ -50,7 +51,8 @@ class Sts(Service):
         if call.operation == "GetAccessKeyInfo":
             yield "sts:GetAccessKeyInfo", Resource()
         if call.operation in _ASSUME_OPERATIONS:
-            role, tags = self.identities.find(ROLE, *_parse_role_arn(params)), _session_tags(params, current)
+            role = self.identities.find(ROLE, *_parse_role_arn(params))
+            tags = _session_tags(params, current)
             if current.source_identity and params.get("SourceIdentity") not in (None, current.source_identity):
                 raise AwsError(self.denied, "The source identity of a session cannot be changed.")
             context = {f"sts:{name}": params[name] for name in _CONDITION_PARAMS if params.get(name)}
@@ -67,7 +69,8 @@ class Sts(Service):
         """Verify the token of an identity provider in the role's account."""
         if call.operation != "AssumeRoleWithWebIdentity":
             return super().authenticate(call)
-        token, (account, _) = call.params["WebIdentityToken"], _parse_role_arn(call.params)
+        token = call.params["WebIdentityToken"]
+        account, _ = _parse_role_arn(call.params)
         claims = claims_of(token)
         # Not find(): strangers can name any issuer, and the records cache every single lookup.
         provider = self.identities.all(PROVIDER, account).get(claims["iss"])
@@ -99,8 +102,11 @@ class Sts(Service):
         return self._start_session(call, caller.account, caller.user, seconds, Session())
 
     def assume_role(self, call: Call) -> Record:
-        params, current, (account, name) = _params(call), call.caller.session or Session(), _parse_role_arn(call.params)
-        role, seconds = self.identities.find(ROLE, account, name), params.get("DurationSeconds") or _HOUR
+        params = _params(call)
+        current = call.caller.session or Session()
+        account, name = _parse_role_arn(call.params)
+        role = self.identities.find(ROLE, account, name)
+        seconds = params.get("DurationSeconds") or _HOUR
         if role is None or seconds > role["longest"]:
             message = "The requested DurationSeconds exceeds the MaxSessionDuration set for this role."
             raise AwsError("ValidationException", message)

@@ -19,7 +19,8 @@ from bridge.aws.iam.policies import as_list
 
 _HASHES: Mapping[str, hashes.HashAlgorithm] = {"256": hashes.SHA256(), "384": hashes.SHA384(), "512": hashes.SHA512()}
 _CURVES: Mapping[str, ec.EllipticCurve] = {"P-256": ec.SECP256R1(), "P-384": ec.SECP384R1(), "P-521": ec.SECP521R1()}
-_AWS_CLAIM, _FLAT_TAG_PREFIX = "https://aws.amazon.com/", "tags/principal_tags/"
+_AWS_CLAIM = "https://aws.amazon.com/"
+_FLAT_TAG_PREFIX = "tags/principal_tags/"
 
 _PARSE_ERRORS = (ValueError, TypeError, LookupError, AttributeError, RecursionError)
 

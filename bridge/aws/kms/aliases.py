@@ -39,7 +39,8 @@ class Aliases(KmsKeys):
         return super().find(call, name, alias=alias)
 
     def _create_service_key(self, call: Call, name: str, service: str) -> None:
-        own, known = _new_alias(call, _AWS_PREFIX + service), service in f"{_LISTED} {_UNLISTED}".split()
+        own = _new_alias(call, _AWS_PREFIX + service)
+        known = service in f"{_LISTED} {_UNLISTED}".split()
         if known and name in own.values() and not self.records.get(ALIAS, call.place, own["AliasName"]):
             description = f"Default key that protects my {service} data when no other key is defined"
             policy = service_policy(call.place, service)

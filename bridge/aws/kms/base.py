@@ -72,16 +72,21 @@ class KmsBase:
 
     def find(self, call: Call, name: str, *, alias: bool = False) -> Record:
         """Return a key by ID or ARN, or with ``alias`` also by alias."""
-        place, kind, identifier = call.place, "key", name
+        place = call.place
+        kind = "key"
+        identifier = name
         if name.startswith("arn:"):
             found = _ARN.fullmatch(name)
             if found is None:
                 raise AwsError("InvalidArnException", f"Invalid arn {name}")
             if found[1] != place.region:
                 raise not_found(f"Invalid arn {found[1]}")
-            place, kind, identifier = Place(found[2], found[1]), found[3], found[4]
+            place = Place(found[2], found[1])
+            kind = found[3]
+            identifier = found[4]
         elif name.startswith("alias/"):
-            kind, identifier = "alias", name.removeprefix("alias/")
+            kind = "alias"
+            identifier = name.removeprefix("alias/")
         if kind == "alias" and alias:
             target = self.records.get(ALIAS, place, f"alias/{identifier}")
             if target is None:
@@ -194,7 +199,8 @@ class KmsBase:
 
     def require_usable(self, call: Call, key: Record, usage: str) -> None:
         """Reject a key whose state or usage does not allow the operation."""
-        state, name = self.state(key), key["Arn"]
+        state = self.state(key)
+        name = key["Arn"]
         (require_material if call.operation == "GetPublicKey" else require_enabled)(key | {"KeyState": state})
         if state == "Unavailable":
             raise invalid_state(f"{name} is unavailable.")

@@ -15,7 +15,9 @@ from bridge.aws.kms.errors import invalid_ciphertext
 _VERSION = bytes.fromhex("0102020078")  # In Base64 it starts with AQICAH, by which programs recognize KMS.
 
 _MULTI_REGION = "mrk-"
-_MATERIAL_BYTES, _KEY_BYTES, _IV_BYTES = 32, 16, 12
+_MATERIAL_BYTES = 32
+_KEY_BYTES = 16
+_IV_BYTES = 12
 _HEADER = len(_VERSION) + _MATERIAL_BYTES + 1 + _KEY_BYTES
 
 _ENCRYPTED_DATA = bytes.fromhex("06092a864886f70d010706")
@@ -33,7 +35,8 @@ class Ciphertext(NamedTuple):
 
     def encode(self) -> bytes:
         """Return the ``CiphertextBlob``."""
-        iv, data = self.sealed[:_IV_BYTES], self.sealed[_IV_BYTES:]
+        iv = self.sealed[:_IV_BYTES]
+        data = self.sealed[_IV_BYTES:]
         algorithm = _der(0x30, _AES_256_GCM, _der(0x30, _der(0x04, iv), _TAG_BYTES))
         content = _der(0x30, _DATA, algorithm, _der(0x80, data))
         cms = _der(0x30, _ENCRYPTED_DATA, _der(0xA0, _der(0x30, _der(0x02, b"\0"), content)))
@@ -55,7 +58,8 @@ def decode_ciphertext(blob: bytes) -> Ciphertext:
     """Parse a ``CiphertextBlob``; raises ``InvalidCiphertextException``."""
     key = uuid.UUID(bytes=blob[_HEADER - _KEY_BYTES : _HEADER]) if len(blob) >= _HEADER else None
     _, found, rest = blob[_HEADER:].partition(_der(0x06, _AES_256_GCM[2:]) + bytes.fromhex("3011040c"))
-    iv, data = rest[:_IV_BYTES], rest[_IV_BYTES + len(_TAG_BYTES) :]
+    iv = rest[:_IV_BYTES]
+    data = rest[_IV_BYTES + len(_TAG_BYTES) :]
     if key is not None and found and len(data) > 1:
         length = data[1] & 0x7F if data[1] & 0x80 else 0
         name = _MULTI_REGION + key.hex if blob[_HEADER - _KEY_BYTES - 1] == 2 else str(key)

@@ -45,8 +45,10 @@ class KeyStores(KmsBase):
     """The operations on custom key stores."""
 
     def create_custom_key_store(self, call: Call) -> Record:
-        params, place = call.params, call.place
-        kind, identifier = params.get("CustomKeyStoreType", _CLOUDHSM), f"cks-{secrets.token_hex(9)[:17]}"
+        params = call.params
+        place = call.place
+        kind = params.get("CustomKeyStoreType", _CLOUDHSM)
+        identifier = f"cks-{secrets.token_hex(9)[:17]}"
         title, required = _REQUIRED[kind]
         if missing := [name for name in required if not params.get(name)]:
             raise invalid_input(f"{', '.join(missing)}: required for an {title} key store.")
@@ -75,7 +77,8 @@ class KeyStores(KmsBase):
         return {"CustomKeyStoreId": identifier, **store_event(store)}
 
     def _cluster_fields(self, call: Call, identifier: str) -> Record:
-        params, place = call.params, call.place
+        params = call.params
+        place = call.place
         cluster = self._find_free_cluster(place, params["CloudHsmClusterId"])
         if _normalize(params["TrustAnchorCertificate"]) != self._trust_anchor(cluster):
             message = f"This is not the trust anchor with which {cluster['ClusterId']} was initialized."
@@ -157,7 +160,8 @@ class KeyStores(KmsBase):
         return kms_page("CustomKeyStores", map(public_fields, found), params, "CustomKeyStoreId")
 
     def update_custom_key_store(self, call: Call) -> Record:
-        params, place = call.params, call.place
+        params = call.params
+        place = call.place
         self.clusters.run_due_tasks(call.now)
         proxy = self._proxy_changes(call, self.find_store(call))
         with self.records.transaction():
@@ -197,7 +201,8 @@ class KeyStores(KmsBase):
         return self._proxy_fields(call, store)
 
     def _proxy_fields(self, call: Call, store: Record) -> Record:
-        params, identifier = call.params, store["CustomKeyStoreId"]
+        params = call.params
+        identifier = store["CustomKeyStoreId"]
         has_vpc_fields = any("VpcEndpoint" in name for name in params)
         if has_vpc_fields or params.get("XksProxyConnectivity") == "VPC_ENDPOINT_SERVICE":
             raise unsupported("hsmbridge does not support VPC endpoint services.")

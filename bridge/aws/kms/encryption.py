@@ -37,7 +37,8 @@ class Encryption(KmsBase):
     def _encrypt(self, call: Call, key: Record, data: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
         require_algorithm(key, algorithm)
         if algorithm in OAEP:  # RFC 8017, section 7.1.1
-            spec, padding = key["KeySpec"], 42 if algorithm.endswith("SHA_1") else 66
+            spec = key["KeySpec"]
+            padding = 42 if algorithm.endswith("SHA_1") else 66
             if len(data) > (limit := int(spec[len("RSA_") :]) // 8 - padding):
                 message = f"Algorithm {algorithm} and key spec {spec} cannot encrypt data larger than {limit} bytes."
                 raise invalid_input(message)
@@ -59,7 +60,8 @@ class Encryption(KmsBase):
                 key = self.reload(key)
                 key["_materials"].append({"id": new, INNER: True})
                 self.save(key)
-        material, (number, parameter) = backing_key(key).identifier, _mechanism(SYMMETRIC, context)
+        material = backing_key(key).identifier
+        number, parameter = _mechanism(SYMMETRIC, context)
         inner = self.use(key, "encrypt", number, plaintext, parameter)
         sealed = self.external_key(call, key).use("encrypt", key["Arn"], inner, _outer_aad(material, context))
         return Ciphertext(key["KeyId"], material, sealed).encode()
@@ -161,7 +163,8 @@ class Encryption(KmsBase):
         return without(self.generate_data_key(call), "Plaintext")
 
     def generate_data_key_pair(self, call: Call) -> Record:
-        params, name = call.params, call.params["KeyPairSpec"]
+        params = call.params
+        name = call.params["KeyPairSpec"]
         key = self.find(call, params["KeyId"], alias=True)
         if "CustomKeyStoreId" in key:
             raise wrong_origin(key)

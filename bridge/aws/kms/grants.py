@@ -46,7 +46,8 @@ class Grants(KmsBase):
     """The operations on grants."""
 
     def create_grant(self, call: Call) -> Record:
-        params, key = call.params, self.find(call, call.params["KeyId"])
+        params = call.params
+        key = self.find(call, call.params["KeyId"])
         require_enabled(key)
         check_replica_ready(call, key)
         if len(_GRANTEES & params.keys()) != 1 or params.keys() >= _RETIRING:
@@ -95,13 +96,15 @@ class Grants(KmsBase):
         return list(self.records.by_key_id(GRANT, place_of(key), key["Arn"]))
 
     def list_grants(self, call: Call) -> Record:
-        key, params = self.find(call, call.params["KeyId"]), call.params
+        key = self.find(call, call.params["KeyId"])
+        params = call.params
         wanted = {name: params[name] for name in ("GrantId", *_GRANTEES) if params.get(name) is not None}
         found = [grant for grant in self._grants_of(key) if wanted.items() <= grant.items()]
         return kms_page("Grants", found, params, "GrantId", 50)
 
     def list_retirable_grants(self, call: Call) -> Record:
-        wanted, here = call.params.get("RetiringPrincipal") or "", call.place
+        wanted = call.params.get("RetiringPrincipal") or ""
+        here = call.place
         if f"::{here.account}:" not in wanted or "RetiringServicePrincipal" in call.params:
             raise invalid_input("Specify a RetiringPrincipal in your account, and no service principal.")
         # Include the grants for keys of other accounts.
@@ -129,7 +132,9 @@ class Grants(KmsBase):
         An IAM policy can also allow it in the key's account, the issuing account, or an account that the grant names
         (developer guide, "grant-delete").
         """
-        key, caller, action = self.find(call, grant["KeyId"]), call.caller, "kms:RetireGrant"
+        key = self.find(call, grant["KeyId"])
+        caller = call.caller
+        action = "kms:RetireGrant"
         constraints = grant.get("Constraints") or {}
         context = call_conditions(call, None) | key_conditions(key) | constraint_conditions(constraints)
         resource = Resource(key["Arn"], key["_tags"], context=context)
@@ -147,7 +152,8 @@ class Grants(KmsBase):
         if token := params.get("GrantToken"):
             arn, _, identifier = parse_grant_token(token).rpartition(" ")
         elif "KeyId" in params and "GrantId" in params:
-            arn, identifier = self.find(call, params["KeyId"])["Arn"], params["GrantId"]
+            arn = self.find(call, params["KeyId"])["Arn"]
+            identifier = params["GrantId"]
         else:
             raise invalid_input("Specify either a GrantToken, or both KeyId and GrantId.")
         return self._find_grant(arn, identifier)
@@ -166,7 +172,9 @@ class Grants(KmsBase):
         A grant to an account counts only if the caller's own policy allows the action too (``own``). This is inferred
         from key policies; the developer guide does not specify it.
         """
-        operation, params, caller = action.removeprefix("kms:"), call.params, call.caller
+        operation = action.removeprefix("kms:")
+        params = call.params
+        caller = call.caller
         if operation == "CreateGrant":
             context = _widest_context(constraints_of(params))
         names = {caller.principal, caller.arn, *(account_names(caller) if own else ())}
@@ -198,7 +206,8 @@ def _satisfies(constraints: Mapping[str, Any], context: Mapping[str, str] | None
         return False  # only AWS services call on behalf of a resource
     if context is None:
         return True
-    equal, subset = constraints.get("EncryptionContextEquals"), constraints.get("EncryptionContextSubset") or {}
+    equal = constraints.get("EncryptionContextEquals")
+    subset = constraints.get("EncryptionContextSubset") or {}
     pairs = _pairs(context)
     return (equal is None or _pairs(equal) == pairs) and not _pairs(subset) - pairs
 

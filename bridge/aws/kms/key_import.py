@@ -35,7 +35,8 @@ from bridge.engine.mechanisms import mechanism
 from bridge.engine.mechanisms.parameters import Parameter, RsaAesKeyWrap
 from bridge.store.formats.sealer import SealBroken
 
-_EXPIRES, _NEW = "KEY_MATERIAL_EXPIRES", "NEW_KEY_MATERIAL"
+_EXPIRES = "KEY_MATERIAL_EXPIRES"
+_NEW = "NEW_KEY_MATERIAL"
 _ONLY_SYMMETRIC = {"ImportType", "KeyMaterialDescription", "KeyMaterialId"}
 
 _UNWRAP_ERRORS = frozenset({ReturnCode.WRAPPED_KEY_INVALID, ReturnCode.WRAPPED_KEY_LEN_RANGE})
@@ -62,14 +63,16 @@ class KeyImport(KmsBase):
 
     def get_parameters_for_import(self, call: Call) -> Record:
         """The token contains the sealed private key, so nothing needs to be stored."""
-        params, key = call.params, self._find_importable(call)
+        params = call.params
+        key = self._find_importable(call)
         require_not_deleted(key)
         algorithm = params["WrappingAlgorithm"]
         if algorithm not in _ALGORITHMS:
             raise unsupported(f"hsmbridge does not support the wrapping algorithm {algorithm}.")
         if algorithm not in OAEP and not SPECS[key["KeySpec"]].is_pair:
             call.additions.use("rsa-aes-for-secrets", key["KeySpec"], "ValidationException")
-        pair, until = generate_pair(params["WrappingKeySpec"]), call.now + DAY
+        pair = generate_pair(params["WrappingKeySpec"])
+        until = call.now + DAY
         content = {"by": base64.b64encode(encode(pair)).decode(), "algorithm": algorithm, "until": until}
         return {
             "KeyId": key["Arn"],
@@ -79,7 +82,8 @@ class KeyImport(KmsBase):
         }
 
     def import_key_material(self, call: Call) -> Record:
-        params, key = call.params, self._find_importable(call)
+        params = call.params
+        key = self._find_importable(call)
         require_not_deleted(key)
         if key["KeySpec"] != SYMMETRIC and (unusable := _ONLY_SYMMETRIC & params.keys()):
             raise invalid_input(f"{min(unusable)} is only usable with symmetric encryption keys.")
@@ -102,7 +106,8 @@ class KeyImport(KmsBase):
                 raise
             if self.state(key) == "PendingImport":
                 key["KeyState"] = "Enabled"
-            info, first = import_info(key), key["_materials"][0]
+            info = import_info(key)
+            first = key["_materials"][0]
             info[identifier] = without(info.get(identifier, {})) | new
             first["id"] = first["id"] or identifier
             if identifier not in _material_ids(key):
@@ -157,7 +162,9 @@ def _material_ids(key: Record) -> set[str]:
 
 def _require_expected(key: Record, params: Mapping[str, Any], identifier: str) -> None:
     """Reject material that the key cannot accept in its current state."""
-    known, name, wanted = _material_ids(key) - {""}, key["Arn"], params.get("KeyMaterialId")
+    known = _material_ids(key) - {""}
+    name = key["Arn"]
+    wanted = params.get("KeyMaterialId")
     default = "" if known or wanted else _NEW
     if params.get("ImportType", default) == _NEW and not is_replica(key):
         if identifier in known:
@@ -174,7 +181,8 @@ def _require_expected(key: Record, params: Mapping[str, Any], identifier: str) -
 
 def _expiration(call: Call) -> Record:
     """Return the key's expiration fields for an import."""
-    model, until = call.params.get("ExpirationModel") or _EXPIRES, call.params.get("ValidTo")
+    model = call.params.get("ExpirationModel") or _EXPIRES
+    until = call.params.get("ValidTo")
     if model == _EXPIRES and until is None:
         raise invalid_input(f"A validTo date must be set if the ExpirationModel is {_EXPIRES}")
     if model != _EXPIRES and until is not None:

@@ -27,7 +27,8 @@ from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
 from bridge.aws.kms.key_sharing import share_statements
 from bridge.aws.kms.quotas import MAX_POLICY_SIZE
 
-_DEFAULT, _RAM_POLICY = "default", "AWS_RAM"
+_DEFAULT = "default"
+_RAM_POLICY = "AWS_RAM"
 
 
 @lru_cache(maxsize=1024)

@@ -60,7 +60,8 @@ def sync_replica(replica: Record, primary: Record) -> Record:
 
 def derive_fields(key: Record) -> Record:
     """Return a key with the fields that follow from its materials, and the time of its next scheduled change."""
-    info, current = import_info(key), key["_materials"][-1]["id"]
+    info = import_info(key)
+    current = key["_materials"][-1]["id"]
     key = without(key) | {"_imports": info, "_due": _due_time(key, info)}
     if current and key["KeySpec"] == SYMMETRIC and "CustomKeyStoreId" not in key:
         key["CurrentKeyMaterialId"] = current

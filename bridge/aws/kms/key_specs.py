@@ -15,7 +15,10 @@ from bridge.engine.keys.material import PrivateKey
 from bridge.engine.mechanisms import mechanism
 from bridge.engine.mechanisms.parameters import Oaep
 
-ENCRYPT, SIGN, MAC, AGREE = "ENCRYPT_DECRYPT", "SIGN_VERIFY", "GENERATE_VERIFY_MAC", "KEY_AGREEMENT"
+ENCRYPT = "ENCRYPT_DECRYPT"
+SIGN = "SIGN_VERIFY"
+MAC = "GENERATE_VERIFY_MAC"
+AGREE = "KEY_AGREEMENT"
 ENCAPSULATE = "ENCAPSULATE_DECAPSULATE"
 SYMMETRIC = "SYMMETRIC_DEFAULT"
 
@@ -105,7 +108,8 @@ class BackingKey(NamedTuple):
 
 def usage_attributes(usage: str) -> tuple[Attributes, Attributes]:
     """Return the HSM attributes of the public and the private key for a usage. A secret key has both sets."""
-    encrypts, signs = usage in (ENCRYPT, ENCAPSULATE), usage in (SIGN, MAC)
+    encrypts = usage in (ENCRYPT, ENCAPSULATE)
+    signs = usage in (SIGN, MAC)
     public: Attributes = {Attribute.ENCRYPT: encrypts, Attribute.VERIFY: signs, Attribute.WRAP: False}
     private: Attributes = {
         Attribute.DECRYPT: encrypts,
@@ -128,7 +132,8 @@ def generate_pair(name: str) -> PrivateKey:
 
 def parse_key_type(params: Mapping[str, Any]) -> dict[str, str]:
     """Return the KeySpec, KeyUsage and Origin of a CreateKey request, with their defaults."""
-    old, new = params.get("CustomerMasterKeySpec"), params.get("KeySpec")
+    old = params.get("CustomerMasterKeySpec")
+    new = params.get("KeySpec")
     if old and new:
         raise invalid_input(
             "You cannot specify KeySpec and CustomerMasterKeySpec in the same request. "

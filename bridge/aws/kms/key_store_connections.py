@@ -134,7 +134,8 @@ class KeyStoreConnections(KeyStores):
     def _connect(self, place: Place, store: Record) -> None:
         """Log in and give ``kmsuser`` a password that only KMS knows. This can be repeated after a crash."""
         name = store["CustomKeyStoreId"]
-        backing, password = self._log_in(store), secrets.token_hex(16).encode()
+        backing = self._log_in(store)
+        password = secrets.token_hex(16).encode()
         try:
             # Store it before the HSMs get it, so that a crash cannot lose it.
             store["_next"] = self.hsms.seal(name, password)

@@ -29,16 +29,20 @@ from bridge.aws.kms.key_specs import ALGORITHM_FIELDS, parse_key_type, validate_
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_material
 from bridge.aws.kms.tags import merge_tags
 
-_OWN, _SHARED = "SELF", "OTHER_ACCOUNTS_VIA_RAM"
+_OWN = "SELF"
+_SHARED = "OTHER_ACCOUNTS_VIA_RAM"
 
 
 class KmsKeys(KeyStores):
     """The operations on keys."""
 
     def create_key(self, call: Call) -> Record:
-        params, place = call.params, call.place
+        params = call.params
+        place = call.place
         kind = parse_key_type(params)
-        name, usage, origin = kind["KeySpec"], kind["KeyUsage"], kind["Origin"]
+        name = kind["KeySpec"]
+        usage = kind["KeyUsage"]
+        origin = kind["Origin"]
         multi = bool(params.get("MultiRegion"))
         if multi and "CustomKeyStoreId" in params:
             raise unsupported("Custom key stores do not support multi-Region keys.")
@@ -47,7 +51,8 @@ class KmsKeys(KeyStores):
         if "XksKeyId" in params and origin != EXTERNAL:
             raise invalid_input(f"XksKeyId requires the Origin {EXTERNAL}.")
         spec = validate_spec(name, usage, origin)
-        policy, tags = requested_policy(call), merge_tags({}, params)
+        policy = requested_policy(call)
+        tags = merge_tags({}, params)
         identifier = f"mrk-{uuid.uuid4().hex}" if multi else str(uuid.uuid4())
         arn = place.arn("kms", f"key/{identifier}")
         here = {"Arn": arn, "Region": place.region}
@@ -104,8 +109,11 @@ class KmsKeys(KeyStores):
 
     def list_keys(self, call: Call) -> Record:
         """The account's own keys come first, paged by ID. Shared keys follow, paged by ARN."""
-        params, (account, region), (last, enough) = call.params, call.place, kms_page_bounds(call.params)
-        owners, by_arn = params.get("ResourceOwners", [_OWN]), last.startswith("arn:")
+        params = call.params
+        account, region = call.place
+        last, enough = kms_page_bounds(call.params)
+        owners = params.get("ResourceOwners", [_OWN])
+        by_arn = last.startswith("arn:")
         if last and (_SHARED if by_arn else _OWN) not in owners:
             raise AwsError("InvalidMarkerException", "")
         others = self.records.scan(KEY) if _SHARED in owners else ()

@@ -33,16 +33,19 @@ class MultiRegion(KmsBase):
 
     def replicate_key(self, call: Call) -> Record:
         """The replica is usable at once, although the response has the state ``Creating``."""
-        params, target = call.params, call.place._replace(region=call.params["ReplicaRegion"])
+        params = call.params
+        target = call.place._replace(region=call.params["ReplicaRegion"])
         with self.records.transaction():
             key = self._find_primary(call)
-            name, arn = key["KeyId"], target.arn("kms", f"key/{key['KeyId']}")
+            name = key["KeyId"]
+            arn = target.arn("kms", f"key/{key['KeyId']}")
             if not is_region(target.region) or arn.split(":")[1] != key["Arn"].split(":")[1]:
                 raise unsupported(f"{key['Arn']} cannot be replicated to {target.region}.")
             if self.records.get(KEY, target, name):
                 message = "You can create only one replica of each primary key in each AWS Region."
                 raise AwsError("AlreadyExistsException", message)
-            policy, tags = requested_policy(call._replace(place=target)), merge_tags({}, params)
+            policy = requested_policy(call._replace(place=target))
+            tags = merge_tags({}, params)
             own = {"Arn": arn, "CreationDate": call.now, "Description": params.get("Description") or ""}
             own |= {"_policy": policy, "_policy_form": POLICY_FORMAT, "_tags": tags, "_aliases": [], "_imports": {}}
             self.records.put(KEY, target, name, without(key, "_shared_with") | own)
@@ -57,7 +60,8 @@ class MultiRegion(KmsBase):
 
     def update_primary_region(self, call: Call) -> None:
         with self.records.transaction():
-            before, new = self._find_primary(call)["MultiRegionConfiguration"], self.find_new_primary(call)
+            before = self._find_primary(call)["MultiRegionConfiguration"]
+            new = self.find_new_primary(call)
             require_enabled(new)
             here = {"Arn": new["Arn"], "Region": call.params["PrimaryRegion"]}
             others = [before["PrimaryKey"] if each == here else each for each in before["ReplicaKeys"]]
@@ -68,7 +72,8 @@ class MultiRegion(KmsBase):
 
     def find_new_primary(self, call: Call) -> Record:
         """Return the replica that UpdatePrimaryRegion promotes."""
-        key, region = self._find_primary(call), call.params["PrimaryRegion"]
+        key = self._find_primary(call)
+        region = call.params["PrimaryRegion"]
         for each in replicas(key):
             if each["Region"] == region:
                 return self.reload(each)

@@ -26,6 +26,7 @@ class RandomBytes(KeyStores):
             raise unsupported("External key stores do not generate random bytes.")
         require_store_state(store, CONNECTED)
         count_use(call, store)
-        name, count = store["CustomKeyStoreId"], params["NumberOfBytes"]
+        name = store["CustomKeyStoreId"]
+        count = params["NumberOfBytes"]
         random = self.run_in_store(name, lambda: self.hsms.store_hsm(store).session.random(count))
         return {"Plaintext": random, **store_event(store)}

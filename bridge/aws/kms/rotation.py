@@ -90,7 +90,8 @@ class Rotation(KmsBase):
     def list_key_rotations(self, call: Call) -> Record:
         key = self.find(call, call.params["KeyId"])
         _require_symmetric(key)
-        whole, needed = call.params.get("IncludeKeyMaterial") == "ALL_KEY_MATERIAL", key["_materials"]
+        whole = call.params.get("IncludeKeyMaterial") == "ALL_KEY_MATERIAL"
+        needed = key["_materials"]
         states = [*["NON_CURRENT"] * (len(needed) - 1), "CURRENT", self._pending_state(key)]
         listed = [
             {

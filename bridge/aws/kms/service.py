@@ -84,12 +84,15 @@ class Kms(
 
         The developer guide adds DescribeClusters for a new key store, and TagResource for a new key with tags.
         """
-        params, operation = call.params, call.operation
-        action, context = f"kms:{operation}", params.get("EncryptionContext") or {}
+        params = call.params
+        operation = call.operation
+        action = f"kms:{operation}"
+        context = params.get("EncryptionContext") or {}
         for token in params.get("GrantTokens") or ():
             parse_grant_token(token)  # validate it even if no grant is needed
         if operation == "ReEncrypt":
-            algorithm, name = params.get("SourceEncryptionAlgorithm"), params.get("SourceKeyId")
+            algorithm = params.get("SourceEncryptionAlgorithm")
+            name = params.get("SourceKeyId")
             source = self.resolve_ciphertext(call, name, algorithm)[0]
             target = self.find(call, params["DestinationKeyId"], alias=True)
             same = str(source["Arn"] == target["Arn"]).lower()
@@ -153,7 +156,8 @@ class Kms(
     def _new_key_permissions(self, call: Call, key: Record, role: str) -> Iterable[tuple[str, Resource]]:
         if role:
             key = key | {"MultiRegionConfiguration": {"MultiRegionKeyType": role}}
-        new, region = requested_tags(call.params), call.params.get("ReplicaRegion", call.place.region)
+        new = requested_tags(call.params)
+        region = call.params.get("ReplicaRegion", call.place.region)
         context = call_conditions(call, None) | key_conditions(key) | {"aws:RequestedRegion": region}
         resource = Resource(tags=new, new_tags=new, context=context)
         yield "kms:CreateKey", resource

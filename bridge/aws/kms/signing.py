@@ -73,7 +73,8 @@ class Signing(KmsBase):
     verify_mac = partialmethod(_verify, MAC, "MacAlgorithm", "Mac")
 
     def _parse_request(self, call: Call, usage: str, member: str) -> tuple[Record, str, _HsmInput]:
-        params, algorithm = call.params, call.params[member]
+        params = call.params
+        algorithm = call.params[member]
         key = self.find_and_use(call, usage)
         require_algorithm(key, algorithm)
         return key, algorithm, _hsm_input(algorithm, params.get("MessageType") or "RAW", params["Message"])
@@ -93,7 +94,8 @@ class Signing(KmsBase):
     def derive_shared_secret(self, call: Call) -> Record:
         params = call.params
         key = self.find_and_use(call, AGREE)
-        template, peer = {Attribute.KEY_TYPE: KeyType.GENERIC_SECRET}, Ecdh(_NO_KDF, b"", params["PublicKey"])
+        template = {Attribute.KEY_TYPE: KeyType.GENERIC_SECRET}
+        peer = Ecdh(_NO_KDF, b"", params["PublicKey"])
         secret = self.use(key, "derive_value", MechanismType.ECDH1_DERIVE, template, peer)
         algorithm = params["KeyAgreementAlgorithm"]
         result = {"KeyId": key["Arn"], "SharedSecret": secret, "KeyAgreementAlgorithm": algorithm}
@@ -108,7 +110,8 @@ class Signing(KmsBase):
 
     def decapsulate(self, call: Call) -> Record:
         """A wrong ciphertext of the right length returns a different secret, not an error."""
-        key, blob = self.find(call, call.params["KeyId"], alias=True), call.params["SharedSecretCiphertextBlob"]
+        key = self.find(call, call.params["KeyId"], alias=True)
+        blob = call.params["SharedSecretCiphertextBlob"]
         self.require_usable(call, key, ENCAPSULATE)
         if len(blob) != (length := _CIPHERTEXT_BYTES[key["KeySpec"]]):
             mismatch = f"SharedSecretCiphertextBlob length mismatch for {key['KeySpec']} KeySpec"

@@ -16,7 +16,9 @@ from bridge.text import file_bytes, json_value
 
 _KEY = re.compile(r"[A-Z2-7]{20,30}")
 _SECRET = re.compile(r"[A-Za-z0-9/+=]{43,64}")
-_CREDENTIAL, _KEY_FIELD, _SECRET_FIELD = "XksProxyAuthenticationCredential", "AccessKeyId", "RawSecretAccessKey"
+_CREDENTIAL = "XksProxyAuthenticationCredential"
+_KEY_FIELD = "AccessKeyId"
+_SECRET_FIELD = "RawSecretAccessKey"
 
 PATH = "/kms/xks/v1"  # the proxy's URI path
 

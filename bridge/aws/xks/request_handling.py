@@ -50,7 +50,8 @@ class Proxy:
 
     def answer(self, request: HttpRequest, _client: Client | None = None) -> Response:
         """Handle and log a request. No request makes this raise an exception."""
-        began, log_fields = time.monotonic(), dict[str, object]()
+        began = time.monotonic()
+        log_fields = dict[str, object]()
         try:
             response = _response(200, self._handle(request, log_fields))
         except XksError as error:
@@ -76,7 +77,8 @@ class Proxy:
         found = _TARGET.fullmatch(target.path)
         if not found or target.query:
             raise XksError(NO_PATH, f"Unknown path: the proxy's paths begin with {PATH}/.")
-        operation, name = found["operation"] or "health", found["key"] or ""
+        operation = found["operation"] or "health"
+        name = found["key"] or ""
         log_fields |= {"operation": operation, "key": name}
         fields = Fields.parse(request.body)
         metadata = fields.nested("requestMetadata")
@@ -106,7 +108,8 @@ class Proxy:
             raise XksError(AUTHENTICATION, f"The request is signed for another service than {SERVICE}.")
 
     def _encrypt(self, name: str, fields: Fields) -> Mapping[str, Any]:
-        plaintext, aad = fields.data("plaintext"), fields.optional_data("additionalAuthenticatedData")
+        plaintext = fields.data("plaintext")
+        aad = fields.optional_data("additionalAuthenticatedData")
         verify = bool(fields.optional_text("ciphertextDataIntegrityValueAlgorithm"))
         if verify:
             fields.require_value("ciphertextDataIntegrityValueAlgorithm", "SHA_256")

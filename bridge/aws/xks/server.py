@@ -98,7 +98,9 @@ class _Server:
     def __init__(
         self, home: Path, folder: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options
     ) -> None:
-        self._home, self._clients, files = home, options.clients, options.files
+        self._home = home
+        self._clients = options.clients
+        files = options.files
         with ExitStack() as undo:
             self._lock = HomeLock(folder, str(home / DATABASE))
             undo.callback(self._lock.release)

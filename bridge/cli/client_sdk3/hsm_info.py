@@ -44,9 +44,11 @@ def certificate(home: Path, kind: int) -> bytes:
         raise CommandError(f"There is no type {kind}; 4 is the customer's root, 8 the cluster's certificate.")
     identity = home / IDENTITY
     if identity.is_dir():
-        file, remedy = identity / _CERTIFICATES[kind], "`aws cloudhsmv2 initialize-cluster` installs the customer's"
+        file = identity / _CERTIFICATES[kind]
+        remedy = "`aws cloudhsmv2 initialize-cluster` installs the customer's"
     elif kind in _HOME_CERTIFICATES:
-        file, remedy = home / CERTIFICATES / _HOME_CERTIFICATES[kind], "`hsmbridge certs create` makes them"
+        file = home / CERTIFICATES / _HOME_CERTIFICATES[kind]
+        remedy = "`hsmbridge certs create` makes them"
     else:
         raise CommandError("An emulated HSM has no manufacturer certificate: use type 4 or 8.")
     if not file.exists():

@@ -66,7 +66,9 @@ class Command(Generic[_Tool]):
 
     def parse(self, words: Sequence[str]) -> tuple[Arguments, Sequence[str]]:
         """Return this command's arguments, and the remaining words."""
-        args, position, parts = Arguments(), 0, _PART.findall(self.syntax)
+        args = Arguments()
+        position = 0
+        parts = _PART.findall(self.syntax)
         has_value = {option: bool(value) for _, option, value, _ in parts if option}
         arguments = [argument for *_, argument in parts if argument]
         while position < len(words):

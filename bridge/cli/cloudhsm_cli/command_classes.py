@@ -49,7 +49,8 @@ class ConnectedCommand(Command):
 
     @override
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        own, connection = list[tuple[str, str]](), list[tuple[str, str]]()
+        own = list[tuple[str, str]]()
+        connection = list[tuple[str, str]]()
         for parameter in self.get_params(ctx):
             if isinstance(parameter, click.Option) and (record := parameter.get_help_record(ctx)):
                 (connection if parameter.name in CONNECTION_OPTIONS or parameter in TREE_OPTIONS else own).append(

@@ -122,7 +122,8 @@ class KeyFilter(NamedTuple):
 
 def parse_filter(terms: Sequence[str]) -> KeyFilter:
     """Parse the terms of a filter, each ``key-reference=0x...`` or ``attr.NAME=VALUE``."""
-    handles, template = list[int](), dict[Attribute, Value]()
+    handles = list[int]()
+    template = dict[Attribute, Value]()
     for term in terms:
         name, equals, text = term.partition("=")
         if name == "key-reference" and equals:

@@ -36,7 +36,8 @@ def _add_commands(name: str, signing: Signing) -> None:
     @verify.command(name, help=f"Verify a signature with {signing.title}. The public key needs verify=true.")
     @options(_KEY_AND_DATA, bytes_options("--signature", "signature"), signing.options)
     def verify_data(key_filter: KeyFilter, data: str | None, data_path: Path | None, **values: Any) -> dict[str, str]:
-        text, path = values.pop("signature"), values.pop("signature_path")
+        text = values.pop("signature")
+        path = values.pop("signature_path")
         mechanism, message, parameter = signing.operation(option_bytes("--data", data, data_path), **values)
         signature, own_notation = random_option_bytes("--signature", text, path)
         with session_with_login(Role.CRYPTO_USER) as session:

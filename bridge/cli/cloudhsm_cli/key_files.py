@@ -24,7 +24,9 @@ from bridge.engine.operations.search import describe_keys
 from bridge.pem import blocks, public_key
 
 _TYPES = {"ec-public": KeyType.EC, "rsa-public": KeyType.RSA}
-_PEM, _KSP, _MASKED = "pem", "ksp-key-reference", "masked-object"
+_PEM = "pem"
+_KSP = "ksp-key-reference"
+_MASKED = "masked-object"
 _REFERENCES = {
     "cloudhsm-reference-pem": cloudhsm_reference_pem,
     "reference-pem": reference_pem,

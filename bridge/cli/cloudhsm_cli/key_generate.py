@@ -118,9 +118,11 @@ def ec(curve: str, **values: Any) -> object:
       hsmbridge key generate-asymmetric-pair ec --public-label ed-pub --private-label ed-priv \\
           --public-attributes verify=true --private-attributes sign=true --curve ed25519
     """
-    key_type, mechanism = KeyType.EC, MechanismType.EC_KEY_PAIR_GEN
+    key_type = KeyType.EC
+    mechanism = MechanismType.EC_KEY_PAIR_GEN
     if curve == _ED25519:
-        key_type, mechanism = KeyType.EC_EDWARDS, MechanismType.EC_EDWARDS_KEY_PAIR_GEN
+        key_type = KeyType.EC_EDWARDS
+        mechanism = MechanismType.EC_EDWARDS_KEY_PAIR_GEN
     return _generate_pair(key_type, mechanism, dict([parse_value("curve", curve)]), values)
 
 

@@ -56,9 +56,11 @@ def _wrap(wrapping: Wrapping, payload_filter: KeyFilter, wrapping_filter: KeyFil
     parameter = wrapping.parameter(**values)
     approvals = values["payload_approval"], values["wrapping_approval"]
     with session_with_login(Role.CRYPTO_USER) as session:
-        wrapping_key, key = wrapping_filter.one(session), payload_filter.one(session)
+        wrapping_key = wrapping_filter.one(session)
+        key = payload_filter.one(session)
         result = session.wrap(wrapping_key, wrapping.mechanism, key, parameter, *approvals)
-    iv, wrapped = result[: wrapping.iv_bytes], result[wrapping.iv_bytes :]
+    iv = result[: wrapping.iv_bytes]
+    wrapped = result[wrapping.iv_bytes :]
     if values["path"] is not None:
         write(values["path"], wrapped, private=True)
     data = {"payload_key_reference": reference(key), "wrapping_key_reference": reference(wrapping_key)}
@@ -71,7 +73,8 @@ def _unwrap(wrapping: Wrapping, filter: KeyFilter, **values: Any) -> dict[str, o
     wrapped, own_notation = random_option_bytes("--data", values["data"], values["data_path"])
     kind, key_type = _KINDS[values["key_type_class"]]
     template = options_template(kind, key_type, values, "", {Attribute.CLASS: kind, Attribute.KEY_TYPE: key_type})
-    users, quorum = values["share_crypto_users"], KeyQuorum(values["manage"], values["use"])
+    users = values["share_crypto_users"]
+    quorum = KeyQuorum(values["manage"], values["use"])
     with session_with_login(Role.CRYPTO_USER) as session:
         if own_notation:
             note_addition(session, "other-notations", own_notation)

@@ -32,7 +32,8 @@ def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
       hsmbridge quorum token-sign generate --service user --token token.json
       hsmbridge quorum token-sign generate --service key-usage --filter attr.label=signer --token token.json
     """
-    chosen, of_key = Service(service), bool(filter.terms)
+    chosen = Service(service)
+    of_key = bool(filter.terms)
     if (chosen in KEY_SERVICES) is not of_key:
         raise click.UsageError(f"--filter is required for {' and '.join(KEY_SERVICES)}, and not allowed otherwise.")
     with session_with_login(Role.CRYPTO_USER if of_key else Role.ADMIN) as session:

@@ -55,7 +55,8 @@ def delete(username: str, role: Role, approval: Approval | None) -> dict[str, ob
 def list_() -> dict[str, object]:
     """List the users. No login is needed."""
     with session_without_login() as session:
-        missed, unequal = session.partial_users(), session.unequal_users()
+        missed = session.partial_users()
+        unequal = session.unequal_users()
         return {"users": [user_json(user, missed, unequal) for user in session.users()]}
 
 

@@ -116,7 +116,8 @@ def self_signed(
       hsmbridge certificate self-signed --label signer --keystore keys.p12
       hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer
     """
-    name, now = _parse_subject(subject, label), datetime.now(UTC)
+    name = _parse_subject(subject, label)
+    now = datetime.now(UTC)
     builder = x509.CertificateBuilder().subject_name(name).issuer_name(name).serial_number(x509.random_serial_number())
     builder = builder.not_valid_before(now - _CLOCK_SKEW).not_valid_after(now + timedelta(days=days))
     if hosts:
@@ -213,13 +214,17 @@ def _hsm_key(session: Session, key: KeyInfo) -> tuple[CertificateIssuerPrivateKe
     kind: Any
     algorithm: _Hash = None
     if isinstance(public, RSAPublicKey):
-        kind, mechanism, algorithm = RSAPrivateKey, "rsa-pkcs", SHA256()
+        kind = RSAPrivateKey
+        mechanism = "rsa-pkcs"
+        algorithm = SHA256()
     elif isinstance(public, EllipticCurvePublicKey):
-        kind, mechanism = EllipticCurvePrivateKey, "ecdsa"
+        kind = EllipticCurvePrivateKey
+        mechanism = "ecdsa"
         # The hash is at least as strong as the curve.
         algorithm = SHA256() if public.key_size <= 256 else SHA384() if public.key_size <= 384 else SHA512()
     elif isinstance(public, Ed25519PublicKey):
-        kind, mechanism = Ed25519PrivateKey, "ed25519"
+        kind = Ed25519PrivateKey
+        mechanism = "ed25519"
     else:
         require_full_ml_dsa("A certificate or a request of an ML-DSA key")
         kind = next(known.private_key for known in PARAMETER_SETS if isinstance(public, known.public_key))

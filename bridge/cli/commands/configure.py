@@ -195,7 +195,8 @@ def remove_cluster(group_config: Path | None, /, config: Path | None, cluster_id
       hsmbridge configure remove-cluster --cluster-id blue
       hsmbridge configure remove-cluster
     """
-    file, c_file = ConfigEditor(_path(config or group_config)), ConfigEditor(default_home() / C_FILE)
+    file = ConfigEditor(_path(config or group_config))
+    c_file = ConfigEditor(default_home() / C_FILE)
     file.remove_cluster(cluster_id)
     with warn_if_hsm_changes():
         file.write()

@@ -158,7 +158,8 @@ class Walkthrough:
 
     def _run_pipeline(self, command: str) -> str:
         """Run the parts of a pipeline in turn, and return the output, including standard error."""
-        piped, printed = b"", b""
+        piped = b""
+        printed = b""
         # This terminal may be logged in to a container.
         others = {name: value for name, value in os.environ.items() if not name.startswith(("HSMBRIDGE_", "CLOUDHSM_"))}
         parts = [shlex.split(part) for part in command.split(" | ")]
@@ -175,7 +176,8 @@ class Walkthrough:
                 stderr=subprocess.STDOUT if last else subprocess.PIPE,
                 check=False,
             )
-            piped, printed = run.stdout, printed + (run.stdout if last else run.stderr)
+            piped = run.stdout
+            printed = printed + (run.stdout if last else run.stderr)
             if run.returncode:
                 click.echo(printed, nl=False)
                 message = f"`{shlex.join(part)}` failed with exit code {run.returncode}."

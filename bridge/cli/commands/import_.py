@@ -114,7 +114,8 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
 
 
 def _certificate_advice(alias: str, file: Path, keystore: Path, *, search: bool) -> str:
-    label, into = f"--label {for_shell(alias)}", f"--keystore {for_shell(keystore)}"
+    label = f"--label {for_shell(alias)}"
+    into = f"--keystore {for_shell(keystore)}"
     beside = (file.with_name(name) for name in (f"{file.stem}.crt", f"{file.stem}.cer", "fullchain.pem"))
     certificates = next((path for path in beside if search and path != file and os.path.isfile(path)), "FILE")
     return (
@@ -127,7 +128,8 @@ def _certificate_advice(alias: str, file: Path, keystore: Path, *, search: bool)
 def _match_hsm_keys(session: Session, file: Path, source: Source, label: str | None) -> Source:
     """Match the certificates of a file without keys to their private keys in the HSM."""
     wanted: Attributes = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, **({Attribute.LABEL: label} if label else {})}
-    issuers, keys = by_subject(source.trusted.values()), {}
+    issuers = by_subject(source.trusted.values())
+    keys = {}
     for leaf in sorted(source.trusted.values(), key=lambda found: found.expiry):
         for handle in session.find({**wanted, Attribute.PUBLIC_KEY_INFO: leaf.public_key}):
             if alias := str(session.attributes(handle)[Attribute.LABEL]):
@@ -190,7 +192,8 @@ def _is_imported(session: Session, present: KeyInfo, user: str, key: SourceKey, 
 
 
 def _import_keys(session: Session, keys: Sequence[SourceKey], extractable: bool, progress: Progress) -> list[int]:
-    current, flags = "", {Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
+    current = ""
+    flags = {Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
 
     class Templates(Iterable[Attributes]):
         """Can be iterated again for each HSM that the cluster tries."""

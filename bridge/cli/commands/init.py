@@ -49,7 +49,8 @@ def init(**options: Any) -> None:
     """Create an HSM, and print the next steps."""
     with warn_if_hsm_changes():
         created = make_home(default_home(), 1, **options)
-    home, sealed = created.home, created.passphrase is not None
+    home = created.home
+    sealed = created.passphrase is not None
     export_home = [f"export {HOME}={for_shell(home)}"] if has_home_option() else []
     hsms = "an HSM" if created.plan.hsms == 1 else f"{created.plan.hsms} HSMs"
     headline = f"Created {hsms}{' in FIPS mode' if created.plan.mode is Mode.FIPS else ''} in {printable(home)}"

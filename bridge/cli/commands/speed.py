@@ -118,17 +118,20 @@ def speed(
     _reject_unused_options(click.get_current_context().params)
     default = _LIMITS_EFFORT if limits else Effort()
     effort = Effort(rounds or default.rounds, seconds or default.seconds)
-    processes, missed = workers or processor_count(), False
+    processes = workers or processor_count()
+    missed = False
     output: object
     with exit_on_signals(), progress_line() as progress:
         if limits:
             rows = speed_limits.measure_limits(workers or _LIMITS_WORKERS, effort, progress)
-            output, text = speed_limits.as_json(rows), speed_limits.table(rows)
+            output = speed_limits.as_json(rows)
+            text = speed_limits.table(rows)
             missed = not all(row.met for row in rows)
         elif profile:
             case = Case(profile, (size or OPERATIONS[profile].sizes)[0])
             profiles = comparison.profile(case, transport, processes, effort, progress)
-            output, text = profiling.as_json(case, profiles), profiling.table(case, profiles)
+            output = profiling.as_json(case, profiles)
+            text = profiling.table(case, profiles)
         else:
             if plot:
                 check_can_plot(plot)
@@ -141,14 +144,17 @@ def speed(
             results = comparison.compare(cases, transport, against, processes, effort, progress)
             if plot:
                 draw_plot(results, plot)
-            output, text = measurement.as_json(results), measurement.table(results)
+            output = measurement.as_json(results)
+            text = measurement.table(results)
     click.echo(json.dumps(output, indent=2) if as_json else text)
     if check and missed:
         click.get_current_context().exit(1)
 
 
 def _reject_unused_options(options: Mapping[str, Any]) -> None:
-    profile, size, limits = options["profile"], options["size"], options["limits"]
+    profile = options["profile"]
+    size = options["size"]
+    limits = options["limits"]
     if options["check"] and not limits:
         raise click.UsageError("--check requires --limits.")
     if limits:

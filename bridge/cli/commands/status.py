@@ -191,7 +191,8 @@ def _text_lines(daemon: Status) -> Iterator[str]:
         yield f"  {'method':18}{'done':>10}{'refused':>10}{'mean ms':>10}{'p99 ms ≤':>10}"
     for method, requests in methods:
         number = sum(requests.buckets)
-        mean, p99 = requests.seconds / number * 1e3, requests.quantile(0.99) * 1e3
+        mean = requests.seconds / number * 1e3
+        p99 = requests.quantile(0.99) * 1e3
         yield f"  {method:18}{requests.succeeded:>10}{requests.failed:>10}{mean:>10.3f}{p99:>10.3f}"
 
 

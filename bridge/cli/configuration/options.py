@@ -199,7 +199,8 @@ def server_entry(address: str, port: int = DEFAULT_PORT) -> Entry:
     if colon and (":" not in host or (host.startswith("[") and host.endswith("]"))):
         if not number.isascii() or not number.isdigit() or not 1 <= int(number) <= MAX_PORT:
             raise click.UsageError(f"{address}: a port is a number from 1 to {MAX_PORT}.")
-        address, port = host, int(number)
+        address = host
+        port = int(number)
     address = address.removeprefix("[").removesuffix("]")
     if not re.fullmatch(RULES["server.host"], address):
         raise click.UsageError(f"{address!r} is not an address; give names or IP addresses, such as 127.0.0.1:2223.")

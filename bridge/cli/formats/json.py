@@ -69,7 +69,8 @@ def new_key_json(session: Session, handle: int) -> dict[str, object]:
 
 def key_json(key: KeyInfo, partial: Collection[int]) -> dict[str, object]:
     """Return the full description of a key. ``partial`` lists the keys that are missing on some HSMs."""
-    quorum, coverage = key.quorum, _coverage(key.handle not in partial)
+    quorum = key.quorum
+    coverage = _coverage(key.handle not in partial)
     return {
         "key-reference": reference(key.handle),
         "key-info": {

@@ -36,7 +36,8 @@ def stage_certificates(path: Path, source: Source, *, replace: bool) -> Iterator
     if not source.certificates:
         yield lambda: None
         return
-    target, before = Path(os.path.realpath(path)), _content(path)
+    target = Path(os.path.realpath(path))
+    before = _content(path)
     try:
         content = _merge(path, before, source, replace)
     except ValueError as error:
@@ -62,7 +63,8 @@ def _content(path: Path) -> bytes | None:
 def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> bytes:
     file = _load(path, content)
     for alias, found in source.chains.items():
-        chain, present = [certificate.der for certificate in found], file.chain(alias)
+        chain = [certificate.der for certificate in found]
+        present = file.chain(alias)
         # The same chain, or a longer one, is not a conflict: the source was imported before.
         if chain[: len(present)] != present and not replace:
             remedy = "choose another file with --keystore, or give --replace. Nothing was changed."
@@ -78,7 +80,8 @@ def _load(path: Path, content: bytes | None) -> KeyStoreFile:
     if content is None:
         password = ask_secret(_VARIABLE, f"New password for {path}", new=True, check=partial(_check_new_password, path))
         return KeyStoreFile(None, password)
-    passwords, file = AskedPasswords(path, _VARIABLE), None
+    passwords = AskedPasswords(path, _VARIABLE)
+    file = None
     while file is None:
         try:
             file = KeyStoreFile(content, passwords.file_password())

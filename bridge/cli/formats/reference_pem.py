@@ -24,7 +24,8 @@ from bridge.engine.keys.attributes import number
 from bridge.engine.model.objects import describe
 from bridge.pem import REFERENCE_MARK, Block
 
-_UTF8_STRING, _VISIBLE_STRING = 12, 26
+_UTF8_STRING = 12
+_VISIBLE_STRING = 26
 
 
 def encode_pem(kind: str, der: bytes) -> bytes:
@@ -62,7 +63,8 @@ def uri_pem(key: KeyInfo) -> bytes:
     """Return the PEM that pkcs11-provider uses to find a private key."""
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
         raise _key_error(key, "this encoding is for private keys")
-    name, label = key.attributes.get(Attribute.ID), str(key.attributes[Attribute.LABEL])
+    name = key.attributes.get(Attribute.ID)
+    label = str(key.attributes[Attribute.LABEL])
     parts = {
         "id": "".join(f"%{byte:02X}" for byte in name) if isinstance(name, bytes) else "",
         "object": quote(label, ""),

@@ -24,7 +24,8 @@ _INVALID = "InvalidQuorumSignature"
 
 def write_token(path: Path, service: Service, approval_data: bytes, key: int | None = None) -> None:
     """Write an unsigned token. ``key`` is the handle, for a key service."""
-    encoded, digest = base64_text(approval_data), base64_text(hashlib.sha256(approval_data).digest())
+    encoded = base64_text(approval_data)
+    digest = base64_text(hashlib.sha256(approval_data).digest())
     if service is Service.REGISTRATION:
         _write(path, {"tokens": [{"approval_data": encoded, "unsigned": digest, "signed": ""}]})
         return

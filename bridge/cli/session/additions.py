@@ -35,7 +35,8 @@ def note_command(hsm: Session | Path) -> None:
     """Record the current command in a session or a home, before it runs. Strict mode may refuse it."""
     context = click.get_current_context()
     command = context.command_path.removeprefix(context.find_root().command_path).strip()
-    verb, encoding = command.partition(" ")[0], context.params.get("encoding")
+    verb = command.partition(" ")[0]
+    encoding = context.params.get("encoding")
     if name := _ADDITION_OF.get(command) or _ADDITION_OF.get(verb):
         _record(hsm, name, command, f"unrecognized subcommand '{context.info_name}'")
     elif verb in COMMANDS and command not in _ADDITION_OF:

@@ -76,7 +76,9 @@ def sentences(hsms: Mapping[str, str]) -> Iterator[str]:
 def warn_if_hsm_changes() -> Iterator[None]:
     """Warn if the block changes the default HSM, or creates an HSM that is not used; name the command to switch."""
     own = HsmChoice(default_home())
-    before, used_before, had_own = _existing_default(), hsms_in_use(), own.exists
+    before = _existing_default()
+    used_before = hsms_in_use()
+    had_own = own.exists
     yield
     after = _existing_default()
     if before is None or after is None:
@@ -91,7 +93,8 @@ def warn_if_hsm_changes() -> Iterator[None]:
         _warn(f"Commands and programs still use {now} To use the new one in {own.home}, run {switch}.")
     # A configuration file with servers redirects only Java or C programs.
     used = hsms_in_use()
-    common, common_before = used["commands"], used_before["commands"]
+    common = used["commands"]
+    common_before = used_before["commands"]
     if moved := {name: hsm for name, hsm in used.items() if hsm != common and used_before[name] == common_before}:
         undo = _configure_command(" remove-cluster", ConfigFile(config_path()).first_identifier())
         _warn(f"{' '.join(sentences(moved))} Commands use {common}. To undo this, run {undo}.")

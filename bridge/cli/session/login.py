@@ -136,7 +136,8 @@ def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
             yield remote
         return
 
-    min_hsms, repeats = None, True
+    min_hsms = None
+    repeats = True
     with suppress(HsmError):  # an unusable configuration file leaves these defaults
         file = ConfigFile(config_path())
         min_hsms, repeats = file.min_hsms(where.cluster), file.repeats(where.cluster)
@@ -223,7 +224,8 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
 
 def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
     """Return the login of admin, or of the crypto user ``HSM_USER``, from variables or a prompt."""
-    home, variable = home_of(where) if where else local_home(), PASSWORD_VARIABLES[role]
+    home = home_of(where) if where else local_home()
+    variable = PASSWORD_VARIABLES[role]
     # `hsmbridge aws --ready` generates the passwords of its cluster, so the user cannot type them.
     known = login_file.first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
     name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")

@@ -55,7 +55,8 @@ def first_login(home: Path | None = None) -> dict[str, str]:
         for name in LOGIN_VARIABLES
         if (file := path_setting(f"{name}_FILE"))
     }
-    saved, user = read_login(home / LOGIN) if home else {}, setting(USER)
+    saved = read_login(home / LOGIN) if home else {}
+    user = setting(USER)
     # A secret that `echo` made ends with a line break, which is no part of a password.
     variables = {name: setting(name) for name in LOGIN_VARIABLES}
     # Never try the saved password for another user: that could lock the account.

@@ -71,13 +71,15 @@ class VariadicOption(click.Option):
 def repeat_variadic_options(words: Sequence[str], names: Collection[str], commands: Collection[str] = ()) -> list[str]:
     """Rewrite ``--filter a b`` as ``--filter a --filter b`` for click, up to the first of a group's ``commands``."""
     result: list[str] = []
-    option, has_value = None, False
+    option = None
+    has_value = False
     for position, argument in enumerate(words):
         if argument == "--" or argument in commands:
             return [*result, *words[position:]]
         name, equals, _ = argument.partition("=")
         if argument.startswith("-"):
-            option, has_value = (name if name in names else None), bool(equals)
+            option = name if name in names else None
+            has_value = bool(equals)
         else:
             if option and has_value:
                 result.append(option)

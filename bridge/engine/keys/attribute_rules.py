@@ -30,7 +30,9 @@ class Change(Enum):
     BY_ADMIN = "only at the request of an admin"
 
 
-SECRET, PUBLIC, PRIVATE = ObjectClass.SECRET_KEY, ObjectClass.PUBLIC_KEY, ObjectClass.PRIVATE_KEY
+SECRET = ObjectClass.SECRET_KEY
+PUBLIC = ObjectClass.PUBLIC_KEY
+PRIVATE = ObjectClass.PRIVATE_KEY
 _ALL = frozenset(ObjectClass)
 
 

@@ -102,7 +102,11 @@ def _check_rsa(numbers: RSAPrivateNumbers) -> None:
     # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
     from Cryptodome.PublicKey import RSA
 
-    n, e, d, p, q = numbers.public_numbers.n, numbers.public_numbers.e, numbers.d, numbers.p, numbers.q
+    n = numbers.public_numbers.n
+    e = numbers.public_numbers.e
+    d = numbers.d
+    p = numbers.p
+    q = numbers.q
     RSA.construct((n, e, d, p, q))
     if (numbers.dmp1, numbers.dmq1, numbers.iqmp * q % p) != (d % (p - 1), d % (q - 1), 1):
         raise ValueError("The CRT numbers are wrong.")
@@ -178,7 +182,8 @@ def _import_secret(value: bytes, template: Attributes) -> bytes:
 
 
 def _require_type(key: PrivateKey | PublicKey, template: Attributes) -> PrivateKey | PublicKey:
-    expected, found = template.get(Attribute.KEY_TYPE), type_of(key)
+    expected = template.get(Attribute.KEY_TYPE)
+    found = type_of(key)
     if expected is not None and expected != found:
         wanted = next((known.title for known in KeyType if known == expected), "the one that was asked for")
         raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, f"The type of this key is {found.title}, not {wanted}.")

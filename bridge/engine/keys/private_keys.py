@@ -85,7 +85,8 @@ def _rebuild(fields: list[bytes]) -> PrivateKeyTypes:
         return _parse_rsa(fields)
     if fields[1][0] == OCTET_STRING:
         return _parse_ec(fields, [])
-    (name, *parameters), value = parts(fields[1]), octets(fields[2])
+    name, *parameters = parts(fields[1])
+    value = octets(fields[2])
     key: PrivateKeyTypes
     if name in RSA_ALGORITHMS:
         key = _parse_rsa(parts(to_der(value)))
@@ -176,11 +177,13 @@ def _parse_curve(parameters: bytes) -> ec.EllipticCurve:
 def _parse_ml_dsa(name: bytes, value: bytes) -> PrivateKeyTypes:
     """Build a key from its seed, which stands alone or before the expanded form (RFC 9881)."""
     if len(value) == _SEED_BYTES:
-        seed, expanded = value, []
+        seed = value
+        expanded = []
     elif value[0] == SEQUENCE and length_of(value) == len(value):
         seed, *expanded = map(octets, parts(to_der(value)))
     else:
-        seed, expanded = octets(value) if len(value) == _SEED_BYTES + 2 else b"", []
+        seed = octets(value) if len(value) == _SEED_BYTES + 2 else b""
+        expanded = []
     if not seed:
         raise UnusableKey(
             "The ML-DSA key is in its expanded form only, as JDK 24 and 25 write it. The HSM needs the seed, which "

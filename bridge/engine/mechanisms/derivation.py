@@ -80,7 +80,8 @@ def _counter_kdf(key: bytes, parameter: CounterKdf, length: int | None) -> bytes
 
 def _derive_in_counter_mode(prf: int, key: bytes, parameter: CounterKdf, length: int) -> bytes:
     layout = (Mode.CounterMode, length, parameter.counter_bits // 8, None, CounterLocation.MiddleFixed, None, None)
-    data, place = parameter.prefix + parameter.suffix, len(parameter.prefix)
+    data = parameter.prefix + parameter.suffix
+    place = len(parameter.prefix)
     if prf == M.AES_CMAC:
         return KBKDFCMAC(algorithms.AES, *layout, data, break_location=place).derive(key)
     return KBKDFHMAC(hash_of(_PRF_HASHES[prf]), *layout, data, break_location=place).derive(key)

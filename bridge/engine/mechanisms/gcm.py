@@ -54,7 +54,8 @@ def _open_with_iv(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes
 def _open(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, iv: bytes | None = None) -> bytes:
     """Decrypt ciphertext and tag with an IV, by default the parameter's."""
     _check_tag_length(parameter, tags)
-    iv, tag = iv or parameter.iv, parameter.tag_bits // 8
+    iv = iv or parameter.iv
+    tag = parameter.tag_bits // 8
     if not iv:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,

@@ -23,7 +23,8 @@ def ecdsa_to_raw(signature: bytes, size: int) -> bytes:
     # OpenSSL wrote it: a sequence of two numbers, each after its tag and length. A parser takes three times as long.
     start = 4 if signature[1] < 0x80 else 5
     end = start + signature[start - 1]
-    r, s = signature[start:end], signature[end + 2 :]
+    r = signature[start:end]
+    s = signature[end + 2 :]
     return r[-size:].rjust(size, b"\0") + s[-size:].rjust(size, b"\0")
 
 

@@ -124,7 +124,8 @@ class Token:
     @property
     def approval_data(self) -> bytes:
         """The 80 bytes that approvers sign: version, service, number, key, nonce, user name, time, zero; big-endian."""
-        service, name = _NUMBERS[self.service], self.name.encode()
+        service = _NUMBERS[self.service]
+        name = self.name.encode()
         return _RECORD.pack(_VERSION, service, self.number, self.key, self.nonce, name, self.created, 0)
 
 
@@ -140,9 +141,11 @@ def new_token(service: Service, actor: Actor, key: int, now: int, tokens: Iterab
 def approver_key(encoded: bytes) -> bytes:
     """Parse an approver's RSA public key, and return its SubjectPublicKeyInfo; raises ``PUBLIC_KEY_INVALID``."""
     try:
-        key, why = public_key(encoded), ""
+        key = public_key(encoded)
+        why = ""
     except (ValueError, UnsupportedAlgorithm) as error:
-        key, why = None, f" The file cannot be used: {error}."
+        key = None
+        why = f" The file cannot be used: {error}."
     if not isinstance(key, rsa.RSAPublicKey) or key.key_size != APPROVER_KEY_BITS:
         raise HsmError(
             ReturnCode.PUBLIC_KEY_INVALID,

@@ -26,11 +26,14 @@ def approve(
     obj: HsmObject | None = None,
 ) -> None:
     """Consume the approval for an admin's change, or for a use of the key ``obj``, if one is required."""
-    users, key = context.hsm.users(), 0
+    users = context.hsm.users()
+    key = 0
     if obj is None:
         required: int = getattr(context.hsm.settings.quorum_values, service.value)
     else:
-        required, key, names = required_for(obj.quorum, service), obj.handle, {obj.owner, *obj.shared_with}
+        required = required_for(obj.quorum, service)
+        key = obj.handle
+        names = {obj.owner, *obj.shared_with}
         users = [user for user in users if user.name in names]
     if required > OFF:
         if approval is None:

@@ -46,7 +46,8 @@ class KeyChanges(Part):
                 transaction.put(replace(obj, attributes=attributes))
 
     def _change_session_key(self, own: HsmObject, template: Attributes, entry: Entry) -> None:
-        session, rules = self._context.session, self._context.rules
+        session = self._context.session
+        rules = self._context.rules
         attributes = change(own, template, fixed=self._hsm.profile.fixed_on(own.key_type))
         changed = replace(own, attributes=attributes)
         if not changed.attributes[Attribute.TOKEN]:

@@ -145,7 +145,8 @@ class Crypto(Part):
         check_only: bool = False,
     ) -> Any:
         """Check and use a key; audit each refusal, and the use if the settings ask for that."""
-        hsm, length = self._hsm, len(data)
+        hsm = self._hsm
+        length = len(data)
         try:
             cached = self._cache.get((operation, handle, number))
             if (
@@ -156,7 +157,8 @@ class Crypto(Part):
                 and hsm.is_current(cached.generation)
                 and length >= cached.shortest
             ):
-                function, counter = cached.function, cached.counter
+                function = cached.function
+                counter = cached.counter
             else:
                 obj, function, counter = self._check_and_cache(operation, handle, number, parameter, data)
             if check_only:
@@ -197,18 +199,21 @@ class Crypto(Part):
         """Run all checks, cache the result, and return the key, the mechanism's function and their counter."""
         hsm = self._hsm
         # Read before the checks, so that a concurrent change invalidates the entry.
-        generation, version = hsm.generation, self._context.session.version
+        generation = hsm.generation
+        version = self._context.session.version
         user = self._context.crypto_user()
         self._context.require_same_membership()
         obj = self._context.key(handle, user)
         function = check_usage(self._context, obj, Attribute[operation.upper()], number, parameter, data)
-        entry, counter = mechanism(number), self._context.counter(operation, obj)
+        entry = mechanism(number)
+        counter = self._context.counter(operation, obj)
         if entry.key_types_of is None:
             # The checks look only at the user, the settings, the key, the mechanism and the parameter's class.
             shortest = len(data) if entry.fips_ban_on and operation in entry.fips_ban_covers else 0
             if len(self._cache) >= _MAX_CACHED_USES:
                 self._cache.clear()
-            use, cache = (operation, handle, number), self._cache
+            use = (operation, handle, number)
+            cache = self._cache
             # The entry is removed when the key is freed.
             key = ref(obj, lambda _: cache.pop(use, None))
             cache[use] = _CachedUse(key, function, type(parameter), shortest, counter, generation, version)

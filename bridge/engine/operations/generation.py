@@ -31,7 +31,8 @@ class KeyGeneration(Part):
         pair = known is not None and known.generate_pair is not None
         with self._context.audit_refusals(Opcode.GENERATE_KEY_PAIR if pair else Opcode.GENERATE_KEY):
             self._context.crypto_user()
-            row, kind = self._generator(mechanism_number, template), "generate_pair" if pair else "generate"
+            row = self._generator(mechanism_number, template)
+            kind = "generate_pair" if pair else "generate"
             check_mechanism(self._context, row, kind, row.check, template)(template)
 
     def _generator(self, mechanism_number: int, template: Attributes) -> Mechanism:

@@ -66,7 +66,8 @@ class Login(Part):
 
     def enter(self, admitted: Mapping[int, User]) -> None:
         """Complete a login; ``admitted`` has the results of :meth:`admit` by HSM number."""
-        session, known = self._context.session, admitted[self._hsm.membership.number]
+        session = self._context.session
+        known = admitted[self._hsm.membership.number]
         user = Actor(known.role, known.name)
         with self._context.audit(Opcode.LOGIN, user=user) as entry:
             session.log_in(user.with_login(secrets.token_hex(8), admitted))

@@ -97,7 +97,8 @@ class QuorumManagement(Part):
                             ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
                             f"{obj} has no quorum value for {service}: it needs no approval.",
                         )
-                now, remaining = self._hsm.now_ms() // 1000, []
+                now = self._hsm.now_ms() // 1000
+                remaining = []
                 for token in self._hsm.tokens():
                     replaced = (token.role, token.name, token.service, token.key) == (*actor[:2], service, key or 0)
                     if replaced or self._seconds_left(token) < 0:

@@ -70,7 +70,8 @@ def check_mechanism(
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"{entry.type.name} does not {verb}; choose another mechanism.")
     banned = entry.fips_ban is not None and operation in entry.fips_ban_covers
     if banned and (entry.fips_ban_on is None or entry.fips_ban_on(*given)):
-        (key_type,), is_fips = entry.key_types, context.hsm.settings.mode is Mode.FIPS
+        (key_type,) = entry.key_types
+        is_fips = context.hsm.settings.mode is Mode.FIPS
         if is_fips and key_type is KeyType.EC and context.settings.weak_hash:
             context.use_addition("ecdsa-weak-hash")
             return function

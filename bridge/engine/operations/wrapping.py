@@ -64,7 +64,8 @@ class Wrapping(Part):
         """
         with self._context.audit(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry:
             user = self._context.crypto_user()
-            by, obj = self._context.key(wrapping, user), self._context.key(handle, user)
+            by = self._context.key(wrapping, user)
+            obj = self._context.key(handle, user)
             entry.set_key(obj)
             wrap = check_usage(self._context, by, Attribute.WRAP, number, parameter)
             _require_wrappable(obj, user, by)

@@ -311,7 +311,8 @@ class State(Locking):
             self._settings = changes.settings.without_private_keys()
             self.audits_crypto = changes.settings.audit_crypto
             self.generation = changes.generation
-            self.identity, self.masker = changes.identity, changes.masker
+            self.identity = changes.identity
+            self.masker = changes.masker
             if changes.membership is not None and changes.membership != self.membership:
                 # Notify first, so that a reader of the new membership reloads the cluster.
                 self.notify()

@@ -55,7 +55,8 @@ class Database:
     def disconnect(self) -> None:
         """Close the idle connections; the next use opens new ones."""
         with self._lock:
-            idle, self._idle = self._idle, []
+            idle = self._idle
+            self._idle = []
         for connection in idle:
             connection.close()
 

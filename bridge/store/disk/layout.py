@@ -142,7 +142,8 @@ def require_home(home: Path) -> None:
 
 def _require_owner(home: Path) -> None:
     """Refuse root: the files that root creates would lock the owner out."""
-    owner, user = (home / DATABASE).stat().st_uid, os.geteuid()
+    owner = (home / DATABASE).stat().st_uid
+    user = os.geteuid()
     if owner != user:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,

@@ -18,7 +18,8 @@ DATABASE = RULES["file.database"]
 _WAIT_SECONDS = 30
 _MAX_LOG_PAGES = 1000  # SQLite's own threshold for a checkpoint
 _SYNCHRONOUS_FULL = 2
-_LOG_HEADER, _PAGE_HEADER = 32, 24
+_LOG_HEADER = 32
+_PAGE_HEADER = 24
 
 _PRAGMAS = (
     "PRAGMA journal_mode = WAL",

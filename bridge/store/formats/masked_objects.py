@@ -24,8 +24,10 @@ from bridge.store.formats.sealer import Sealer
 from bridge.typing_override import override
 
 _HEADER = struct.Struct(">4sBB16s")
-_MAGIC, _VERSION = b"HSMM", 1
-_KEY, _USER = 1, 2
+_MAGIC = b"HSMM"
+_VERSION = 1
+_KEY = 1
+_USER = 2
 _NONCE = 12
 # The plaintext begins with the key's handle or 0, and the length of the readable part. The secret part is last.
 _CONTENT = struct.Struct(">QI")
@@ -54,9 +56,15 @@ class MaskingKey(Masker):
     @override
     def mask(self, item: HsmObject | User, /) -> bytes:
         if isinstance(item, HsmObject):
-            kind, handle, readable, secret = _KEY, item.handle, encode_object(item), item.material
+            kind = _KEY
+            handle = item.handle
+            readable = encode_object(item)
+            secret = item.material
         else:
-            kind, handle, readable, secret = _USER, 0, json.dumps([item.role, item.name]).encode(), encode_user(item)
+            kind = _USER
+            handle = 0
+            readable = json.dumps([item.role, item.name]).encode()
+            secret = encode_user(item)
         content = _CONTENT.pack(handle, len(readable)) + readable + secret
         header = _HEADER.pack(_MAGIC, _VERSION, kind, self.lineage)
         # Random nonces are good for 2^32 masked objects (NIST SP 800-38D, section 8.3).
@@ -65,7 +73,8 @@ class MaskingKey(Masker):
 
     @override
     def unmask(self, blob: bytes, /) -> HsmObject | User:
-        header, masked = blob[: _HEADER.size], blob[_HEADER.size :]
+        header = blob[: _HEADER.size]
+        masked = blob[_HEADER.size :]
         if len(header) < _HEADER.size:
             raise _unreadable_error()
         magic, version, kind, lineage = _HEADER.unpack(header)

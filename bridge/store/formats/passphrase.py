@@ -28,7 +28,8 @@ def seal_key(key: bytes, passphrase: str, purpose: str, *, random: bool = False)
     """
     if not passphrase or any("\ud800" <= character <= "\udfff" for character in passphrase):
         raise HsmError(ReturnCode.PIN_INVALID, "A passphrase is text in UTF-8 and not empty.")
-    salt, nonce = secrets.token_bytes(16), secrets.token_bytes(12)
+    salt = secrets.token_bytes(16)
+    nonce = secrets.token_bytes(12)
     cost = _SCRYPT | {"n": 2} if random else _SCRYPT
     kek = _stretch(passphrase, salt, **cost)
     sealed = nonce + AESGCM(kek).encrypt(nonce, key, purpose.encode())
@@ -40,7 +41,8 @@ def unseal_key(content: Mapping[str, object], passphrase: str, purpose: str) -> 
     scrypt = content["scrypt"]
     if not isinstance(scrypt, dict) or not all(scrypt[name] in limit for name, limit in _SCRYPT_LIMITS.items()):
         raise ValueError
-    sealed, plain = from_base64(content["sealed"]), strip_bom_and_newline(passphrase)
+    sealed = from_base64(content["sealed"])
+    plain = strip_bom_and_newline(passphrase)
     # A file or a variable may add a line break, now or when the passphrase was set.
     for form in (passphrase, plain if plain != passphrase else f"{plain}\n"):
         kek = _stretch(form, from_base64(scrypt["salt"]), scrypt["n"], scrypt["r"], scrypt["p"])

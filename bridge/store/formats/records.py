@@ -35,11 +35,19 @@ _TEMPLATES = frozenset(name.name for name in Attribute if RULES[name].kind is tu
 
 # Markers in a key's JSON. Names are sorted and quotes in texts are escaped, so the first label is the key's own, unless
 # a template precedes it.
-_LABEL, _CLASS, _VERSION, _INNER_LABELS = b'"LABEL":"', b'"CLASS":', b',"version":', b'"DERIVE_TEMPLATE":{"'
+_LABEL = b'"LABEL":"'
+_CLASS = b'"CLASS":'
+_VERSION = b',"version":'
+_INNER_LABELS = b'"DERIVE_TEMPLATE":{"'
 
 # Prefixes of record names, and the names of single records.
-KEY, USER, TOKEN, CERTIFICATE = b"key", b"user ", b"token ", b"certificate "
-SETTINGS_NAME, SERIAL_NAME, MEMBERSHIP_NAME = b"settings", b"serial number", b"membership"
+KEY = b"key"
+USER = b"user "
+TOKEN = b"token "
+CERTIFICATE = b"certificate "
+SETTINGS_NAME = b"settings"
+SERIAL_NAME = b"serial number"
+MEMBERSHIP_NAME = b"membership"
 CLUSTER_NAME = b"cluster"  # the masking key, with its lineage in clear
 CHECKPOINTS_NAME = b"checkpoints"
 
@@ -119,7 +127,8 @@ def decode_object(handle: int, readable: bytes, material: bytes) -> HsmObject:
     content = json.loads(readable.decode())
     attributes = _parse_attributes(content["attributes"])
     quorum = KeyQuorum(**content["quorum"]) if "quorum" in content else NO_QUORUM
-    shared_with, version = frozenset(content["shared_with"]), content.get("version", 0)
+    shared_with = frozenset(content["shared_with"])
+    version = content.get("version", 0)
     return HsmObject(handle, content["owner"], attributes, material, shared_with, quorum, version)
 
 
@@ -163,7 +172,8 @@ def decode_checkpoints(readable: bytes) -> CheckpointStack:
 
 def encode_user(user: User) -> bytes:
     """Encode a user; the whole record is sealed."""
-    password, key = user.password, user.approver_key
+    password = user.password
+    key = user.approver_key
     cost = {"memory_kib": password.memory_kib, "iterations": password.iterations}
     argon2 = {"salt": to_base64(password.salt), "digest": to_base64(password.digest), **cost}
     factor = {"mfa": user.mfa, "approver_key": None if key is None else to_base64(key)}
@@ -173,10 +183,13 @@ def encode_user(user: User) -> bytes:
 def decode_user(role: str, name: str, record: bytes) -> User:
     """Decode a user; old records have no number, approver's key or second factor."""
     content = json.loads(record)
-    argon2, key = content["argon2id"], content.get("approver_key")
-    salt, digest = from_base64(argon2["salt"]), from_base64(argon2["digest"])
+    argon2 = content["argon2id"]
+    key = content.get("approver_key")
+    salt = from_base64(argon2["salt"])
+    digest = from_base64(argon2["digest"])
     password = PasswordHash(salt, argon2["memory_kib"], argon2["iterations"], digest)
-    number, mfa = content.get("number", 0), content.get("mfa", False)
+    number = content.get("number", 0)
+    mfa = content.get("mfa", False)
     return User(Role(role), name, password, content["failures"], number, None if key is None else from_base64(key), mfa)
 
 

@@ -124,13 +124,15 @@ def _verify(home: Path, key: bytes) -> int:
 def _verify_chain(connection: Connection, home: Path, sealer: Sealer) -> int:
     """Follow the chain from the first record to the head, and return the number of records."""
     problem: HsmError | None = None
-    length, last = None, FIRST_LINK
+    length = None
+    last = FIRST_LINK
     try:
         length, _, _, last = AuditLog(home, sealer).head(connection)
     except HsmError as error:
         # Report a wrong record first, if there is one: that is more useful.
         problem = error
-    expected, link = 0, FIRST_LINK
+    expected = 0
+    link = FIRST_LINK
     # Close the cursor, or an early exit would keep a snapshot of the database.
     with closing(connection.execute(_SELECT_ALL)) as rows:
         for sequence, content, stored in rows:

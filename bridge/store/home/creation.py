@@ -105,7 +105,8 @@ def _new_home(
     """Yield an empty folder, a new master key and a new identifier; the folder becomes the home after the block."""
     with staged_home(home) as draft:
         draft.mkdir(mode=0o700)
-        key, home_id = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(16)
+        key = secrets.token_bytes(KEY_BYTES)
+        home_id = secrets.token_bytes(16)
         yield draft, key, home_id
         # Secrets come last: a process that is killed earlier leaves only encrypted data.
         for name, content in files.items():
@@ -191,7 +192,8 @@ def write_copy(
 
 
 def _write_empty_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int = 0) -> None:
-    file, first = folder / DATABASE, number * HANDLES_PER_HSM + _FIRST_HANDLE
+    file = folder / DATABASE
+    first = number * HANDLES_PER_HSM + _FIRST_HANDLE
     # SQLite gives its other files the mode of this one.
     write_new(file, b"")
     records = ((SERIAL_NAME, secrets.token_bytes(16), b""), (CLUSTER_NAME, masking.lineage, masking.key))

@@ -59,10 +59,8 @@ class Device(NamedTuple):
 def device(folder: Path) -> Device:
     """Describe the HSM in a folder."""
     with _read_unverified(folder) as connection:
-        serial, lineage = (
-            _readable_part(connection, record_format.SERIAL_NAME),
-            _readable_part(connection, record_format.CLUSTER_NAME),
-        )
+        serial = _readable_part(connection, record_format.SERIAL_NAME)
+        lineage = _readable_part(connection, record_format.CLUSTER_NAME)
         record = _readable_part(connection, record_format.MEMBERSHIP_NAME)
         membership = record_format.decode_membership(record) if record else Membership()
         activated = not _count(connection, record_format.user_name(Role.UNACTIVATED_ADMIN, ""))

@@ -72,7 +72,8 @@ def objects() -> Iterator[Objects]:
 
 @pytest.fixture(scope="module")
 def java(served: Served, objects: Objects, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Java]:
-    here, folder = Path(__file__).parent / "java", tmp_path_factory.mktemp("java")
+    here = Path(__file__).parent / "java"
+    folder = tmp_path_factory.mktemp("java")
     password = ADMIN_PASSWORD.decode()
     with served.environment():
         environment = clean_environment(
@@ -165,7 +166,8 @@ def test_envelopes_of_tink_have_data_keys_of_kms(served, java, key):
     envelope = java.seal("tink", key)
     end = 4 + int.from_bytes(envelope[:4])
     form = kms.decrypt(KeyId=key, CiphertextBlob=envelope[4:end])["Plaintext"]
-    data_key, content = AESGCM(form[-32:]), envelope[end:]
+    data_key = AESGCM(form[-32:])
+    content = envelope[end:]
     assert data_key.decrypt(content[:12], content[12:], b"test") == DATA
 
     wrapped = kms.encrypt(KeyId=key, Plaintext=form)["CiphertextBlob"]

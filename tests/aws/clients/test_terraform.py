@@ -32,7 +32,9 @@ class Terraform:
 
     def __init__(self, served: Served, configuration: Path, folder: Path, **variables: str) -> None:
         shutil.copy(configuration, folder)
-        self.served, self.folder, self.variables = served, folder, variables
+        self.served = served
+        self.folder = folder
+        self.variables = variables
         self.run("init")
 
     def run(self, command: str, *arguments: str) -> str:

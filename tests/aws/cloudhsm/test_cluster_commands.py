@@ -25,7 +25,8 @@ def servers(customer: Customer, *files: str) -> list[list[str]]:
 def test_configuration_follows_the_hsms(customer, cluster):
     configure = ["configure", "--cluster-id", cluster]
     answer(run(customer.folder, {}, *configure))
-    old, new = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
+    old = customer.described(cluster)["Hsms"][0]
+    new = customer.add_hsm(cluster, "b")
     customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=old["HsmId"])
     assert len(customer.described(cluster)["Hsms"]) == 1
     answer(run(customer.folder, {}, *configure, "--default-retry-mode", "off"))
@@ -73,7 +74,8 @@ def test_get_cert_returns_the_hsms_certificates(customer, cluster, tmp_path):
 
 
 def test_removed_hsm_leaves_a_backup_and_its_log(customer, cluster):
-    added, before = customer.add_hsm(cluster), len(customer.backups())
+    added = customer.add_hsm(cluster)
+    before = len(customer.backups())
     answer(run(customer.folder, {}, "cluster", "remove-hsm", added["EniIp"]))
     assert len(customer.described(cluster)["Hsms"]) == 1
     assert len(customer.backups()) == before + 1

@@ -77,7 +77,8 @@ def test_read_only_database_refuses_a_change(customer):
 
 
 def test_every_operation_fails_if_due_changes_cannot_be_stored(customer, account):
-    cluster, customer.names = customer.new_cluster(), account.names
+    cluster = customer.new_cluster()
+    customer.names = account.names
     customer.records._database.execute("PRAGMA query_only = ON")
     assert all_refusals(customer) == {("CloudHsmServiceException", 400)}
     customer.records._database.execute("PRAGMA query_only = OFF")
@@ -110,7 +111,8 @@ def test_only_documented_errors_can_be_injected(account, name, operation, code, 
         account.faults.order(name, operation, code)
 
 
-AWS_TAG, TWICE = [{"Key": "aws:team", "Value": ""}], [{"Key": "team", "Value": "a"}, {"Key": "team", "Value": "b"}]
+AWS_TAG = [{"Key": "aws:team", "Value": ""}]
+TWICE = [{"Key": "team", "Value": "a"}, {"Key": "team", "Value": "b"}]
 UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY}"
 
 
@@ -182,8 +184,10 @@ def test_backup_pending_deletion_cannot_be_used(customer):
 
 
 def test_cluster_and_hsm_quotas_are_enforced(customer):
-    customer.hsm.max_clusters, customer.hsm.max_hsms = 2, 1
-    first, second = customer.new_cluster(), customer.new_cluster()
+    customer.hsm.max_clusters = 2
+    customer.hsm.max_hsms = 1
+    first = customer.new_cluster()
+    second = customer.new_cluster()
     with pytest.raises(ClientError, match="has 2 clusters in this region, which is the limit"):
         customer.new_cluster()
     customer.add_hsm(first)
@@ -198,11 +202,13 @@ def test_initialization_requires_the_customers_certificate(customer):
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     csr = customer.described(cluster)["Certificates"]["ClusterCsr"]
-    ours, other = customer.authority, Authority()
+    ours = customer.authority
+    other = Authority()
     intermediate = Authority("below", above=ours)
     no_ca = Authority(extensions=(x509.BasicConstraints(ca=False, path_length=None),))
     constrained = Authority(extensions=(x509.SubjectAlternativeName([x509.DNSName("ca")]),))
-    signed, anchor = ours.sign(csr), ours.certificate
+    signed = ours.sign(csr)
+    anchor = ours.certificate
     expired = datetime(2021, 1, 1, tzinfo=UTC)
     for certificate, trusted, reason in [
         ("none", anchor, "SignedCert is not an X.509 certificate"),

@@ -55,7 +55,8 @@ def describe(client: Any, cluster: str) -> Any:
 
 def initialized_cluster(client: Any, ca: Path, **hsm: str) -> str:
     """Create a cluster with one HSM, and write its CA's certificate to a file."""
-    cluster, authority = client.create_cluster(**NEW)["Cluster"]["ClusterId"], Authority()
+    cluster = client.create_cluster(**NEW)["Cluster"]["ClusterId"]
+    authority = Authority()
     client.create_hsm(ClusterId=cluster, AvailabilityZone=f"{client.meta.region_name}a", **hsm)
     signed = authority.sign(describe(client, cluster)["Certificates"]["ClusterCsr"])
     client.initialize_cluster(ClusterId=cluster, SignedCert=signed, TrustAnchor=authority.certificate)
@@ -65,7 +66,8 @@ def initialized_cluster(client: Any, ca: Path, **hsm: str) -> str:
 
 
 def test_cluster_is_configured_and_activated_with_clients_alone(served, tmp_path):
-    client, ca = served.client("cloudhsmv2"), tmp_path / "customerCA.crt"
+    client = served.client("cloudhsmv2")
+    ca = tmp_path / "customerCA.crt"
     cluster = initialized_cluster(client, ca, IpAddress="10.0.1.5")
     options = ["--cluster-id", cluster, "--endpoint", served.url, "--region", REGION, "--config", tmp_path / "jce.cfg"]
     ran = process(served.home, served.variables, "configure", *options, "--hsm-ca-cert", ca)
@@ -90,7 +92,8 @@ def test_cluster_is_configured_and_activated_with_clients_alone(served, tmp_path
 
 def test_configure_writes_the_port_of_each_cluster(container, tmp_path):
     cluster = initialized_cluster(container.client("cloudhsmv2", region="us-east-1"), ca := tmp_path / "customer.crt")
-    remote, configure = login_variables(container), ("configure", "--config", tmp_path / "new.cfg", "--hsm-ca-cert", ca)
+    remote = login_variables(container)
+    configure = ("configure", "--config", tmp_path / "new.cfg", "--hsm-ca-cert", ca)
     assert f'"port": {container.port + 1}' in run(tmp_path, remote, *configure, "--cluster-id", cluster).stdout
     second = {"HSMBRIDGE_TLS_CA": str(ca), "HSMBRIDGE_ENDPOINT": f"127.0.0.1:{container.port + 1}"}
     assert "unactivated-admin" in run(tmp_path, second, "user", "list").stdout
@@ -158,7 +161,8 @@ def test_passwords_come_from_variables_and_secret_files(tmp_path_factory):
 
 def test_foreground_server_is_awaited_by_commands_and_logs_for_its_clusters(tmp_path_factory):
     folder = tmp_path_factory.mktemp("shown")
-    home, errors = folder / "home", folder / "errors"
+    home = folder / "home"
+    errors = folder / "errors"
     options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_ports()))
     with errors.open("wb") as log:
         server = forking.start(["-m", "bridge.cli", "aws", *options], clean_environment(home, {}), stderr=log.fileno())

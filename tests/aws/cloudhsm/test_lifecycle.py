@@ -62,7 +62,8 @@ def test_cluster_goes_through_its_states(customer):
     assert "for FIPS mode" in name
     with pytest.raises(HsmError, match="initialize-cluster"):
         activate(customer.home(cluster))
-    signed, anchor = customer.authority.sign(request), customer.authority.certificate
+    signed = customer.authority.sign(request)
+    anchor = customer.authority.certificate
     answer = client.initialize_cluster(ClusterId=cluster, SignedCert=signed, TrustAnchor=anchor)
     assert answer["State"] == "INITIALIZE_IN_PROGRESS"
     described = customer.described(cluster)
@@ -186,7 +187,8 @@ def test_hsms_changed_outside_the_api_are_described(customer):
 
 def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
     cluster = customer.active_cluster()
-    remaining, gone = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
+    remaining = customer.described(cluster)["Hsms"][0]
+    gone = customer.add_hsm(cluster, "b")
     with closing(Cluster(customer.home(cluster))) as opened:
         furnish(customer.home(cluster))
         hsm_lifecycle.stop(opened, remaining["HsmId"])
@@ -301,7 +303,8 @@ def test_type_change_can_be_rolled_back_for_a_day(customer):
 
 def test_rollback_waits_for_the_end_of_the_migration(tmp_path):
     customer = Customer(tmp_path, delays=AT_ONCE._replace(modify_hsm=1800))
-    client, cluster = customer.cloudhsm, customer.active_cluster()
+    client = customer.cloudhsm
+    cluster = customer.active_cluster()
     customer.make_old(cluster)
     client.modify_cluster(ClusterId=cluster, HsmType="hsm2m.medium")
     assert client.modify_cluster(ClusterId=cluster, HsmType="hsm1.medium")["Cluster"]["State"] == "PENDING_ROLLBACK"
@@ -319,7 +322,8 @@ def test_rollback_waits_for_the_end_of_the_migration(tmp_path):
 
 def test_second_terraform_plan_finds_no_change(customer):
     """The calls of aws_cloudhsm_v2_cluster and aws_cloudhsm_v2_hsm, in their order."""
-    client, subnets = customer.cloudhsm, ["subnet-11111111", "subnet-22222222"]
+    client = customer.cloudhsm
+    subnets = ["subnet-11111111", "subnet-22222222"]
     tags = [{"Key": "Name", "Value": "payments"}]
     created = client.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets, TagList=tags)["Cluster"]
     planned = customer.described(created["ClusterId"])

@@ -41,7 +41,8 @@ def test_tags_are_added_listed_and_removed(customer):
 
 def test_another_account_uses_a_shared_backup(customer):
     customer.active_cluster()
-    client, other = customer.cloudhsm, customer.client("cloudhsmv2", account=OTHERS)
+    client = customer.cloudhsm
+    other = customer.client("cloudhsmv2", account=OTHERS)
     (backup,) = client.describe_backups()["Backups"]
     source = NEW | {"SourceBackupId": backup["BackupArn"]}
     assert refusal(customer, "create_cluster", source, other) == ("CloudHsmResourceNotFoundException", 400)
@@ -62,7 +63,8 @@ def test_another_account_uses_a_shared_backup(customer):
 
 @pytest.mark.soak
 def test_many_resources_are_described_quickly(customer):
-    place, records = Place(FIRST_ACCOUNT, "eu-central-1"), customer.records
+    place = Place(FIRST_ACCOUNT, "eu-central-1")
+    records = customer.records
     name = customer.active_cluster()
     customer.described(name)
     cluster = records.get("cluster", place, name)

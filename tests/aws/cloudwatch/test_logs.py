@@ -70,7 +70,8 @@ def test_events_are_the_audit_records_in_pages_both_ways(account, logs, group):
     named = {"logGroupName": group, "logStreamName": stream, "limit": 2}
 
     def pages(token: str, **first: Any) -> list[list[str]]:
-        found, params = [], first
+        found = []
+        params = first
         while True:
             page = logs.get_log_events(**named, **params)
             if page[token] == params.get("nextToken"):
@@ -117,7 +118,8 @@ def test_events_are_filtered_by_terms_and_time(logs, group, monkeypatch):
 
 def test_invalid_requests_are_refused(logs, group):
 
-    missing, invalid = "ResourceNotFoundException", "InvalidParameterException"
+    missing = "ResourceNotFoundException"
+    invalid = "InvalidParameterException"
     assert code_of(logs.describe_log_streams, logGroupName="/aws/cloudhsm/cluster-aaaaaaaaaaa") == missing
     assert code_of(logs.get_log_events, logGroupName=group, logStreamName="hsm-none") == missing
     assert code_of(logs.filter_log_events, logGroupName=group, logStreamNames=["hsm-none"]) == missing
@@ -139,7 +141,8 @@ def test_retention_and_deletion_hide_events(logs, group, account):
 
     logs.put_retention_policy(logGroupName=group, retentionInDays=7)
     assert logs.describe_log_groups()["logGroups"][0]["retentionInDays"] == 7
-    every, now = event_count(), time.time()
+    every = event_count()
+    now = time.time()
     assert every
     with patch("time.time", lambda: now + 8 * DAY):
         assert event_count() == 0
@@ -154,7 +157,8 @@ def test_retention_and_deletion_hide_events(logs, group, account):
 
 
 def test_damaged_cluster_does_not_hide_others(account, logs, group):
-    home, other = account.folder, "cluster-aaaaaaaaaaa"
+    home = account.folder
+    other = "cluster-aaaaaaaaaaa"
     account.records.put("cluster", account.hsm.home_place, other, {"ClusterId": other})
     shutil.copytree(home, home / "clusters" / other, ignore=shutil.ignore_patterns("aws"))
     (home / "clusters" / other / DATABASE).write_bytes(b"nonsense" * 1000)
@@ -168,7 +172,8 @@ def test_damaged_cluster_does_not_hide_others(account, logs, group):
 def test_deleted_hsm_leaves_its_log_and_no_keys(customer):
     cluster = customer.new_cluster()
     hsm = customer.add_hsm(cluster)["HsmId"]
-    logs, group = customer.client("logs"), f"/aws/cloudhsm/{cluster}"
+    logs = customer.client("logs")
+    group = f"/aws/cloudhsm/{cluster}"
     before = logs.filter_log_events(logGroupName=group)["events"]
     assert before
     customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=hsm)

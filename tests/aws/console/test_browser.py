@@ -38,7 +38,8 @@ def require_room(page: Any) -> None:
 
 def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_path):
     context = browser.new_context(viewport={"width": 1280, "height": 800})
-    page, complaints = context.new_page(), list[str]()
+    page = context.new_page()
+    complaints = list[str]()
     context.on("console", lambda message: complaints.append(message.text))
     context.on("weberror", lambda error: complaints.append(str(error.error)))
 
@@ -53,7 +54,9 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
 
     with page.expect_download() as request:
         page.get_by_role("link", name="Download the CSR").click()
-    authority, signed, anchor = Authority(), tmp_path / "cluster.crt", tmp_path / "customerCA.crt"
+    authority = Authority()
+    signed = tmp_path / "cluster.crt"
+    anchor = tmp_path / "customerCA.crt"
     signed.write_text(authority.sign(request.value.path().read_text()))
     anchor.write_text(authority.certificate)
     page.get_by_label("Cluster certificate").set_input_files(signed)

@@ -33,7 +33,8 @@ def test_link_opens_the_console_once(customer, visitor):
 
 
 def test_expired_link_is_refused(customer, visitor, monkeypatch):
-    link, now = new_link(customer.users, URL), time.time()
+    link = new_link(customer.users, URL)
+    now = time.time()
     monkeypatch.setattr(one_time_links.time, "time", lambda: now + 601)
     assert visitor.http.get(link).status_code == 403
 
@@ -96,7 +97,8 @@ def test_idle_login_expires_and_a_cluster_login_sooner(home):
     now = [0.0]
     sessions = Sessions(lambda: now[0])
     cookie = sessions.begin("AKIA")
-    found, opened = sessions.find(cookie), Cluster(home)
+    found = sessions.find(cookie)
+    opened = Cluster(home)
     assert found is not None
     found.logins["cluster-aaaaaaaaaaa"] = Login(opened, log_in(opened, "alice"), Role.CRYPTO_USER, "alice")
     with session_in(home, "admin") as admin:

@@ -79,7 +79,8 @@ def test_container_shows_a_configuration_for_programs(customer, visitor, monkeyp
 
 def test_hsms_and_clusters_are_deleted(customer, visitor):
     cluster = customer.new_cluster()
-    hsm, page = customer.add_hsm(cluster)["HsmId"], f"/clusters/{cluster}"
+    hsm = customer.add_hsm(cluster)["HsmId"]
+    page = f"/clusters/{cluster}"
     refused = visitor.submit(page, "delete")
     assert (refused.status_code, "still contains HSMs" in text(refused)) == (400, True)
     visitor.submit(page, "delete-hsm", hsm=hsm)
@@ -109,7 +110,8 @@ def test_input_is_escaped(visitor, typed):
 def test_errors_have_no_member_names_or_patterns(customer, visitor):
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
-    page, signed = f"/clusters/{cluster}", customer.authority.certificate
+    page = f"/clusters/{cluster}"
+    signed = customer.authority.certificate
     refusals = {
         "Choose a subnet": visitor.submit("/create", "create", type="hsm2m.medium", mode="FIPS", days="30"),
         "Choose a file in PEM": visitor.submit(page, "initialize", signed="\x00\x01", anchor=""),
@@ -206,10 +208,12 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
 
 
 def test_login_with_a_second_factor(customer, visitor):
-    cluster, key = customer.active_cluster(), key_of("admin")
+    cluster = customer.active_cluster()
+    key = key_of("admin")
     with session_in(customer.home(cluster), "admin") as admin:
         admin.change_mfa(Role.ADMIN, "admin", ADMIN_PASSWORD, pem(key), signed(key, admin.mfa_token()))
-    page, fields = f"/clusters/{cluster}/users", {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
+    page = f"/clusters/{cluster}/users"
+    fields = {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
 
     def signature(answer: Response) -> str:
         (digest,) = re.findall(r"echo (\S+) \|", unescape(answer.text))

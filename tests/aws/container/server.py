@@ -25,7 +25,8 @@ class Container(Served):
     """The server that a container runs, but without the container."""
 
     def __init__(self, home: Path, *options: str, **variables: str) -> None:
-        self.port, self.environment_variables = free_ports(), variables
+        self.port = free_ports()
+        self.environment_variables = variables
         ready = ("--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(self.port))
         super().__init__(home, *ready, *options, **variables)
 

@@ -66,7 +66,9 @@ def test_tiny_chunks_do_not_block_other_clients():
 
 def test_slow_requests_do_not_block_others():
     """There are more slow requests than Starlette's default of 40 threads."""
-    begun, released, ready = threading.Semaphore(0), threading.Event(), threading.Event()
+    begun = threading.Semaphore(0)
+    released = threading.Event()
+    ready = threading.Event()
 
     def answer(request: HttpRequest, _: object) -> wire_formats.Response:
         if request.body == b"slow":

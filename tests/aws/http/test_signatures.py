@@ -15,7 +15,8 @@ from bridge.aws.http.signatures import HttpRequest, verify_signature
 @pytest.fixture
 def signed(customer: Customer, monkeypatch: pytest.MonkeyPatch) -> HttpRequest:
     """A request that boto3 signed and the API accepted."""
-    requests, answer = list[HttpRequest](), customer.api.answer
+    requests = list[HttpRequest]()
+    answer = customer.api.answer
     with monkeypatch.context() as patch:
         patch.setattr(customer.api, "answer", lambda request, _: requests.append(request) or answer(request))
         customer.client("sts").get_caller_identity()
@@ -30,7 +31,8 @@ def code_of(customer: Customer, request: HttpRequest) -> str:
 
 
 def test_long_unknown_keys_are_not_cached(customer, signed):
-    header_value, known = signed.headers["authorization"], set(customer.users._cache)
+    header_value = signed.headers["authorization"]
+    known = set(customer.users._cache)
     for key in ("A" * 60_000, "B" * 60_000):
         header = {"authorization": header_value.replace("Credential=AKIA", f"Credential={key}")}
         assert customer.api.answer(signed._replace(headers=signed.headers | header)).status == 403

@@ -127,7 +127,8 @@ def test_unknown_key_is_refused_wherever_a_policy_is_set(customer, served, tmp_p
         assert "condition key aws:PrincipalTyp" in served.refused(command, "nobody", *option, file)
     for statement in wrong["Statement"]:
         statement["Principal"] = {"AWS": "111122223333"}
-    kms, cloudhsm = customer.client("kms"), customer.cloudhsm
+    kms = customer.client("kms")
+    cloudhsm = customer.cloudhsm
     key = kms.create_key()["KeyMetadata"]["KeyId"]
     with refused("MalformedPolicyDocumentException", "aws:PrincipalTyp"):
         kms.create_key(Policy=json.dumps(wrong))

@@ -10,7 +10,8 @@ from aws.account import IAM, REGION, error_of
 from aws.kms.calls import NOTHING, OTHERS, OWNERS, new_arn, new_key, policy, refused, user
 
 GROUP = f"arn:aws:logs:{REGION}:111122223333:log-group:"
-ALLOW, DENY = {"Action": "kms:*"}, {"Effect": "Deny", "Action": "kms:DescribeKey"}
+ALLOW = {"Action": "kms:*"}
+DENY = {"Effect": "Deny", "Action": "kms:DescribeKey"}
 OTHER = {"Action": "kms:ListKeys"}
 ROLE = {"Principal": {"AWS": f"{IAM}:role/app"}}
 
@@ -53,7 +54,8 @@ def test_user_of_another_account_needs_its_own_policy(region, kms):
 
 def test_kms_hides_from_other_accounts_whether_a_key_exists(region, kms):
     guest = region.client("kms", account=OTHERS, user="guest", policy=policy(ALLOW))
-    closed, denying = new_arn(kms), new_arn(kms, OWNERS, {"Principal": "*", **ALLOW}, {"Principal": "*", **DENY})
+    closed = new_arn(kms)
+    denying = new_arn(kms, OWNERS, {"Principal": "*", **ALLOW}, {"Principal": "*", **DENY})
     start = f"User: arn:aws:iam::{OTHERS}:user/guest is not authorized to perform:"
     reason = (
         "because the resource does not exist in this Region, no resource-based policies allow access, or a "
@@ -65,7 +67,8 @@ def test_kms_hides_from_other_accounts_whether_a_key_exists(region, kms):
     assert denial(guest.decrypt, CiphertextBlob=blob) == (
         f"{start} kms:Decrypt on the resource associated with this ciphertext {reason}"
     )
-    own, params = new_key(guest), {"CiphertextBlob": b"x", "SourceEncryptionAlgorithm": "RSAES_OAEP_SHA_256"}
+    own = new_key(guest)
+    params = {"CiphertextBlob": b"x", "SourceEncryptionAlgorithm": "RSAES_OAEP_SHA_256"}
     for arn in (closed, closed[:-12] + "0" * 12):
         for end, source, target in (("From", arn, own), ("To", own, arn)):
             text = denial(guest.re_encrypt, SourceKeyId=source, DestinationKeyId=target, **params)

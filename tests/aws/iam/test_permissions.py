@@ -27,7 +27,8 @@ def require_denial(account: Customer, operation: str, params: dict[str, Any], **
 COPY = {"BackupId": "BACKUP", "DestinationRegion": "us-east-1"}
 MADE_SUBNET = {"VpcId": "VPC", "CidrBlock": "10.0.2.0/24"}
 SUPPORT = {"VpcId": "VPC", "EnableDnsSupport": {"Value": True}}
-OF_VPC, OF_SUBNET = "arn:aws:ec2:eu-central-1:111122223333:vpc/", "arn:aws:ec2:eu-central-1:111122223333:subnet/"
+OF_VPC = "arn:aws:ec2:eu-central-1:111122223333:vpc/"
+OF_SUBNET = "arn:aws:ec2:eu-central-1:111122223333:subnet/"
 GROUP = "arn:aws:logs:eu-central-1:111122223333:log-group:/aws/cloudhsm/x"
 GRANT = {"KeyId": "KEY", "GranteePrincipal": f"{IAM}:user/somebody", "Operations": ["Encrypt"]}
 SIGNING = {"KeyId": "PAIR", "Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
@@ -142,7 +143,8 @@ def test_reencryption_has_conditions_for_each_end(account, action, pair):
 
 
 def test_permissions_for_those_resources_are_enough(account):
-    vpc, arn = account.names["VPC"], account.names["ARN"]
+    vpc = account.names["VPC"]
+    arn = account.names["ARN"]
     new = {"Action": "cloudhsm:CreateCluster", "Resource": ["arn:aws:cloudhsm:*:*:cluster/*", arn]}
     call(account, "cloudhsmv2.create_cluster", {**NEW, "SourceBackupId": "BACKUP"}, new)
     subnet = {"Action": "ec2:CreateSubnet", "Resource": [f"{OF_VPC}{vpc}", f"{OF_SUBNET}*"]}

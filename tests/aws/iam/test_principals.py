@@ -103,7 +103,8 @@ def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch):
 
 def test_role_is_added_to_the_endpoint_of_a_test_suite(tmp_path):
     with AwsEndpoint() as endpoint:
-        kms, named = endpoint.client("kms"), policy_naming(f"{IAM}:role/trusting")
+        kms = endpoint.client("kms")
+        named = policy_naming(f"{IAM}:role/trusting")
         endpoint.reset()
         with refused(MALFORMED, INVALID):
             new_key(kms, Policy=named)
@@ -136,7 +137,8 @@ def test_running_server_without_any_principal_is_not_reused(served):
 
 
 def test_oversized_policy_is_recorded_and_refused_in_strict_mode(tmp_path):
-    home, strict = tmp_path / "home", {"HSMBRIDGE_AS_AWS": "true"}
+    home = tmp_path / "home"
+    strict = {"HSMBRIDGE_AS_AWS": "true"}
     assert run(home, strict, "aws", *add_role(tmp_path, "111122223333", "x" * 1900)).exit_code == 0
     too_big = add_role(tmp_path, "111122223333", "x" * 2000)
     assert run(home, {}, "aws", *too_big).exit_code == 0

@@ -40,7 +40,8 @@ def assume(client: Any, role: str = ROLE, **params: Any) -> Any:
 
 
 def test_role_has_its_own_permissions(region, kms, role):
-    key, sts = new_key(kms), region.client("sts")
+    key = new_key(kms)
+    sts = region.client("sts")
     answer = sts.assume_role(RoleArn=role, RoleSessionName="test", DurationSeconds=900)
     assert answer["AssumedRoleUser"]["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/app/test"
     assert answer["Credentials"]["Expiration"].timestamp() == region.clock() + 900
@@ -54,7 +55,8 @@ def test_role_has_its_own_permissions(region, kms, role):
 
 
 def test_credentials_end_with_their_time_role_or_original_key(region, kms, role):
-    key, sts = new_key(kms), region.client("sts", user="short")
+    key = new_key(kms)
+    sts = region.client("sts", user="short")
     params = assume(sts)
     with refused("UnrecognizedClientException"):
         region.client_with(params | {"SessionToken": "other"}, "kms").encrypt(KeyId=key, Plaintext=b"x")
@@ -89,7 +91,8 @@ def test_new_role_does_not_revive_the_sessions_of_an_old_one(region):
 
 
 def test_trust_policy_decides_who_may_assume_a_role(region, role):
-    nobody, sts = region.client("sts", user="nobody", policy=NOTHING), region.client("sts")
+    nobody = region.client("sts", user="nobody", policy=NOTHING)
+    sts = region.client("sts")
     for client, name in ((nobody, role), (sts, f"{role}s"), (region.client("sts", account=OTHERS), role)):
         with refused(DENIED, f"sts:AssumeRole on resource: {name}"):
             assume(client, name)
@@ -221,7 +224,8 @@ def test_token_has_the_requested_size(region, role, least, size, percent):
 
 
 def test_account_of_a_revoked_key_is_still_known(region):
-    sts, key = region.client("sts"), region.identities.add_user("gone", OTHERS)
+    sts = region.client("sts")
+    key = region.identities.add_user("gone", OTHERS)
     assert sts.get_access_key_info(AccessKeyId=key)["Account"] == OTHERS
     region.identities.revoke_key(key)
     assert sts.get_access_key_info(AccessKeyId=key)["Account"] == OTHERS
@@ -278,7 +282,8 @@ def test_console_accepts_no_temporary_key(region, role):
 
 @pytest.mark.parametrize("params", [{"RetiringPrincipal": ROLE}, {"Operations": ["DescribeKey", "RetireGrant"]}])
 def test_role_uses_and_retires_its_grant(region, kms, role, params):
-    key, session = new_key(kms), region.client_with(assume(region.client("sts")), "kms")
+    key = new_key(kms)
+    session = region.client_with(assume(region.client("sts")), "kms")
     grant = kms.create_grant(**{"KeyId": key, "GranteePrincipal": ROLE, "Operations": ["DescribeKey"], **params})
     session.describe_key(KeyId=key)
     session.retire_grant(GrantToken=grant["GrantToken"])

@@ -17,12 +17,16 @@ from aws.customer import Customer
 from aws.kms.calls import NOTHING, policy, refused
 from bridge.aws.core.errors import AwsError
 
-ACCOUNT, HOST = "111122223333", "oidc.example.com/id/7"
-ISSUER, ROLE = f"https://{HOST}", f"arn:aws:iam::{ACCOUNT}:role/pod"
+ACCOUNT = "111122223333"
+HOST = "oidc.example.com/id/7"
+ISSUER = f"https://{HOST}"
+ROLE = f"arn:aws:iam::{ACCOUNT}:role/pod"
 AWS = "https://aws.amazon.com/"
 PROVIDER = f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"
 POD = "system:serviceaccount:default:app"
-RSA, CURVE, STRANGER = software_rsa(), ec.generate_private_key(ec.SECP256R1()), software_rsa(3072)
+RSA = software_rsa()
+CURVE = ec.generate_private_key(ec.SECP256R1())
+STRANGER = software_rsa(3072)
 
 
 def encode(content: object) -> str:
@@ -35,7 +39,8 @@ def encode(content: object) -> str:
 
 def key_set() -> dict[str, Any]:
     """Return the keys of the provider."""
-    first, second = RSA.public_key().public_numbers(), CURVE.public_key().public_numbers()
+    first = RSA.public_key().public_numbers()
+    second = CURVE.public_key().public_numbers()
     return {
         "keys": [
             {"kty": "OKP", "crv": "Ed25519", "x": "AA"},

@@ -30,14 +30,16 @@ from botocore.credentials import Credentials
 
 from aws.served import Served
 
-THREADS, SECONDS = 8, 3.0
+THREADS = 8
+SECONDS = 3.0
 
 
 class Encryption:
     """A key of KMS at an address, and a signed request that encrypts with it."""
 
     def __init__(self, url: str, credentials: Credentials) -> None:
-        self.url, self.credentials = url, credentials
+        self.url = url
+        self.credentials = credentials
         with closing(HTTPConnection(urlsplit(self.url).netloc)) as connection:
             key = self.send(connection, *self.sign("CreateKey", {}))["KeyMetadata"]["KeyId"]
         given = {"KeyId": key, "Plaintext": b64encode(bytes(1024)).decode()}

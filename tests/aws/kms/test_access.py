@@ -78,7 +78,8 @@ def test_other_accounts_use_keys_but_do_not_manage_them_or_their_aliases(region,
 
 
 def test_a_grant_allows_use_until_it_is_retired(kms, guest):
-    key, other = new_key(kms), new_key(kms)
+    key = new_key(kms)
+    other = new_key(kms)
     given = grant_to("guest", key, "Encrypt", "CreateGrant") | {"RetiringPrincipal": user("guest")["AWS"]}
     given |= {"Name": "guests", "Constraints": {"EncryptionContextSubset": {"team": "blue"}}}
     grant = kms.create_grant(**given)
@@ -104,14 +105,16 @@ def test_a_grant_allows_use_until_it_is_retired(kms, guest):
 
 
 def test_a_grant_with_a_source_arn_allows_no_user(kms, guest):
-    key, constraint = new_key(kms), {"SourceArn": "arn:aws:rds:eu-central-1:111122223333:db:x"}
+    key = new_key(kms)
+    constraint = {"SourceArn": "arn:aws:rds:eu-central-1:111122223333:db:x"}
     kms.create_grant(**grant_to("guest", key, "Encrypt"), Constraints=constraint)
     with refused("AccessDeniedException"):
         encrypt(guest, key)
 
 
 def test_an_empty_constraint_as_terraform_sends_it_is_left_out(kms):
-    given, equal = grant_to("guest", new_key(kms), "Decrypt"), {"EncryptionContextEquals": {"a": "b"}}
+    given = grant_to("guest", new_key(kms), "Decrypt")
+    equal = {"EncryptionContextEquals": {"a": "b"}}
     kms.create_grant(**given, Constraints=equal | {"EncryptionContextSubset": {}})
     assert kms.list_grants(KeyId=given["KeyId"])["Grants"][0]["Constraints"] == equal
 
@@ -147,7 +150,8 @@ def test_a_grant_with_the_name_of_a_narrower_one_is_a_new_one(kms):
 
 def test_a_grant_is_revoked_with_its_own_key(kms):
     """Otherwise the permission to revoke the grants of one key would cover all keys."""
-    key, other = new_key(kms), new_key(kms)
+    key = new_key(kms)
+    other = new_key(kms)
     grant = kms.create_grant(KeyId=key, GranteePrincipal=user("guest")["AWS"], Operations=["Decrypt"])["GrantId"]
     with refused("NotFoundException"):
         kms.revoke_grant(KeyId=other, GrantId=grant)
@@ -186,7 +190,8 @@ def test_a_grant_to_an_account_delegates_to_its_policies(region, kms, account):
 
 
 def test_a_dry_run_makes_all_checks(region, kms):
-    key, other = new_key(kms), new_key(kms)
+    key = new_key(kms)
+    other = new_key(kms)
     with pytest.raises(kms.exceptions.DryRunOperationException) as dry_run:
         kms.decrypt(KeyId=key, DryRun=True, DryRunModifiers=["IGNORE_CIPHERTEXT"])
     assert dry_run.value.response["ResponseMetadata"]["HTTPStatusCode"] == 400
@@ -258,7 +263,9 @@ def test_the_deny_of_an_old_session_still_denies(customer):
 
 
 def test_a_grant_for_a_service_needs_a_source_and_a_retiring_principal(kms):
-    key, service, root = new_key(kms), "rds.us-east-1.amazonaws.com", user("root")["AWS"]
+    key = new_key(kms)
+    service = "rds.us-east-1.amazonaws.com"
+    root = user("root")["AWS"]
     grant = {"GranteeServicePrincipal": service, "Operations": ["Decrypt"]}
     source = {"Constraints": {"SourceArn": "arn:aws:rds:us-east-1:111122223333:db:orders"}}
     retiring = {"RetiringServicePrincipal": service}

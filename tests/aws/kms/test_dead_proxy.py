@@ -23,7 +23,8 @@ from bridge.server.home_lock import is_served
 from bridge.store.disk.certificate_files import CA, SERVER, SERVER_KEY
 from bridge.store.disk.layout import CERTIFICATES
 
-UNREACHABLE, UNREADABLE = "XksProxyUriUnreachableException", "XksProxyInvalidResponseException"
+UNREACHABLE = "XksProxyUriUnreachableException"
+UNREADABLE = "XksProxyInvalidResponseException"
 
 
 class Dead(NamedTuple):
@@ -38,7 +39,8 @@ class Dead(NamedTuple):
 
     def expect_errors(self, code: str, message: str) -> None:
         """Expect every operation to fail. ``code`` is the error of the operations on stores."""
-        kms, key = self.kms, {"KeyId": self.key}
+        kms = self.kms
+        key = {"KeyId": self.key}
         for operation, given in (
             (kms.encrypt, {**key, "Plaintext": b"x"}),
             (kms.decrypt, {"CiphertextBlob": self.blob}),
@@ -58,7 +60,9 @@ class Dead(NamedTuple):
 
 @pytest.fixture(scope="module")
 def dead(proxy: Running) -> Dead:
-    home, given, kms = proxy.home, proxy.store(), Customer(proxy.home).client("kms")
+    home = proxy.home
+    given = proxy.store()
+    kms = Customer(proxy.home).client("kms")
     store = kms.create_custom_key_store(**given)["CustomKeyStoreId"]
     assert connect_store(kms, store) == "CONNECTED"
     key = new_key(kms, Origin="EXTERNAL_KEY_STORE", CustomKeyStoreId=store, XksKeyId="orders")

@@ -53,7 +53,8 @@ def test_a_disabled_key_does_not_decapsulate(kms):
 
 
 def test_a_replica_decapsulates_by_its_alias_after_a_restart(region, kms):
-    key, there = new_key(kms, "ML_KEM_1024", USAGE, MultiRegion=True), region.client("kms", "eu-west-1")
+    key = new_key(kms, "ML_KEM_1024", USAGE, MultiRegion=True)
+    there = region.client("kms", "eu-west-1")
     kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
     for client in (kms, there):
         client.create_alias(AliasName="alias/shared", TargetKeyId=key)
@@ -63,7 +64,8 @@ def test_a_replica_decapsulates_by_its_alias_after_a_restart(region, kms):
 
 
 def test_a_grant_allows_its_own_operations(region, kms):
-    key, bob = new_key(kms, "ML_KEM_768", USAGE, MultiRegion=True), region.client("kms", user="bob", policy=NOTHING)
+    key = new_key(kms, "ML_KEM_768", USAGE, MultiRegion=True)
+    bob = region.client("kms", user="bob", policy=NOTHING)
     grant = partial(kms.create_grant, KeyId=key, GranteePrincipal="arn:aws:iam::111122223333:user/bob")
     secret, blob = encapsulate(bob, key, GrantTokens=[grant(Operations=["Encapsulate", "GetPublicKey"])["GrantToken"]])
     with refused("AccessDeniedException", "kms:Decapsulate"):
@@ -73,7 +75,8 @@ def test_a_grant_allows_its_own_operations(region, kms):
 
 def test_the_quota_is_not_that_of_ml_dsa(region, kms, monkeypatch):
     monkeypatch.setitem(quotas._RATES, "ML_KEM", 1)
-    key, signing = new_key(kms, "ML_KEM_768", USAGE), new_key(kms, "ML_DSA_44", "SIGN_VERIFY")
+    key = new_key(kms, "ML_KEM_768", USAGE)
+    signing = new_key(kms, "ML_DSA_44", "SIGN_VERIFY")
     with recording(region, Strictness.LIMITS):
         kms.sign(KeyId=signing, Message=b"x", SigningAlgorithm="ML_DSA_SHAKE_256")
         encapsulate(kms, key)

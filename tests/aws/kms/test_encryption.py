@@ -29,7 +29,8 @@ def test_decryption_requires_the_same_context(kms):
 
 def test_a_ciphertext_with_an_empty_context_value_still_decrypts(kms, monkeypatch):
     """Commit 062df20 allowed such values."""
-    key, empty = new_key(kms), {"purpose": ""}
+    key = new_key(kms)
+    empty = {"purpose": ""}
     with monkeypatch.context() as patch:
         patch.setattr("bridge.aws.kms.encryption._require_values", lambda _: None)
         old = encrypt(kms, key, EncryptionContext=empty)
@@ -45,7 +46,8 @@ def test_a_ciphertext_with_one_changed_bit_is_refused(kms):
 
 
 def test_another_region_cannot_decrypt(region, kms):
-    made, there = kms.encrypt(KeyId=new_key(kms), Plaintext=b"x"), region.client("kms", "us-east-1")
+    made = kms.encrypt(KeyId=new_key(kms), Plaintext=b"x")
+    there = region.client("kms", "us-east-1")
     for given in ({}, {"KeyId": made["KeyId"]}, {"KeyId": new_key(there)}):
         with refused("AccessDeniedException", "ciphertext because the resource does not exist in this Region"):
             there.decrypt(CiphertextBlob=made["CiphertextBlob"], **given)
@@ -58,7 +60,8 @@ def test_different_contexts_have_different_authenticated_data():
 
 
 def test_reencryption_changes_key_and_context(kms):
-    key, other = new_key(kms), new_key(kms)
+    key = new_key(kms)
+    other = new_key(kms)
     source = {"CiphertextBlob": encrypt(kms, key, EncryptionContext=CONTEXT), "SourceEncryptionContext": CONTEXT}
     made = kms.re_encrypt(**source, DestinationKeyId=other, DestinationEncryptionContext={"b": "2"})
     assert (made["SourceKeyId"][-36:], made["KeyId"][-36:]) == (key, other)

@@ -5,9 +5,12 @@ import pytest
 from aws.account import IAM
 from aws.kms.calls import refused
 
-INVALID, UNSUPPORTED, MISSING = "ValidationException", "UnsupportedOperationException", "NotFoundException"
+INVALID = "ValidationException"
+UNSUPPORTED = "UnsupportedOperationException"
+MISSING = "NotFoundException"
 ARN = "arn:aws:kms:eu-central-1:111122223333"
-KEY, ENCRYPT = {"KeyId": "KEY"}, {"KeyId": "KEY", "Plaintext": b"x"}
+KEY = {"KeyId": "KEY"}
+ENCRYPT = {"KeyId": "KEY", "Plaintext": b"x"}
 DECAPSULATE = {"KeyId": "KEM", "EncapsulationAlgorithm": "ML_KEM", "SharedSecretCiphertextBlob": bytes(1088)}
 GRANT = {"KeyId": "KEY", "GranteePrincipal": f"{IAM}:root", "Operations": ["Decrypt"]}
 SUBSET = "EncryptionContextSubset"

@@ -81,7 +81,8 @@ def test_the_proxy_checks_the_context_and_logs_the_caller(kms, key, proxy):
 @pytest.fixture
 def traffic(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
     """The plaintexts and authenticated data in all requests to the proxy and its responses."""
-    send, found = URLLib3Session.send, list[bytes]()
+    send = URLLib3Session.send
+    found = list[bytes]()
 
     def watched(session: URLLib3Session, request: Any) -> AWSResponse:
         answer = send(session, request)
@@ -94,7 +95,8 @@ def traffic(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
 
 
 def test_the_proxy_sees_no_plaintext_no_data_key_and_no_context(kms, key, traffic):
-    plaintext, context = b"card 4111" * 455, {"EncryptionContext": CONTEXT}
+    plaintext = b"card 4111" * 455
+    context = {"EncryptionContext": CONTEXT}
     blob = kms.encrypt(KeyId=key, Plaintext=plaintext, **context)["CiphertextBlob"]
     again = kms.re_encrypt(CiphertextBlob=blob, SourceEncryptionContext=CONTEXT, DestinationKeyId=key)
     assert kms.decrypt(CiphertextBlob=again["CiphertextBlob"])["Plaintext"] == plaintext
@@ -107,9 +109,12 @@ def test_the_proxy_sees_no_plaintext_no_data_key_and_no_context(kms, key, traffi
 def test_a_key_of_commit_56060f1_still_decrypts_and_now_encrypts_twice(region, kms, store, proxy, traffic):
     """It had no material in KMS's HSM, and gave the proxy the plaintext and the context."""
     proxy.add_key("old")
-    service, new = region.service, {"Origin": "EXTERNAL_KEY_STORE", "CustomKeyStoreId": store, "XksKeyId": "old"}
+    service = region.service
+    new = {"Origin": "EXTERNAL_KEY_STORE", "CustomKeyStoreId": store, "XksKeyId": "old"}
     record = service.reload(kms.create_key(**new)["KeyMetadata"])
-    key, old, hsm = record["KeyId"], backing_key(record), service.hsms.region_hsm(place_of(record).region)
+    key = record["KeyId"]
+    old = backing_key(record)
+    hsm = service.hsms.region_hsm(place_of(record).region)
     hsm.destroy(old)
     service.save(record | {"_materials": [{"id": old.identifier, "date": region.clock.now}]})
     call = Call("Encrypt", {}, Caller("111122223333", "old", ""), place_of(record), 0, "request")
@@ -144,7 +149,8 @@ def test_a_key_stays_enabled_without_its_external_key(kms, store, proxy):
 
 @pytest.mark.parametrize("strictness", [Strictness.ON, Strictness.LIMITS])
 def test_a_proxy_slower_than_aws_allows_is_recorded(region, kms, store, key, strictness, monkeypatch):
-    send, seconds = Proxy.send, [0.3, 0.2]
+    send = Proxy.send
+    seconds = [0.3, 0.2]
 
     def slowly(*arguments: Any) -> Any:
         region.clock.move(seconds.pop())
@@ -240,7 +246,8 @@ def test_a_damaged_response_is_refused(kms, key, monkeypatch, name, value):
 
 
 def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(region, kms, store, monkeypatch):
-    other, meanwhile = region.client("kms", account="444455556666"), []
+    other = region.client("kms", account="444455556666")
+    meanwhile = []
     kms.disconnect_custom_key_store(CustomKeyStoreId=store)
     assert describe_store(kms, store)["ConnectionState"] == "DISCONNECTED"
     with ThreadPoolExecutor() as threads:
@@ -250,7 +257,8 @@ def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(region, kms, store, mo
 
 
 def test_connect_waits_for_the_timer_if_that_got_there_first(kms, store, monkeypatch):
-    update, checking = KeyStoreConnections.update_connections, threading.Event()
+    update = KeyStoreConnections.update_connections
+    checking = threading.Event()
 
     def slow_check(_proxy: Proxy) -> None:
         checking.set()

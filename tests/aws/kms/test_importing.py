@@ -52,7 +52,8 @@ def import_random(kms: Any, key: str, **more: Any) -> str:
 
 
 def test_a_key_works_once_it_is_imported_and_again_after_it_was_deleted(kms):
-    key, material = new_key(kms, Origin="EXTERNAL"), os.urandom(32)
+    key = new_key(kms, Origin="EXTERNAL")
+    material = os.urandom(32)
     shown = metadata(kms, key)
     assert (shown["KeyState"], shown["Enabled"], "ExpirationModel" in shown) == ("PendingImport", False, False)
     given = import_parameters(kms, key)
@@ -69,8 +70,10 @@ def test_a_key_works_once_it_is_imported_and_again_after_it_was_deleted(kms):
 
 
 def test_material_expires(region, kms):
-    key, material = new_key(kms, Origin="EXTERNAL"), os.urandom(32)
-    given, until = import_parameters(kms, key), datetime.fromtimestamp(region.clock.now + DAY, UTC)
+    key = new_key(kms, Origin="EXTERNAL")
+    material = os.urandom(32)
+    given = import_parameters(kms, key)
+    until = datetime.fromtimestamp(region.clock.now + DAY, UTC)
     with refused("ValidationException", "ValidTo"):
         kms.import_key_material(**wrap(given, material), ValidTo=until, **FOREVER)
     for days, why in ((0, "in the future"), (366, "at most 365 days")):
@@ -87,7 +90,9 @@ def test_material_expires(region, kms):
 
 
 def test_imported_material_is_rotated(region, kms):
-    key, first, second = new_key(kms, Origin="EXTERNAL"), os.urandom(32), os.urandom(32)
+    key = new_key(kms, Origin="EXTERNAL")
+    first = os.urandom(32)
+    second = os.urandom(32)
     given = import_parameters(kms, key)
     old = import_material(kms, given, first)
     blob = kms.encrypt(KeyId=key, Plaintext=b"old")["CiphertextBlob"]
@@ -126,7 +131,8 @@ def material_states(kms: Any, key: str) -> dict[str, tuple[str, str]]:
 
 def test_material_that_waits_for_a_rotation_can_be_deleted(kms):
     key = new_key(kms, Origin="EXTERNAL")
-    old, new = import_random(kms, key), import_random(kms, key, ImportType="NEW_KEY_MATERIAL")
+    old = import_random(kms, key)
+    new = import_random(kms, key, ImportType="NEW_KEY_MATERIAL")
     kms.delete_imported_key_material(KeyId=key, KeyMaterialId=new)
     assert (state(kms, key), material_states(kms, key)) == ("Enabled", {old: ("CURRENT", "IMPORTED")})
     with refused("NotFoundException", f"has no key material {new}"):
@@ -151,7 +157,8 @@ def test_material_that_waits_for_a_rotation_is_deleted_with_its_key(region, kms)
 
 
 def test_one_of_two_first_imports_fails(region, kms, monkeypatch):
-    key, read_token = new_key(kms, Origin="EXTERNAL"), region.service._read_token
+    key = new_key(kms, Origin="EXTERNAL")
+    read_token = region.service._read_token
 
     def late(*given: Any) -> tuple[bytes, str]:
         monkeypatch.undo()
@@ -166,7 +173,8 @@ def test_one_of_two_first_imports_fails(region, kms, monkeypatch):
 
 def test_one_of_two_concurrent_rotations_fails(region, kms, monkeypatch):
     """A second rotation would need material that does not exist, and make the key unusable."""
-    key, rotate = new_key(kms, Origin="EXTERNAL"), region.service.rotate
+    key = new_key(kms, Origin="EXTERNAL")
+    rotate = region.service.rotate
     for _ in range(2):
         import_random(kms, key, ImportType="NEW_KEY_MATERIAL")
 
@@ -183,8 +191,10 @@ def test_one_of_two_concurrent_rotations_fails(region, kms, monkeypatch):
 
 def test_an_imported_key_of_commit_062df20_expires_and_rotates(region, kms):
     """It stored the expiration in the key, not with the material."""
-    key, until = new_key(kms, Origin="EXTERNAL"), region.clock.now + DAY
-    given, material = import_parameters(kms, key), os.urandom(32)
+    key = new_key(kms, Origin="EXTERNAL")
+    until = region.clock.now + DAY
+    given = import_parameters(kms, key)
+    material = os.urandom(32)
     old = import_material(kms, given, material)
     place, _, record = next(found for found in region.records.scan("kms-key") if found[1] == key)
     del record["_imports"]
@@ -211,7 +221,8 @@ def test_material_can_be_deleted_while_the_key_is_pending_deletion(kms):
 
 @pytest.mark.parametrize("algorithm", ["RSAES_OAEP_SHA_1", "RSA_AES_KEY_WRAP_SHA_1", "RSA_AES_KEY_WRAP_SHA_256"])
 def test_a_key_pair_can_be_imported(kms, algorithm):
-    key, pair = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL"), ec.generate_private_key(ec.SECP256R1())
+    key = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL")
+    pair = ec.generate_private_key(ec.SECP256R1())
     kms.import_key_material(**wrap(import_parameters(kms, key, algorithm), encode(pair), algorithm), **FOREVER)
     assert kms.get_public_key(KeyId=key)["PublicKey"] == encode(pair.public_key())
     given = {"KeyId": key, "Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
@@ -227,7 +238,8 @@ def test_an_ec_key_may_lack_leading_zeros(kms):
 
 
 def test_an_hmac_key_can_be_imported(kms):
-    key, material = new_key(kms, "HMAC_256", "GENERATE_VERIFY_MAC", Origin="EXTERNAL"), os.urandom(32)
+    key = new_key(kms, "HMAC_256", "GENERATE_VERIFY_MAC", Origin="EXTERNAL")
+    material = os.urandom(32)
     import_material(kms, import_parameters(kms, key), material)
     code = hmac.digest(material, b"x", "sha256")
     assert kms.generate_mac(KeyId=key, Message=b"x", MacAlgorithm="HMAC_SHA_256")["Mac"] == code
@@ -235,7 +247,8 @@ def test_an_hmac_key_can_be_imported(kms):
 
 @pytest.mark.parametrize("strictness", [Strictness.OFF, Strictness.ON])
 def test_aws_unwraps_only_key_pairs_with_rsa_and_aes(region, kms, strictness):
-    secret, pair = new_key(kms, Origin="EXTERNAL"), new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL")
+    secret = new_key(kms, Origin="EXTERNAL")
+    pair = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL")
     with recording(region, strictness) as rows:
         import_parameters(kms, secret)
         import_parameters(kms, pair, "RSA_AES_KEY_WRAP_SHA_256")
@@ -245,7 +258,8 @@ def test_aws_unwraps_only_key_pairs_with_rsa_and_aes(region, kms, strictness):
 
 
 def test_wrong_material_and_wrong_tokens_are_refused(region, kms):
-    key, other = new_key(kms, Origin="EXTERNAL"), new_key(kms, Origin="EXTERNAL")
+    key = new_key(kms, Origin="EXTERNAL")
+    other = new_key(kms, Origin="EXTERNAL")
     made = import_parameters(kms, key)
     given = wrap(made, os.urandom(32))
     with refused("IncorrectKeyMaterialException"):
@@ -262,7 +276,8 @@ def test_wrong_material_and_wrong_tokens_are_refused(region, kms):
 
 def test_an_ml_dsa_key_of_an_earlier_version_still_accepts_material(region, kms):
     """CreateKey used to allow such keys."""
-    key, private = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL"), mldsa.MLDSA44PrivateKey.generate()
+    key = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL")
+    private = mldsa.MLDSA44PrivateKey.generate()
     old = {"KeySpec": "ML_DSA_44", "CustomerMasterKeySpec": "ML_DSA_44", "SigningAlgorithms": ["ML_DSA_SHAKE_256"]}
     with region.records.transaction():
         region.service.save(region.service.reload(metadata(kms, key)) | old)

@@ -52,7 +52,8 @@ def test_a_key_is_deleted_after_its_waiting_period(region, kms):
 
 def test_keys_are_deleted_even_if_the_log_fails(region, kms, monkeypatch):
     monkeypatch.setattr(region.service.trail, "record_service_event", Mock(side_effect=OSError("the disk is full")))
-    key, other = new_key(kms), new_key(kms)
+    key = new_key(kms)
+    other = new_key(kms)
     for name in (key, other):
         kms.schedule_key_deletion(KeyId=name, PendingWindowInDays=7)
     region.clock.move(7 * DAY)
@@ -111,7 +112,8 @@ def test_on_demand_rotations_are_limited(kms):
 
 
 def test_aliases_name_keys(kms):
-    first, second = new_key(kms), new_key(kms)
+    first = new_key(kms)
+    second = new_key(kms)
     kms.create_alias(AliasName="alias/app", TargetKeyId=first)
     blob = encrypt(kms, "alias/app")
     kms.update_alias(AliasName="alias/app", TargetKeyId=second)
@@ -147,7 +149,8 @@ def test_an_alias_moves_to_a_key_of_the_same_type(kms):
 
 
 def test_a_key_has_at_most_fifty_aliases(kms):
-    key, other = new_key(kms), new_key(kms)
+    key = new_key(kms)
+    other = new_key(kms)
     for number in range(50):
         kms.create_alias(AliasName=f"alias/many/{number}", TargetKeyId=key)
     kms.update_alias(AliasName="alias/many/1", TargetKeyId=key)
@@ -159,7 +162,8 @@ def test_a_key_has_at_most_fifty_aliases(kms):
 
 
 def test_only_its_service_can_use_an_aws_managed_key(region):
-    there, name = region.client("kms", "eu-west-2"), "alias/aws/s3"
+    there = region.client("kms", "eu-west-2")
+    name = "alias/aws/s3"
     before = {alias["AliasName"]: alias for alias in there.list_aliases()["Aliases"]}
     assert "TargetKeyId" not in before[name]
     with refused("NotFoundException", f"{name} is not found."):

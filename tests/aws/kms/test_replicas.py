@@ -14,7 +14,8 @@ from aws.kms.test_importing import import_material, import_parameters
 from aws.strict import recording, refused_if
 from bridge.engine.strict_mode import Strictness
 
-HERE, THERE = "eu-central-1", "us-west-2"
+HERE = "eu-central-1"
+THERE = "us-west-2"
 
 
 @pytest.fixture(scope="module")
@@ -129,7 +130,9 @@ def test_a_primary_key_outlives_its_replicas(region, kms, west):
 
 
 def test_imported_material_is_imported_in_each_region(region, kms, west):
-    key, first, second = new_key(kms, MultiRegion=True, Origin="EXTERNAL"), os.urandom(32), os.urandom(32)
+    key = new_key(kms, MultiRegion=True, Origin="EXTERNAL")
+    first = os.urandom(32)
+    second = os.urandom(32)
     here = import_parameters(kms, key)
     old = import_material(kms, here, first)
     kms.replicate_key(KeyId=key, ReplicaRegion=THERE)
@@ -164,7 +167,8 @@ def test_imported_material_is_imported_in_each_region(region, kms, west):
 
 
 def test_a_replica_shows_the_descriptions_of_materials_before_their_import(kms, west):
-    key, material = new_key(kms, MultiRegion=True, Origin="EXTERNAL"), os.urandom(32)
+    key = new_key(kms, MultiRegion=True, Origin="EXTERNAL")
+    material = os.urandom(32)
     here = import_parameters(kms, key)
     import_material(kms, here, material, KeyMaterialDescription="first")
     kms.replicate_key(KeyId=key, ReplicaRegion=THERE)

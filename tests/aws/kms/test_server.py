@@ -85,7 +85,8 @@ def test_a_policy_can_protect_a_recently_created_or_used_key(served):
 
 def test_concurrent_calls_get_their_own_responses_and_log_events(served):
     kms = served.client("kms")
-    first, second = new_key(kms), new_key(kms)
+    first = new_key(kms)
+    second = new_key(kms)
 
     def calls(number: int) -> str:
         context = {"number": str(number)}

@@ -8,7 +8,8 @@ from cli.command import run
 from aws.customer import Customer
 from aws.kms.calls import NOTHING, OTHERS, OWNERS, encrypt, metadata, new_arn, policy, refused, user
 
-SHARED, BOTH = ["OTHER_ACCOUNTS_VIA_RAM"], ["OTHER_ACCOUNTS_VIA_RAM", "SELF"]
+SHARED = ["OTHER_ACCOUNTS_VIA_RAM"]
+BOTH = ["OTHER_ACCOUNTS_VIA_RAM", "SELF"]
 
 
 def share(region: Customer, arn: str, *accounts: str) -> str:
@@ -24,7 +25,8 @@ def pages(kms: Any, **given: Any) -> list[list[str]]:
 
 
 def test_a_share_allows_another_account_until_it_is_removed(region, kms):
-    arn, others = new_arn(kms, MultiRegion=True), region.client("kms", account=OTHERS)
+    arn = new_arn(kms, MultiRegion=True)
+    others = region.client("kms", account=OTHERS)
     assert not share(region, arn, OTHERS)
     blob = others.generate_data_key(KeyId=arn, KeySpec="AES_256")["CiphertextBlob"]
     assert others.decrypt(CiphertextBlob=blob)["KeyId"] == arn

@@ -68,7 +68,8 @@ def test_ml_dsa_signs_messages_and_external_mu_but_no_digests(kms):
 
 @pytest.mark.parametrize("bits", [224, 256, 384, 512])
 def test_a_mac_has_the_size_of_its_key_and_verifies(kms, bits):
-    key, algorithm = new_key(kms, f"HMAC_{bits}", "GENERATE_VERIFY_MAC"), f"HMAC_SHA_{bits}"
+    key = new_key(kms, f"HMAC_{bits}", "GENERATE_VERIFY_MAC")
+    algorithm = f"HMAC_SHA_{bits}"
     code = kms.generate_mac(KeyId=key, Message=MESSAGE, MacAlgorithm=algorithm)["Mac"]
     assert len(code) == bits // 8
     assert kms.verify_mac(KeyId=key, Message=MESSAGE, MacAlgorithm=algorithm, Mac=code)["MacValid"] is True
@@ -79,7 +80,8 @@ def test_a_mac_has_the_size_of_its_key_and_verifies(kms, bits):
     [("ECC_NIST_P256", ec.SECP256R1()), ("ECC_NIST_P384", ec.SECP384R1()), ("ECC_NIST_P521", ec.SECP521R1())],
 )
 def test_both_sides_derive_the_same_secret(kms, spec, curve):
-    key, other = new_key(kms, spec, "KEY_AGREEMENT"), ec.generate_private_key(curve)
+    key = new_key(kms, spec, "KEY_AGREEMENT")
+    other = ec.generate_private_key(curve)
     shown = kms.get_public_key(KeyId=key)
     assert shown["KeyAgreementAlgorithms"] == ["ECDH"]
     mine = load_der_public_key(shown["PublicKey"])

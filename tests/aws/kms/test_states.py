@@ -30,7 +30,8 @@ ALWAYS = """
 
 def outcomes(kms: Any, key: str, blob: bytes, operations: list[str]) -> dict[str, str]:
     """Return the error of each operation on a key, or an empty string if it succeeds."""
-    other, arn = new_key(kms), metadata(kms, key)["Arn"]
+    other = new_key(kms)
+    arn = metadata(kms, key)["Arn"]
     kms.create_alias(AliasName=f"alias/{other}", TargetKeyId=other)
     grantee = f"arn:aws:iam::{arn.split(':')[4]}:root"
     inputs: dict[str, dict[str, Any]] = {
@@ -45,7 +46,8 @@ def outcomes(kms: Any, key: str, blob: bytes, operations: list[str]) -> dict[str
     more = {"Operations": ["Decrypt"], "Tags": [], "TagKeys": [], "KeyPairSpec": "ECC_NIST_P256"}
     regions = {"ReplicaRegion": "eu-west-1", "PrimaryRegion": "us-west-2"}
     wrapping = {"WrappingAlgorithm": "RSAES_OAEP_SHA_256", "WrappingKeySpec": "RSA_2048"}
-    values, found = {**needed, **more, **regions, **wrapping}, {}
+    values = {**needed, **more, **regions, **wrapping}
+    found = {}
     for name in operations:
         shape = kms.meta.service_model.operation_model(kms.meta.method_to_api_mapping[name]).input_shape
         given = {member: values[member] for member in shape.required_members if member in values}
@@ -67,7 +69,8 @@ def outcomes(kms: Any, key: str, blob: bytes, operations: list[str]) -> dict[str
     ],
 )
 def test_each_state_refuses_its_operations(region, kms, how, refusing, refusal):
-    key, until = new_key(kms, Origin="EXTERNAL", MultiRegion=True), datetime.fromtimestamp(region.clock.now + DAY, UTC)
+    key = new_key(kms, Origin="EXTERNAL", MultiRegion=True)
+    until = datetime.fromtimestamp(region.clock.now + DAY, UTC)
     import_random(kms, key, ExpirationModel="KEY_MATERIAL_EXPIRES", ValidTo=until)
     blob = encrypt(kms, key)
     kms.replicate_key(KeyId=key, ReplicaRegion="us-west-2")

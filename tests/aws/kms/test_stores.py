@@ -44,7 +44,8 @@ def as_kmsuser(store: KeyStore) -> Iterator[Session]:
 
 
 def test_the_key_is_in_the_cluster_and_decrypts_data_keys_there(store):
-    client, key = store.client, store.new_key()
+    client = store.client
+    key = store.new_key()
     arn = metadata(client, key)["Arn"]
     data_key = client.generate_data_key(KeyId=key, KeySpec="AES_256", EncryptionContext={"a": "b"})
     with as_kmsuser(store) as session:
@@ -60,7 +61,8 @@ def test_the_key_is_in_the_cluster_and_decrypts_data_keys_there(store):
 
 
 def test_keys_in_the_store_encrypt_like_other_keys(store):
-    client, key = store.client, store.new_key()
+    client = store.client
+    key = store.new_key()
     shown = metadata(client, key)
     assert (shown["Origin"], shown["CustomKeyStoreId"]) == ("AWS_CLOUDHSM", store.identifier)
     assert shown["CloudHsmClusterId"] == store.cluster
@@ -73,7 +75,8 @@ def test_keys_in_the_store_encrypt_like_other_keys(store):
 
 
 def test_other_specs_rotation_and_data_key_pairs_are_refused(store):
-    client, key = store.client, store.new_key()
+    client = store.client
+    key = store.new_key()
     for spec, usage in (("RSA_2048", "SIGN_VERIFY"), ("HMAC_256", "GENERATE_VERIFY_MAC")):
         with refused("UnsupportedOperationException"):
             store.new_key(KeySpec=spec, KeyUsage=usage)
@@ -115,7 +118,9 @@ def test_kms_alone_knows_the_password_and_stays_logged_in(store):
 
 
 def test_keys_of_a_disconnected_store_are_unavailable(store):
-    client, key, doomed = store.client, store.new_key(), store.new_key()
+    client = store.client
+    key = store.new_key()
+    doomed = store.new_key()
     blob = encrypt(client, key)
     client.schedule_key_deletion(KeyId=doomed)
     store.disconnect()
@@ -160,7 +165,8 @@ def test_a_connection_fails_while_kmsuser_is_logged_in_elsewhere(store):
 
 
 def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store):
-    client, key = store.client, store.new_key()
+    client = store.client
+    key = store.new_key()
     blob = encrypt(client, key)
     names = [hsm["HsmId"] for hsm in store.customer.described(store.cluster)["Hsms"]]
     with closing(Cluster(store.home)) as cluster:
@@ -181,7 +187,9 @@ def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store):
 
 
 def test_a_clone_brings_back_a_key_that_was_deleted_in_the_cluster(store):
-    customer, client, key = store.customer, store.client, store.new_key()
+    customer = store.customer
+    client = store.client
+    key = store.new_key()
     blob = encrypt(client, key)
     arn = metadata(client, key)["Arn"]
     customer.clock.move(DAY)
@@ -222,7 +230,8 @@ def test_deleted_keys_leave_the_cluster(store):
 
 
 def test_a_store_needs_a_cluster_of_its_own(store):
-    client, given = store.client, store.given
+    client = store.client
+    given = store.given
     assert {**store.shown(), "KeyStorePassword": PASSWORD}.items() >= given.items()  # as Terraform compares them
     other: dict[str, Any] = given | {"CustomKeyStoreName": "other"}
     for code, wrong in (
@@ -246,7 +255,8 @@ def test_a_store_needs_a_cluster_of_its_own(store):
 
 
 def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer):
-    client, cluster = customer.client("kms"), customer.new_cluster()
+    client = customer.client("kms")
+    cluster = customer.new_cluster()
     given = {"CustomKeyStoreName": "store", "CloudHsmClusterId": cluster, "KeyStorePassword": PASSWORD}
     given["TrustAnchorCertificate"] = customer.authority.certificate
     with refused("CloudHsmClusterNotActiveException"):
@@ -267,7 +277,8 @@ def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer):
 
 
 def test_kms_logs_in_again_after_a_restart(store):
-    customer, key = store.customer, store.new_key()
+    customer = store.customer
+    key = store.new_key()
     blob = encrypt(store.client, key)
     customer.service.close()
     restarted = Customer(customer.folder)
@@ -299,7 +310,9 @@ def test_a_connection_is_completed_after_a_crash(store, monkeypatch):
 
 
 def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store):
-    customer, client, key = store.customer, store.client, store.new_key()
+    customer = store.customer
+    client = store.client
+    key = store.new_key()
     blob = encrypt(client, key)
     for hsm in customer.described(store.cluster)["Hsms"]:
         customer.cloudhsm.delete_hsm(ClusterId=store.cluster, HsmId=hsm["HsmId"])
@@ -317,7 +330,8 @@ def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store):
 
 def test_calls_that_fail_together_log_in_again_once(store, monkeypatch):
     """A second login would end the one that the first call uses."""
-    key, use = store.new_key(), BackingHsm.use
+    key = store.new_key()
+    use = BackingHsm.use
     used = list[BackingHsm]()
 
     def fails_twice(backing: BackingHsm, *arguments: Any) -> Any:
@@ -330,6 +344,7 @@ def test_calls_that_fail_together_log_in_again_once(store, monkeypatch):
 
     monkeypatch.setattr(BackingHsm, "use", fails_twice)
     encrypt(store.client, key)
-    old, new = used[0], used[-1]
+    old = used[0]
+    new = used[-1]
     assert old is not new
     assert used == [old, old, new, new]

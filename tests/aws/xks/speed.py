@@ -47,7 +47,8 @@ def measure(home: Path, rate: int, seconds: int) -> list[float]:
 
         with ThreadPoolExecutor(CONNECTIONS) as pool:
             first, *_ = pool.map(lambda _: ask("encrypt", encrypt), range(CONNECTIONS))
-        decrypt, begin = to_decrypt(first), time.monotonic() + 1
+        decrypt = to_decrypt(first)
+        begin = time.monotonic() + 1
 
         def one(number: int) -> float:
             due = begin + number / rate

@@ -184,7 +184,8 @@ def test_unknown_fields_are_ignored(ask):
 def test_only_signed_requests_are_answered(proxy):
     request = signed(KMS, f"{URL}health", ENCRYPT)
     assert proxy.answer(request).status == 200
-    unknown, wrong = Credentials("A" * 20, KMS.secret_key), Credentials(KMS.access_key, "x" * 44)
+    unknown = Credentials("A" * 20, KMS.secret_key)
+    wrong = Credentials(KMS.access_key, "x" * 44)
     for bad in (
         request._replace(headers={"host": "localhost:2226"}),
         request._replace(body=b"{}"),

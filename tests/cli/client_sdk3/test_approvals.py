@@ -48,7 +48,8 @@ def test_a_user_is_created_with_two_approvals(pair, tmp_path, manage):
             command = ["openssl", "dgst", "-sha256", "-sign", f"{name}.key", "-passin", "pass:phrase"]
             subprocess.run([*command, "-out", f"{name}.sig", "admin.token"], cwd=tmp_path, check=True)
 
-    token, take = f"getToken {{}} admin {tmp_path / 'admin.token'}", f"approveToken {tmp_path / 'approval.txt'}"
+    token = f"getToken {{}} admin {tmp_path / 'admin.token'}"
+    take = f"approveToken {tmp_path / 'approval.txt'}"
     create = [("aws-cloudhsm>", "createUser CU carol carols-password"), ("(y/n)?", "y")]
     answers = [
         ("aws-cloudhsm>", LOGIN),
@@ -70,7 +71,8 @@ def test_a_user_is_created_with_two_approvals(pair, tmp_path, manage):
 
 
 def test_a_second_factor_is_set_and_asked_for(pair, tmp_path, manage):
-    file, key = tmp_path / "authdata", key_of("admin")
+    file = tmp_path / "authdata"
+    key = key_of("admin")
 
     def sign() -> None:
         content = json.loads(file.read_text(encoding="utf-8"))

@@ -184,7 +184,8 @@ def test_clones_are_found_by_address(pair, tmp_path, manage):
 
 
 def test_sync_to_an_unrelated_cluster_is_refused(pair, tmp_path, manage):
-    stranger, config = tmp_path / "stranger", tmp_path / "sync.cfg"
+    stranger = tmp_path / "stranger"
+    config = tmp_path / "sync.cfg"
     create_home(stranger, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     config.write_text(json.dumps({"servers": [{"hostname": "127.0.1.2"}, {"home": str(stranger)}]}), encoding="utf-8")
     output = manage(ADMIN, "server 0", f"syncKey {make_key(pair)} 1", "syncUser 3 1", config=config)
@@ -244,7 +245,8 @@ def test_an_hsm_that_cannot_be_reached_is_left_out(pair, fails):
 
 
 def test_restarted_hsm_receives_missed_shares(pair, manage):
-    handle, cluster = make_key(pair), Cluster(pair)
+    handle = make_key(pair)
+    cluster = Cluster(pair)
     stop(cluster, "1")
     assert "shareKey success on server 0" in manage(ALICE, f"shareKey {handle} 4 1", "y")
     start(cluster, "1")

@@ -143,7 +143,8 @@ def test_a_wrapped_key_keeps_its_attributes(script, tmp_path):
 
 def test_rsa_mechanisms_wrap_and_unwrap(script, tmp_path):
     public, private = re.findall(r"handle: (\d+)", script("genRSAKeyPair -m 2048 -e 65537 -l wrapper"))
-    key, file = script.key("genSymKey -t 31 -s 32 -l data"), tmp_path / "data.key"
+    key = script.key("genSymKey -t 31 -s 32 -l data")
+    file = tmp_path / "data.key"
     for options in ("-m 7 -t 5", "-m 8", "-m 12"):
         script(f"wrapKey -k {key} -w {public} {options} -out {file}")
         assert script.key(f"unWrapKey -f {file} -w {private} {options} -sess -nex")
@@ -152,7 +153,8 @@ def test_rsa_mechanisms_wrap_and_unwrap(script, tmp_path):
 def test_key_without_header_gets_its_attributes_from_options(script, tmp_path):
     wrapper = script.key("genSymKey -t 31 -s 32 -l wrapper")
     key = script.key("genSymKey -t 31 -s 16 -l data")
-    file, iv = tmp_path / "data.key", tmp_path / "iv"
+    file = tmp_path / "data.key"
+    iv = tmp_path / "iv"
     gcm = f"-m 10 -noheader -iv_file {iv}"
     script(f"wrapKey -k {key} -w {wrapper} {gcm} -out {file}")
     assert (file.stat().st_size, iv.stat().st_size) == (32, 12)
@@ -189,7 +191,8 @@ def test_a_signature_is_verified(script, tmp_path, generate, mechanism):
 
 def test_keys_are_imported_and_exported(script, tmp_path):
     made = software_rsa()
-    pem, out = tmp_path / "key.pem", tmp_path / "out.pem"
+    pem = tmp_path / "key.pem"
+    out = tmp_path / "out.pem"
     pem.write_bytes(made.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption()))
     private = script.key(f"importPrivateKey -f {pem} -l web -w 6")
     assert f"written to {out} in fake PEM format\n" in script(f"getCaviumPrivKey -k {private} -out {out}")
@@ -208,7 +211,8 @@ def test_keys_are_imported_and_exported(script, tmp_path):
 
 
 def test_unusual_key_files_are_imported(script, tmp_path):
-    file, short = tmp_path / "key.pem", in_pem("PRIVATE KEY", SHORT_EC)
+    file = tmp_path / "key.pem"
+    short = in_pem("PRIVATE KEY", SHORT_EC)
     other = in_pem("RSA PRIVATE KEY", pkcs1(software_rsa(), **NO_PRIMES))
     for saved in (short, other):
         file.write_bytes(saved)
@@ -223,7 +227,8 @@ def test_unusual_key_files_are_imported(script, tmp_path):
 
 
 def test_import_prints_each_step(script, tmp_path):
-    data, pem = tmp_path / "aes", tmp_path / "key.pem"
+    data = tmp_path / "aes"
+    pem = tmp_path / "key.pem"
     data.write_bytes(bytes(range(32)))
     key = ec.generate_private_key(ec.SECP256R1())
     pem.write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
@@ -303,7 +308,8 @@ def test_unsupported_command_names_its_replacement(script):
 
 
 def test_extractable_keys_are_written_in_clear(script, tmp_path):
-    data, file = tmp_path / "aes", tmp_path / "out"
+    data = tmp_path / "aes"
+    file = tmp_path / "out"
     data.write_bytes(bytes(range(32)))
     secret = script.key(f"imSymKey -f {data} -l data -t 31 -w 6")
     output = script(f"exSymKey -k {secret} -w 6 -out {file} -m 4")
@@ -333,7 +339,8 @@ def test_a_session_key_becomes_persistent(pair, capsys):
         TABLE.run(tool, line.split())
         return capsys.readouterr().out
 
-    cluster, answers = Cluster(pair), iter("x01")
+    cluster = Cluster(pair)
+    answers = iter("x01")
     tool = KeyTool(cluster, Answers())
     run_line(LOGIN)
     handle = re.findall(r"Handle: (\d+)", run_line("genSymKey -t 31 -s 32 -l s -sess"))[0]

@@ -48,7 +48,8 @@ def test_refused_restore_creates_nothing(home, file, tmp_path):
 
 
 def test_key_file_replaces_the_passphrase_and_is_made_private(home, tmp_path):
-    key, file = tmp_path / "backup.key", tmp_path / "monday.backup"
+    key = tmp_path / "backup.key"
+    file = tmp_path / "monday.backup"
     for _ in range(2):
         answer(run(home, {}, "cluster", "backup", "--key-file", key, file))
     assert stat.S_IMODE(key.stat().st_mode) == 0o600

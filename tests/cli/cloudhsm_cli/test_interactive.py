@@ -23,7 +23,8 @@ def script(home: Path, *lines: str, environment: Mapping[str, str] | None = None
 
 def envelopes(text: str) -> list[dict[str, Any]]:
     """Return the JSON objects in a text."""
-    decoder, found = json.JSONDecoder(), []
+    decoder = json.JSONDecoder()
+    found = []
     while text := text.strip():
         value, end = decoder.raw_decode(text)
         found.append(value)
@@ -107,7 +108,8 @@ def test_passwords_may_come_from_the_environment_of_that_user(home):
 
 
 def test_help_may_precede_or_follow_a_command(home):
-    before, after = script(home, "help key list"), script(home, "key list --help")
+    before = script(home, "help key list")
+    after = script(home, "key list --help")
     assert before.stdout == after.stdout
     assert before.stdout.startswith("Usage: key list [OPTIONS]")
     assert "generate-symmetric" in script(home, "help key").stdout

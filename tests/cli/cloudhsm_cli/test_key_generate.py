@@ -30,7 +30,8 @@ def test_attributes_override_the_defaults(cli):
 def test_pair_shows_its_type_and_lengths(cli, option, key_type, size, lengths):
     """cloudhsm-cli prints the length of the public key's point or value, and of the private key in PKCS#8."""
     pair = cli.ok(NEW_PAIR.format(f"{option} {size.lower()}"))
-    name, names = option.partition("--")[2], list(AES)
+    name = option.partition("--")[2]
+    names = list(AES)
     if name == "curve":
         names += ["ec-point", name]
     else:

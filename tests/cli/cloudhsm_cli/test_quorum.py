@@ -21,7 +21,8 @@ def log_in(cli: Dialogue, name: str, role: str) -> None:
 
 def register(cli: Dialogue, folder: Path, name: str) -> None:
     """Register the approver's key of the user who is logged in."""
-    public, token = write_keys(folder, name), folder / f"{name}.registration"
+    public = write_keys(folder, name)
+    token = folder / f"{name}.registration"
     assert cli.done(f"quorum token-sign generate --service registration --token {token}") == {"path": str(token)}
     sign_own(token, name)
     data = cli.done(f"user change-quorum token-sign register --public-key {public} --signed-token {token}")
@@ -89,10 +90,8 @@ def test_mtls_commands_print_what_cloudhsm_cli_prints(cli, stock):
     assert Cli(cli.home, {}).ok("cluster mtls list-trust-anchors") == {"trust_anchors": [anchor]}
     assert Cli(cli.home, {}).ok("cluster mtls get-enforcement") == {"mtls-enforcement-level": "none"}
 
-    enforce, deregister = (
-        "cluster mtls set-enforcement --level",
-        "cluster mtls deregister-trust-anchor --certificate-reference",
-    )
+    enforce = "cluster mtls set-enforcement --level"
+    deregister = "cluster mtls deregister-trust-anchor --certificate-reference"
     assert "Current connection must be mtls to set this enforcement." in cli.refused(f"{enforce} cluster")
     assert cli.ok(f"{enforce} none") == {"message": "Mtls enforcement level set to None successfully"}
     assert cli.ok(f"{deregister} 0x01") == {"message": "Trust anchor with reference 0x01 deregistered successfully"}

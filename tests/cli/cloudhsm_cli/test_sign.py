@@ -25,7 +25,8 @@ class Signer:
     def __init__(self, cli: Cli, session: Session, kind: str) -> None:
         keys = "--public-label pub --private-label priv --public-attributes verify=true --private-attributes sign=true"
         pair = cli.ok(f"key generate-asymmetric-pair {kind} {keys}")
-        self.cli, self.reference = cli, pair["private_key"]["key-reference"]
+        self.cli = cli
+        self.reference = pair["private_key"]["key-reference"]
         self.public: Any = load_der_public_key(session.export(int(pair["public_key"]["key-reference"], 16)))
 
     def sign(self, options: str) -> bytes:
@@ -42,7 +43,8 @@ class Signer:
 
 @pytest.mark.parametrize(("curve", "size"), [("secp224r1", 28), ("secp256k1", 32), ("secp521r1", 66)])
 def test_ecdsa_signature_is_r_and_s(cli, session, curve, size):
-    key, ecdsa = Signer(cli, session, f"ec --curve {curve}"), "ecdsa --hash-function sha512"
+    key = Signer(cli, session, f"ec --curve {curve}")
+    ecdsa = "ecdsa --hash-function sha512"
     signature = key.sign(f"{ecdsa} {RAW}")
     assert len(signature) == 2 * size
     der = encode_dss_signature(int.from_bytes(signature[:size]), int.from_bytes(signature[size:]))
@@ -56,7 +58,8 @@ def test_ecdsa_signature_is_r_and_s(cli, session, curve, size):
 def test_rsa_signs_with_every_hash(cli, session):
     key = Signer(cli, session, "rsa --modulus-size-bits 2048 --public-exponent 65537")
     for name in ("sha1", "sha224", "sha256", "sha384", "sha512"):
-        algorithm, pkcs1 = getattr(hashes, name.upper())(), f"rsa-pkcs --hash-function {name}"
+        algorithm = getattr(hashes, name.upper())()
+        pkcs1 = f"rsa-pkcs --hash-function {name}"
         signature = key.sign(f"{pkcs1} {RAW}")
         key.public.verify(signature, DATA, padding.PKCS1v15(), algorithm)
         assert key.verifies(f"{pkcs1} {digest(name)}", signature)
@@ -72,8 +75,10 @@ def test_rsa_signs_with_every_hash(cli, session):
 
 
 def test_ed25519ph_differs_from_ed25519(cli, session):
-    key, prehash = Signer(cli, session, "ec --curve ed25519"), "ed25519ph --hash-function sha512"
-    plain, prehashed = key.sign(f"ed25519 {RAW}"), key.sign(f"{prehash} {RAW}")
+    key = Signer(cli, session, "ec --curve ed25519")
+    prehash = "ed25519ph --hash-function sha512"
+    plain = key.sign(f"ed25519 {RAW}")
+    prehashed = key.sign(f"{prehash} {RAW}")
     key.public.verify(plain, DATA)
     assert key.sign(f"{prehash} {digest('sha512')}") == prehashed
     assert [key.verifies(f"ed25519 {RAW}", each) for each in (plain, prehashed)] == [True, False]
@@ -81,9 +86,11 @@ def test_ed25519ph_differs_from_ed25519(cli, session):
 
 
 def test_ml_dsa_signs_data_or_external_mu(cli, session):
-    key, ml_dsa = Signer(cli, session, "ml-dsa --mldsa-algorithm ML-DSA-65"), "ml-dsa --hash-function shake256"
+    key = Signer(cli, session, "ml-dsa --mldsa-algorithm ML-DSA-65")
+    ml_dsa = "ml-dsa --hash-function shake256"
     mu = hashlib.shake_256(hashlib.shake_256(key.public.public_bytes_raw()).digest(64) + b"\0\0" + DATA).digest(64)
-    raw, external = f"{ml_dsa} {RAW}", f"{ml_dsa} --data-type external-mu --data {base64.b64encode(mu).decode()}"
+    raw = f"{ml_dsa} {RAW}"
+    external = f"{ml_dsa} --data-type external-mu --data {base64.b64encode(mu).decode()}"
     assert key.verifies(external, key.sign(raw))
     assert key.verifies(raw, key.sign(external))
     assert not key.verifies(raw, bytes(3309))
@@ -97,11 +104,14 @@ def test_invalid_data_is_refused(cli):
 
 
 def test_signature_may_be_text_but_data_is_never_decoded(cli, session, tmp_path):
-    key, data, file = Signer(cli, session, "ec --curve secp256r1"), tmp_path / "data", tmp_path / "signature"
+    key = Signer(cli, session, "ec --curve secp256r1")
+    data = tmp_path / "data"
+    file = tmp_path / "signature"
     lines = base64.encodebytes(DATA * 20).decode().replace("\n", "\r\n")
     signature = key.sign(f"ecdsa --hash-function sha256 --data '{lines}'")
     data.write_bytes(DATA * 20)
-    ecdsa, encoded = f"ecdsa --hash-function sha256 --data-path {data}", base64.encodebytes(signature).decode()
+    ecdsa = f"ecdsa --hash-function sha256 --data-path {data}"
+    encoded = base64.encodebytes(signature).decode()
     for content in (signature, encoded.encode(), encoded.encode("utf-16"), f"{signature.hex(':').upper()}\n".encode()):
         file.write_bytes(content)
         assert key.verifies(f"{ecdsa} --signature-path {file}")

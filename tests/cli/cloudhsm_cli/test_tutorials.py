@@ -28,7 +28,8 @@ from cli.command import run
 from cli.pseudo_terminal import converse
 
 PROMPT = "aws-cloudhsm >"
-PASSWORD, CONFIRM = "Enter password:", "Confirm password:"
+PASSWORD = "Enter password:"
+CONFIRM = "Confirm password:"
 ESCAPES = re.compile(r"\x1b(?:\[[0-9;?]*[A-Za-z]|\][^\x07]*\x07|[=>])")
 
 
@@ -44,7 +45,8 @@ def on_a_terminal(home: Path, folder: Path, *answers: Any) -> list[dict[str, Any
 
 def test_cluster_is_activated_and_users_are_managed(tmp_path):
     """Every password is typed without echo, and a new one twice."""
-    home, who = tmp_path / "home", {"username": "user1", "role": "crypto-user"}
+    home = tmp_path / "home"
+    who = {"username": "user1", "role": "crypto-user"}
     assert run(home, {}, "init", "--unactivated").exit_code == 0
     shown = on_a_terminal(
         home,
@@ -91,8 +93,10 @@ def test_cluster_is_activated_and_users_are_managed(tmp_path):
 
 def test_the_second_factor_is_registered_and_used(home, tmp_path):
     """The prompts are those of the user guide; openssl signs the tokens."""
-    public, login = write_keys(tmp_path, "alice"), "login --username alice --role crypto-user"
-    password, token = PASSWORDS["alice"].decode(), tmp_path / "alice.token"
+    public = write_keys(tmp_path, "alice")
+    login = "login --username alice --role crypto-user"
+    password = PASSWORDS["alice"].decode()
+    token = tmp_path / "alice.token"
     signed = "Enter signed token file path (press enter if same as the unsigned token file):"
 
     def sign() -> None:

@@ -53,7 +53,8 @@ class Quorum(Tutorial):
     def register(self, name: str, role: str) -> None:
         """Log in, and register an approver key."""
         self.log_in(name, role, password(name))
-        public, token = write_keys(self.folder, name), self.folder / f"{name}.token"
+        public = write_keys(self.folder, name)
+        token = self.folder / f"{name}.token"
         self.does(f"quorum token-sign generate --service registration --token {token}", {"path": str(token)})
         unsigned = {"approval_data": BASE64, "unsigned": BASE64, "signed": ""}
         compare(json.loads(token.read_text()), {"version": "2.0", "tokens": [unsigned]})
@@ -89,7 +90,8 @@ def check_record(token: Path, service: int, name: str, handle: int = 0) -> None:
 
 
 def test_admins_set_a_quorum_up_and_approve_a_user(quorum):
-    officers, create = ("officer1", "officer2"), "user create --username {} --role {} --password " + f"'{PASSWORD}'"
+    officers = ("officer1", "officer2")
+    create = "user create --username {} --role {} --password " + f"'{PASSWORD}'"
     quorum.log_in("admin", "admin", password("admin"))
     for name in officers:
         quorum.does(create.format(name, "admin"), {"username": name, "role": "admin"})
@@ -104,7 +106,8 @@ def test_admins_set_a_quorum_up_and_approve_a_user(quorum):
 
     quorum.does("quorum token-sign list-timeouts", {"generated": 600, "approved": 600})
     quorum.does("quorum token-sign list-quorum-values", {"user": 1, "quorum": 1, "cluster": 1})
-    value, done = "quorum token-sign set-quorum-value --service {} --value 2", "Set Quorum Value successful"
+    value = "quorum token-sign set-quorum-value --service {} --value 2"
+    done = "Set Quorum Value successful"
     quorum.does(value.format("quorum"), done)
     quorum.refuses(value.format("user"), REQUIRED)
     quorum.does(f"{value.format('user')} --approval {quorum.token('quorum', 'admin', *officers)}", done)
@@ -154,7 +157,8 @@ def test_crypto_users_approve_use_and_management_of_a_key(home, quorum):
         {"public_key": key(RSA_PUBLIC, "rsa-pub", {"verify": True}), "private_key": private},
     )
     reference = made["private_key"]["key-reference"]
-    one, both = f"key-reference={reference}", ("alice", "bob")
+    one = f"key-reference={reference}"
+    both = ("alice", "bob")
 
     how = "--hash-function sha256 --data YWJjMTIz"
     sign = f"crypto sign rsa-pkcs {how} --key-filter {one}"

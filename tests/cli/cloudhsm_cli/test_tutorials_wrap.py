@@ -42,7 +42,9 @@ def check_value(secret: bytes) -> str:
 @pytest.fixture
 def wrapping(alice: Tutorial, tmp_path: Path) -> Path:
     """Create the wrapping keys ``kek`` (KEK), ``hsm-pub`` with ``hsm-priv``, and ``own``; return own's key file."""
-    hsm, own, public = tmp_path / "hsm.pem", tmp_path / "own.key", write_keys(tmp_path, "own")
+    hsm = tmp_path / "hsm.pem"
+    own = tmp_path / "own.key"
+    public = write_keys(tmp_path, "own")
     pair = "key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048"
     alice.does(
         f"{pair} --public-label hsm-pub --private-label hsm-priv --public-attributes wrap=true "
@@ -82,7 +84,9 @@ KINDS = [
 
 def test_secret_key_survives_every_mechanism(alice, wrapping, tmp_path):
     data = alice.does("key generate-symmetric aes --label data --key-length-bytes 32", {"key": key(AES, "data")})
-    check, file, found = data["key"]["attributes"]["check-value"], tmp_path / "data.wrapped", set[bytes]()
+    check = data["key"]["attributes"]["check-value"]
+    file = tmp_path / "data.wrapped"
+    found = set[bytes]()
     back: Attributes = {"check-value": check, "token": False, "decrypt": True, **UNWRAPPED}
     for kind, options, outside, by, unwrapping in KINDS:
         shape = WRAPPED_WITH_IV if kind == "aes-gcm" else WRAPPED

@@ -37,7 +37,8 @@ def test_list_shows_a_locked_account_until_it_gets_a_new_password(cli):
 
 
 def test_saved_login_gets_the_new_password(tmp_path):
-    cli, file = Cli(tmp_path / "home", ADMIN), tmp_path / "home/env.sh"
+    cli = Cli(tmp_path / "home", ADMIN)
+    file = tmp_path / "home/env.sh"
     assert cli.run("init --keep-login", HSM_USER="Alice", HSM_PASSWORD="alice's first").exit_code == 0
     before = file.read_text()
     cli.ok(CREATE_CAROL)
@@ -69,9 +70,12 @@ def test_hsm_info_needs_no_login(home):
 
 
 def test_script_names_the_signed_files_on_its_next_lines(home, tmp_path):
-    public, token, signed_token = write_keys(tmp_path, "alice"), tmp_path / "mfa.json", tmp_path / "signed.json"
+    public = write_keys(tmp_path, "alice")
+    token = tmp_path / "mfa.json"
+    signed_token = tmp_path / "signed.json"
     password = PASSWORDS["alice"].decode()
-    login, change = f"login {ALICE} --password {password}", f"user change-mfa token-sign {ALICE}"
+    login = f"login {ALICE} --password {password}"
+    change = f"user change-mfa token-sign {ALICE}"
     with dialogue(home) as cli:
         cli.done(login)
         cli.send(f"{change} --change-password {password} --token {token}")

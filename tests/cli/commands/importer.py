@@ -29,7 +29,8 @@ class Importer:
     """Imports into the keystore file ``keys.p12``. Keyword arguments change variables."""
 
     def __init__(self, home: Path, session: Session) -> None:
-        self.home, self.session = home, session
+        self.home = home
+        self.session = session
 
     def run(self, command: str, **variables: str) -> Result:
         return run(self.home, {**ENVIRONMENT, **variables}, *shlex.split(command.removeprefix("hsmbridge ")))

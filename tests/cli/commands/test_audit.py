@@ -50,7 +50,8 @@ def json_records(home: Path, *options: str) -> list[dict[str, Any]]:
 def test_each_hsm_of_a_cluster_has_its_own_log(home):
     added = answer(run(home, {}, "cluster", "add-hsm"))["hsm"]
     answer(run(home, ALICE, "key", "list"))
-    first, own = json_records(home), json_records(home, "--hsm", added["address"])
+    first = json_records(home)
+    own = json_records(home, "--hsm", added["address"])
     assert first[-1]["opcode"] == own[-1]["opcode"] == "CN_LOGIN"
     assert first[0]["opcode"] != own[0]["opcode"]
     assert answer(run(home, {}, "audit", "verify", "--json"))["records"] == len(first) + len(own)

@@ -14,7 +14,8 @@ def test_clients_are_issued_listed_and_revoked(cli, tmp_path, monkeypatch):
     assert server["expires"].endswith("Z")
 
     monkeypatch.chdir(tmp_path)
-    alice, bob = cli.ok("certs client alice"), cli.ok("certs client bob --out here")
+    alice = cli.ok("certs client alice")
+    bob = cli.ok("certs client bob --out here")
     for client, folder in ((alice, cli.home / "certs/clients/alice"), (bob, tmp_path / "here")):
         assert (client.pop("folder"), client["revoked"]) == (str(folder), None)
         assert list(client) == ["name", "serial", "sha256", "expires", "revoked"]

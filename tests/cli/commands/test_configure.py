@@ -89,7 +89,8 @@ def test_init_refuses_other_modes_and_types(tmp_path, options, code, message):
 
 
 def test_setting_allows_a_weak_hash_in_fips_mode(tmp_path):
-    home, login = tmp_path / "fips", {**ADMIN, **ALICE}
+    home = tmp_path / "fips"
+    login = {**ADMIN, **ALICE}
     assert run(home, login, "init", "--mode", "fips").exit_code == 0
     pair = "--curve secp384r1 --public-label pub --private-label priv --private-attributes sign=true"
     answer(run(home, ALICE, "key", "generate-asymmetric-pair", "ec", *pair.split()))

@@ -201,7 +201,8 @@ def test_file_without_a_certificate_or_key_gets_a_warning(empty, desk):
 
 
 def test_option_or_variable_names_the_file(empty, tmp_path):
-    by_option, by_variable = tmp_path / "a.cfg", tmp_path / "b.cfg"
+    by_option = tmp_path / "a.cfg"
+    by_variable = tmp_path / "b.cfg"
     variable = {"HSMBRIDGE_CONFIG": str(by_variable)}
     answer(run(empty, variable, "configure", "-a", "one"))
     answer(run(empty, variable, "configure", "--config", by_option, "-a", "two"))

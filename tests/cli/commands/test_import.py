@@ -108,11 +108,9 @@ def test_curve_parameters_before_the_key_are_ignored(importer):
 
 
 def test_ml_dsa_key_is_imported_in_each_form(importer):
-    key, name, now = (
-        MLDSA65PrivateKey.generate(),
-        Name.from_rfc4514_string("CN=pq"),
-        datetime.datetime.now(datetime.UTC),
-    )
+    key = MLDSA65PrivateKey.generate()
+    name = Name.from_rfc4514_string("CN=pq")
+    now = datetime.datetime.now(datetime.UTC)
     certificate = CertificateBuilder(name, name, key.public_key(), 1, now, now + datetime.timedelta(9)).sign(key, None)
     pem, plain = (key.private_bytes(form, PrivateFormat.PKCS8, NoEncryption()) for form in (Encoding.PEM, Encoding.DER))
     # OpenSSL writes the seed and the expanded key, whose first 32 bytes are those of the public key.

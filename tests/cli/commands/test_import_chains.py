@@ -54,7 +54,8 @@ class Authority:
     """A key that issues certificates."""
 
     def __init__(self, name: str) -> None:
-        self.name, self.key = Name.from_rfc4514_string(f"CN={name}"), generate_private_key(SECP256R1())
+        self.name = Name.from_rfc4514_string(f"CN={name}")
+        self.key = generate_private_key(SECP256R1())
 
     def issue(self, subject: "Authority", year: int = 2040) -> Certificate:
         validity = datetime(2020, 1, 1), datetime(year, 1, 1)
@@ -64,8 +65,11 @@ class Authority:
 
 def test_among_cas_with_one_name_the_signer_with_a_known_issuer_is_chosen():
     root, stranger, namesake, sub, leaf = map(Authority, ("Root", "Stranger", "Sub", "Sub", "leaf"))
-    end, anchor = sub.issue(leaf), root.issue(root)
-    expired, valid, crossed = root.issue(sub, 2021), root.issue(sub, 2060), stranger.issue(sub, 2070)
+    end = sub.issue(leaf)
+    anchor = root.issue(root)
+    expired = root.issue(sub, 2021)
+    valid = root.issue(sub, 2060)
+    crossed = stranger.issue(sub, 2070)
     others = [root.issue(namesake, 2080), expired, valid, crossed, anchor]
     for first in range(len(others)):
         assert chain_from(end, by_subject([end, *others[first:], *others[:first]])) == (end, valid, anchor)
@@ -80,8 +84,13 @@ def _name(*relatives: list[tuple[str, int, str]]) -> bytes:
 
 
 def test_names_are_equal_where_they_are_for_the_jdk():
-    common, unit, email = "2.5.4.3", "2.5.4.11", "1.2.840.113549.1.9.1"
-    utf8, printable, ia5, bmp = 0x0C, 0x13, 0x16, 0x1E
+    common = "2.5.4.3"
+    unit = "2.5.4.11"
+    email = "1.2.840.113549.1.9.1"
+    utf8 = 0x0C
+    printable = 0x13
+    ia5 = 0x16
+    bmp = 0x1E
     texts = ["My CA", "my ca", " My   CA ", "MyCA", "Müller", "MU\u0308LLER", "Straße", "STRASSE"]
     values = [(tag, text) for tag in (utf8, bmp) for text in texts] + [
         (printable, "MY CA"),
@@ -89,7 +98,8 @@ def test_names_are_equal_where_they_are_for_the_jdk():
         (ia5, "my ca"),
     ]
     names = [_name([(kind, *value)]) for kind in (common, email) for value in values]
-    first, second = (common, utf8, "a"), (unit, utf8, "b")
+    first = (common, utf8, "a")
+    second = (unit, utf8, "b")
     names += [_name([first], [second]), _name([second], [first]), _name([first, second]), _name([second, first])]
     ensure_jvm()
     principals = [JClass("javax.security.auth.x500.X500Principal")(JByte[:](name)) for name in names]
@@ -100,8 +110,10 @@ def test_names_are_equal_where_they_are_for_the_jdk():
 
 
 def test_cycle_of_issuers_ends_the_chain():
-    one, two = Authority("One"), Authority("Two")
-    first, second = one.issue(two), two.issue(one)
+    one = Authority("One")
+    two = Authority("Two")
+    first = one.issue(two)
+    second = two.issue(one)
     assert chain_from(first, by_subject([first, second])) == (first, second)
 
 

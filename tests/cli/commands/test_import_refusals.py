@@ -133,7 +133,8 @@ def test_nss_database_is_explained(importer):
 
 
 def test_file_without_a_usable_key_is_explained(importer):
-    key, certificate = Path("plain.der").read_bytes(), load_pem_x509_certificate(Path("rsa.pem").read_bytes())
+    key = Path("plain.der").read_bytes()
+    certificate = load_pem_x509_certificate(Path("rsa.pem").read_bytes())
     name = certificate.issuer.public_bytes()
     number_as_name = base64.encodebytes(certificate.public_bytes(Encoding.DER).replace(name, b"\x02" + name[1:]))
     for content, cause in (

@@ -25,7 +25,9 @@ from bridge.engine.errors import HsmError
 from bridge.store.formats.records import SETTINGS_NAME
 from cli.command import answer, run
 
-RUNNING, NOT_ANSWERING, STOPPED = 0, 1, 3
+RUNNING = 0
+NOT_ANSWERING = 1
+STOPPED = 3
 
 Samples = dict[tuple[str, tuple[tuple[str, str], ...]], float]
 

@@ -76,7 +76,8 @@ def test_a_registration_is_read_from_either_place(path):
 
 TOKEN = {"version": "2.0", "approval_data": ENCODED, "token": DIGEST}
 OWN = {"version": "2.0", "tokens": [{"approval_data": ENCODED, "unsigned": DIGEST, "signed": ""}]}
-NONE, INVALID = "No token signatures provided", "InvalidQuorumSignature"
+NONE = "No token signatures provided"
+INVALID = "InvalidQuorumSignature"
 
 BAD = [
     ("no JSON", rf"{INVALID}: .*: it is not JSON \(line 1"),

@@ -92,7 +92,8 @@ def test_answers_over_tls_are_those_of_the_home(door, client):
 
 
 def test_missing_or_foreign_certificate_is_refused(door, client, tmp_path):
-    ca, authority = client / "ca.crt", make_certificate(tmp_path / "authority")
+    ca = client / "ca.crt"
+    authority = make_certificate(tmp_path / "authority")
     certificate, own_key = make_certificate(tmp_path / "client", authority)
     own_key.chmod(0o600)
     without = refusal(run(NOWHERE, ALICE, "key", "list", *over_tls(door, ca)))

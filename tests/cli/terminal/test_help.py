@@ -72,14 +72,16 @@ def test_examples_work_with_the_keys_of_readme_and_other_examples(home, tmp_path
         for example in examples(home, *command):
             enter(*example)
     for name in SIGNINGS:
-        (sign,), (verify,) = examples(home, "crypto", "sign", name), examples(home, "crypto", "verify", name)
+        (sign,) = examples(home, "crypto", "sign", name)
+        (verify,) = examples(home, "crypto", "verify", name)
         signature = enter(*sign)["signature"]
         if "attr.label=signer" in sign:  # the README leaves its public key in the keystore file
             signature = enter(*(word.replace("signer", "priv") for word in sign))["signature"]
         Path("data.sig").write_text(signature)
         enter(*verify)
     for name in WRAPPINGS:
-        (wrap,), (unwrap,) = examples(home, "key", "wrap", name), examples(home, "key", "unwrap", name)
+        (wrap,) = examples(home, "key", "wrap", name)
+        (unwrap,) = examples(home, "key", "unwrap", name)
         wrapped = enter(*wrap)
         if "--iv" in unwrap:
             unwrap[unwrap.index("--iv") + 1] = wrapped["iv"]

@@ -24,7 +24,8 @@ def full() -> Iterator[int]:
 
 def run_into(output: int, home: Path, line: str, errors: int | None = None) -> tuple[int, str]:
     """Run a command with this standard output; return its exit code and standard error."""
-    script, log = home.with_name("script"), home.with_name("errors")
+    script = home.with_name("script")
+    log = home.with_name("errors")
     script.write_text("help\nhelp\n")
     with script.open() as stdin, log.open("w") as stderr:
         streams = {"stdin": stdin.fileno(), "stdout": output, "stderr": errors or stderr.fileno()}
@@ -36,7 +37,8 @@ def run_interpreter(
     home: Path, *arguments: str, output: int = subprocess.PIPE, **variables: str
 ) -> tuple[int, str, str]:
     """Start a new Python, which reads its variables."""
-    command, environment = [sys.executable, "-m", "bridge.cli", *arguments], clean_environment(home, ALICE | variables)
+    command = [sys.executable, "-m", "bridge.cli", *arguments]
+    environment = clean_environment(home, ALICE | variables)
     result = subprocess.run(command, env=environment, stdout=output, stderr=subprocess.PIPE, text=True)
     return result.returncode, result.stdout, result.stderr
 

@@ -69,7 +69,8 @@ def odd_keys() -> Iterator[tuple[str, bytes, Key]]:
         key = ec.derive_private_key(int.from_bytes(b"\x77" * (size - 2)), known.curve)
         for length in (size - 2, size - 1, size + 1):
             yield f"{known.name} in {length} bytes", pkcs8(EC + known.params, sec1(key, length)), key
-    curve, plain = PARAMS["secp256r1"], point(P256)
+    curve = PARAMS["secp256r1"]
+    plain = point(P256)
     for size in (31, 32):
         for name, more in {
             "curve twice": der(0xA0, curve),
@@ -87,12 +88,14 @@ def odd_keys() -> Iterator[tuple[str, bytes, Key]]:
     yield "long length", b"\x30\x84" + len(content).to_bytes(4) + content, P256
     yield "no length", b"\x30\x80" + content + bytes(2), P256
     edwards = ed25519.Ed25519PrivateKey.from_private_bytes(bytes(range(32)))
-    seed, public = der(4, bytes(range(32))), edwards.public_key().public_bytes_raw()
+    seed = der(4, bytes(range(32)))
+    public = edwards.public_key().public_bytes_raw()
     yield "Ed25519 of version 2", pkcs8(ED25519, seed, der(0xA0), der(0x81, b"\0", public), version=1), edwards
     yield "Ed25519 with NULL", pkcs8(ED25519 + NULL, seed), edwards
     whole = software_rsa()
     has = whole.private_numbers()
-    n, e = has.public_numbers.n, has.public_numbers.e
+    n = has.public_numbers.n
+    e = has.public_numbers.e
     changes: dict[str, dict[str, int] | dict[str, bytes]] = {
         "no primes": NO_PRIMES,
         "no primes and no public exponent": {**NO_PRIMES, "e": 0},

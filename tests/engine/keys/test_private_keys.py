@@ -88,7 +88,8 @@ def test_missing_exponent_3_is_recovered():
 
 
 def test_ml_dsa_seed_is_read_in_every_form():
-    seed, name = bytes(range(32)), DerObjectId("2.16.840.1.101.3.4.3.17").encode()
+    seed = bytes(range(32))
+    name = DerObjectId("2.16.840.1.101.3.4.3.17").encode()
     public = mldsa.MLDSA44PrivateKey.from_seed_bytes(seed).public_key()
     for value in (seed, der(4, seed), der(0x80, seed)):
         assert import_private(pkcs8(name, value)).public_key() == public
@@ -98,7 +99,8 @@ def test_ml_dsa_seed_is_read_in_every_form():
 
 
 def test_inconsistent_or_incomplete_keys_are_refused():
-    key, other = software_rsa(), point(ec.derive_private_key(5, ec.SECP256R1()))
+    key = software_rsa()
+    other = point(ec.derive_private_key(5, ec.SECP256R1()))
     has = key.private_numbers()
     beyond = der(0x30, b"\2\1\1", der(4, (ec.SECP256R1().group_order + 5).to_bytes(33)))
     for encoded, why in (

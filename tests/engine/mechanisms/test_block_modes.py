@@ -25,7 +25,8 @@ class Cipher(NamedTuple):
 
     def modes(self, suffix: str = "") -> list[tuple[MechanismType, Iv | None, Callable[[], Any]]]:
         """Return ECB and CBC: the mechanism, its parameter, and a factory of pycryptodomex's cipher."""
-        iv, name = KEY[-self.block :], self.key_type.name
+        iv = KEY[-self.block :]
+        name = self.key_type.name
         return [
             (M[f"{name}_ECB{suffix}"], None, lambda: self.peer.new(KEY, self.peer.MODE_ECB)),
             (M[f"{name}_CBC{suffix}"], Iv(iv), lambda: self.peer.new(KEY, self.peer.MODE_CBC, iv)),
@@ -108,7 +109,9 @@ def test_partial_blocks_are_refused(session, cipher):
 
 @EACH
 def test_every_bad_padding_has_the_same_message(session, cipher):
-    handle, block, messages = import_secret(session, KEY, cipher.key_type), cipher.block, set()
+    handle = import_secret(session, KEY, cipher.key_type)
+    block = cipher.block
+    messages = set()
     for ending in (b"\0", bytes([block + 1]), b"\xff", b"\2\2\3", b"\1\2", bytes([block - 1]) * (block - 2)):
         for mechanism, parameter, peer in cipher.modes("_PAD"):
             with refused(ReturnCode.ENCRYPTED_DATA_INVALID) as refusal:
@@ -118,7 +121,9 @@ def test_every_bad_padding_has_the_same_message(session, cipher):
 
 
 def test_cbc_unwraps_without_padding(session):
-    handle, iv, value = import_secret(session, KEY), Iv(bytes(range(16))), bytes(range(32))
+    handle = import_secret(session, KEY)
+    iv = Iv(bytes(range(16)))
+    value = bytes(range(32))
     wrapped = AES.new(KEY, AES.MODE_CBC, iv.iv).encrypt(value)
     assert value_of(session, session.unwrap(handle, M.AES_CBC, wrapped, AES_KEY, iv)) == value
     with refused(ReturnCode.WRAPPED_KEY_LEN_RANGE, "16"):

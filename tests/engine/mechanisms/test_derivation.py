@@ -14,7 +14,8 @@ from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Hkdf, Paramete
 from engine.calls import parameter_of
 from engine.samples import Template, flipped, import_secret, private_info, public_info, refused, software_rsa, value_of
 
-ECDH, COUNTER_KDF = MechanismType.ECDH1_DERIVE, MechanismType.SP800_108_COUNTER_KDF
+ECDH = MechanismType.ECDH1_DERIVE
+COUNTER_KDF = MechanismType.SP800_108_COUNTER_KDF
 LABELLED_KDF = MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF
 NO_KDF = 1
 KDFS = {2: "sha1", 5: "sha224", 6: "sha256", 7: "sha384", 8: "sha512"}
@@ -45,7 +46,8 @@ def x963(name: str, shared: bytes, info: bytes, length: int) -> bytes:
 def test_ecdh_returns_the_end_of_the_secret_or_its_x963_derivation(session, curve):
     mine, theirs = (ec.generate_private_key(curve.curve) for _ in range(2))
     shared = theirs.exchange(ec.ECDH(), mine.public_key())
-    base, peer = import_base(session, mine), public_info(theirs.public_key())
+    base = import_base(session, mine)
+    peer = public_info(theirs.public_key())
     assert derive(session, base, ECDH, Ecdh(NO_KDF, b"", peer), None) == shared
     for length in (1, 16, len(shared)):
         assert derive(session, base, ECDH, Ecdh(NO_KDF, b"", peer), length) == shared[-length:]
@@ -67,7 +69,8 @@ def test_ecdh_requires_a_public_key_on_its_own_curve(session):
 
 
 def test_ecdh_refuses_other_parameters(session):
-    base, peer = import_base(session, P256), public_info(P256.public_key())
+    base = import_base(session, P256)
+    peer = public_info(P256.public_key())
     for number in (0, 3, 4, 9, 2**32 - 1):
         with refused(ReturnCode.MECHANISM_PARAM_INVALID, f"no KDF {number}"):
             session.derive(base, ECDH, template(16), Ecdh(number, b"", peer))

@@ -24,7 +24,8 @@ def test_generated_halves_belong_together(session, curve):
     public, private = (session.attributes(handle) for handle in new_pair(session, curve.params))
     for name in (Attribute.PUBLIC_KEY_INFO, Attribute.EC_POINT, Attribute.EC_PARAMS, Attribute.CHECK_VALUE):
         assert public[name] == private[name]
-    point, header = public[Attribute.EC_POINT], 3 if curve.name == "secp521r1" else 2
+    point = public[Attribute.EC_POINT]
+    header = 3 if curve.name == "secp521r1" else 2
     assert point[0] == 4
     key = ec.EllipticCurvePublicKey.from_encoded_point(curve.curve, point[header:])
     assert key == load_der_public_key(public[Attribute.PUBLIC_KEY_INFO])
@@ -32,7 +33,8 @@ def test_generated_halves_belong_together(session, curve):
 
 @CURVE
 def test_digests_of_every_length_satisfy_the_ecdsa_equation(session, curve):
-    rng, order = random.Random(curve.name), ORDERS[curve.name]
+    rng = random.Random(curve.name)
+    order = ORDERS[curve.name]
     secret = rng.randrange(1, order)
     public, private = import_both(session, ec.derive_private_key(secret, curve.curve))
     for digest in map(rng.randbytes, LENGTHS):

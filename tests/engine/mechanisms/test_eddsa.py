@@ -11,8 +11,10 @@ from bridge.engine.keys.curves import CURVES, ED25519_PARAMS
 from bridge.engine.mechanisms.parameters import Eddsa
 from engine.samples import flipped, import_both, refused
 
-GENERATE, EDDSA = MechanismType.EC_EDWARDS_KEY_PAIR_GEN, MechanismType.EDDSA
-PURE, PREHASHED = Eddsa(0), Eddsa(1)
+GENERATE = MechanismType.EC_EDWARDS_KEY_PAIR_GEN
+EDDSA = MechanismType.EDDSA
+PURE = Eddsa(0)
+PREHASHED = Eddsa(1)
 
 
 def import_seed(session: Session, seed: bytes) -> tuple[int, int]:

@@ -7,7 +7,8 @@ from bridge.engine import MechanismType, ReturnCode
 from bridge.engine.mechanisms.parameters import Gcm
 from engine.samples import AES_KEY, flipped, import_secret, refused
 
-OPEN, SEAL = MechanismType.AES_GCM, MechanismType.CLOUDHSM_AES_GCM
+OPEN = MechanismType.AES_GCM
+SEAL = MechanismType.CLOUDHSM_AES_GCM
 LIMIT = 16_000
 
 
@@ -26,7 +27,8 @@ def test_every_encryption_gets_a_new_iv_from_the_hsm(session):
 
 
 def test_every_change_is_refused_with_the_same_message(session):
-    handle, other = import_secret(session, bytes(16)), import_secret(session, bytes(15) + b"1")
+    handle = import_secret(session, bytes(16))
+    other = import_secret(session, bytes(15) + b"1")
     result = session.encrypt(handle, SEAL, bytes(40), Gcm(b"", b"aad"))
     assert result[12:] == seal(bytes(16), result[:12], b"aad", bytes(40))
     assert session.decrypt(handle, SEAL, result, Gcm(b"", b"aad")) == bytes(40)

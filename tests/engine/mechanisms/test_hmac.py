@@ -29,7 +29,8 @@ def test_generation_refuses_other_lengths(session, length):
     [("SHA_1", 16_288), ("SHA224", 16_256), ("SHA256", 16_288), ("SHA384", 16_224), ("SHA512", 16_224)],
 )
 def test_data_beyond_the_limit_is_refused(session, name, limit):
-    handle, mechanism = import_secret(session, bytes(20), KeyType.GENERIC_SECRET), MechanismType[f"{name}_HMAC"]
+    handle = import_secret(session, bytes(20), KeyType.GENERIC_SECRET)
+    mechanism = MechanismType[f"{name}_HMAC"]
     session.verify(handle, mechanism, bytes(limit), session.sign(handle, mechanism, bytes(limit)))
     with refused(ReturnCode.DATA_LEN_RANGE, str(limit), str(limit + 1), name.replace("_", "")):
         session.sign(handle, mechanism, bytes(limit + 1))

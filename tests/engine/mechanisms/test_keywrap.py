@@ -61,7 +61,8 @@ def test_empty_payload_is_refused(number):
 
 @pytest.mark.parametrize("number", ALL)
 def test_every_change_is_refused_with_the_same_message(session, number):
-    handle, other = import_secret(session, bytes(16)), import_secret(session, bytes(15) + b"1")
+    handle = import_secret(session, bytes(16))
+    other = import_secret(session, bytes(15) + b"1")
     wrapped = session.wrap(handle, number, import_secret(session, bytes(24), KeyType.GENERIC_SECRET))
     messages = set()
     for position in range(len(wrapped)):

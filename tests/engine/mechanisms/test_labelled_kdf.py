@@ -12,7 +12,8 @@ from bridge.engine.mechanisms.parameters import LabelledKdf
 from engine.samples import Template, import_secret, new_aes, openssl, refused, value_of
 
 KDF = MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF
-CMAC_PRF, HMAC = MechanismType.AES_CMAC, MechanismType.SHA256_HMAC
+CMAC_PRF = MechanismType.AES_CMAC
+HMAC = MechanismType.SHA256_HMAC
 HASHES = {MechanismType[f"SHA{name}_HMAC"]: f"sha{name.strip('_')}" for name in ("_1", "224", "256", "384", "512")}
 
 
@@ -106,7 +107,8 @@ def test_other_parameters_are_refused(session, wrong, texts):
 @pytest.mark.parametrize("prf", HASHES, ids=lambda prf: prf.name)
 def test_hmac_also_derives_from_an_aes_key(session, prf):
     """AWS's sample hmac_kdf does this."""
-    key, given = bytes(range(32)), parameter(prf, b"label", b"context")
+    key = bytes(range(32))
+    given = parameter(prf, b"label", b"context")
     assert derive(session, import_secret(session, key, KeyType.AES), given, 32) == by_hand(key, given, 32)
 
 

@@ -7,7 +7,8 @@ from cryptography.hazmat.primitives.serialization import load_der_public_key
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode
 from engine.samples import flipped, import_both, refused
 
-GENERATE, ML_DSA = MechanismType.ML_DSA_KEY_PAIR_GEN, MechanismType.ML_DSA
+GENERATE = MechanismType.ML_DSA_KEY_PAIR_GEN
+ML_DSA = MechanismType.ML_DSA
 EXTERNAL_MU = MechanismType.ML_DSA_EXTERNAL_MU
 
 

@@ -19,7 +19,8 @@ VECTORS = json.loads((Path(__file__).parents[2] / "vectors/wycheproof/excerpts/m
 def test_decapsulation_matches_wycheproof(vector):
     """No HSM imports such keys, so the vectors go to the mechanism itself."""
     kind = mlkem.MLKEM768PrivateKey if vector["parameterSet"] == "ML-KEM-768" else mlkem.MLKEM1024PrivateKey
-    key, ciphertext = kind.from_seed_bytes(bytes.fromhex(vector["seed"])), bytes.fromhex(vector["c"])
+    key = kind.from_seed_bytes(bytes.fromhex(vector["seed"]))
+    ciphertext = bytes.fromhex(vector["c"])
     decapsulate = mechanism(MechanismType.ML_KEM).decrypt
     if vector["result"] == "valid":
         assert decapsulate(key, None, ciphertext).hex() == vector["K"]

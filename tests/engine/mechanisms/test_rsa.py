@@ -16,7 +16,8 @@ from engine.samples import import_both, refused, software_rsa
 RSA_PKCS = MechanismType.RSA_PKCS
 RSA_GEN = MechanismType.RSA_PKCS_KEY_PAIR_GEN
 
-PSS, SHA256 = MechanismType.RSA_PKCS_PSS, MechanismType.SHA256
+PSS = MechanismType.RSA_PKCS_PSS
+SHA256 = MechanismType.SHA256
 AS_GIVEN = NoDigestInfo()
 HASHES = {
     MechanismType[name]: getattr(hashes, name.replace("_", ""))()
@@ -27,8 +28,10 @@ HASHES = {
 @pytest.mark.parametrize("bits", [2304, pytest.param(4096, marks=pytest.mark.soak)])
 def test_generated_pair_signs(session, bits):
     public, private = session.generate_key_pair(RSA_GEN, {Attribute.MODULUS_BITS: bits}, {})
-    of_public, of_private = session.attributes(public), session.attributes(private)
-    info, modulus = of_public[Attribute.PUBLIC_KEY_INFO], of_public[Attribute.MODULUS]
+    of_public = session.attributes(public)
+    of_private = session.attributes(private)
+    info = of_public[Attribute.PUBLIC_KEY_INFO]
+    modulus = of_public[Attribute.MODULUS]
     key = load_der_public_key(info)
     assert key.key_size == bits == of_public[Attribute.MODULUS_BITS] == of_private[Attribute.MODULUS_BITS]
     assert int.from_bytes(modulus, "big") == key.public_numbers().n

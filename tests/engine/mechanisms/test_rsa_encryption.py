@@ -98,7 +98,8 @@ def test_raw_rsa_is_modular_exponentiation(session, bits):
     key = software_rsa(bits)
     public, private = import_both(session, key)
     numbers = key.private_numbers()
-    n, e = numbers.public_numbers.n, numbers.public_numbers.e
+    n = numbers.public_numbers.n
+    e = numbers.public_numbers.e
     for base in (0, 1, n - 1, rng.randrange(n), rng.getrandbits(64)):
         for length in {bits // 8, (base.bit_length() + 7) // 8}:
             data = base.to_bytes(length, "big")
@@ -121,7 +122,8 @@ def test_raw_rsa_is_modular_exponentiation(session, bits):
 @pytest.mark.parametrize(("digest", "bits"), [(MechanismType.SHA_1, 128), (SHA_256, 192), (MechanismType.SHA512, 256)])
 def test_rsa_aes_uses_the_hash_and_key_size_of_its_parameter(session, digest, bits):
     public, private = import_both(session, software_rsa())
-    parameter, value = RsaAesKeyWrap(bits, digest, digest), bytes(range(200)) * 10
+    parameter = RsaAesKeyWrap(bits, digest, digest)
+    value = bytes(range(200)) * 10
     wrapped = session.wrap(public, RSA_AES, import_secret(session, value, KeyType.GENERIC_SECRET), parameter)
     temporary = session.decrypt(private, OAEP, wrapped[:256], Oaep(digest, digest))
     assert 8 * len(temporary) == bits

@@ -107,7 +107,8 @@ def test_keys_wrapped_here_unwrap_elsewhere_and_back(session, kind, key_type, ob
             session.wrap(wrapping, kind.mechanism, payload, kind.parameter)
         return
     assert kind.unwrap(session.wrap(wrapping, kind.mechanism, payload, kind.parameter)) == value
-    wrapped, parameter = kind.wrap(value), kind.parameter
+    wrapped = kind.wrap(value)
+    parameter = kind.parameter
     if kind.mechanism is M.AES_GCM:  # its IV is in the parameter
         wrapped, parameter = wrapped[12:], Gcm(wrapped[:12], b"aad")
     given = {Attribute.CLASS: object_class, Attribute.KEY_TYPE: key_type}
@@ -157,7 +158,8 @@ def test_a_gcm_wrap_may_have_a_shorter_tag(session, mechanism, bits):
 
 @pytest.mark.parametrize("bits", [0, 8, 32, 56, 63, 72, 136, 2**32 - 1])
 def test_other_tags_are_refused(session, bits):
-    by, payload = import_secret(session, KEY), new_aes(session)
+    by = import_secret(session, KEY)
+    payload = new_aes(session)
     for mechanism in (M.AES_GCM, M.CLOUDHSM_AES_GCM):
         with refused(ReturnCode.MECHANISM_PARAM_INVALID, "64, 96, 104, 112, 120 or 128", str(bits)):
             session.wrap(by, mechanism, payload, Gcm(b"", b"", bits))
@@ -166,7 +168,8 @@ def test_other_tags_are_refused(session, bits):
 
 
 def test_the_hsm_makes_the_iv_of_every_wrap(session):
-    by, payload = import_secret(session, KEY), new_aes(session)
+    by = import_secret(session, KEY)
+    payload = new_aes(session)
     for mechanism in (M.AES_GCM, M.CLOUDHSM_AES_GCM):
         ivs = {session.wrap(by, mechanism, payload, Gcm(bytes(12), b""))[:12] for _ in range(50)}
         assert len(ivs) == 50

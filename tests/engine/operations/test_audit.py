@@ -13,7 +13,9 @@ from bridge.engine.model.users import Actor
 from bridge.store import open_home, read_audit, verify_audit
 from engine.samples import AES_KEY, NO_PAD, code_of, import_secret, in_threads, new_aes, new_pair, refused
 
-ALICE, BOB, ADMIN = Actor(Role.CRYPTO_USER, "alice"), Actor(Role.CRYPTO_USER, "bob"), Actor(Role.ADMIN, "admin")
+ALICE = Actor(Role.CRYPTO_USER, "alice")
+BOB = Actor(Role.CRYPTO_USER, "bob")
+ADMIN = Actor(Role.ADMIN, "admin")
 
 
 class Log:
@@ -275,7 +277,8 @@ def test_unexpected_error_is_recorded_as_general_error(session, log, monkeypatch
 
 
 def test_operation_fails_if_it_cannot_be_recorded(hsm, session, log, monkeypatch):
-    own, token = new_aes(session, LABEL="old"), new_aes(session, TOKEN=True)
+    own = new_aes(session, LABEL="old")
+    token = new_aes(session, TOKEN=True)
     log.new()
 
     def full(*_: object) -> None:
@@ -323,7 +326,8 @@ def test_records_have_the_time_and_the_number_of_reboots(home):
     now = 1_784_900_000.123456
     for expected in (3, 4):
         # The pristine home was switched on to be made, and to get its third user.
-        first, second = open_home(home, clock=lambda: now), open_home(home, clock=lambda: now)
+        first = open_home(home, clock=lambda: now)
+        second = open_home(home, clock=lambda: now)
         for hsm in (first, second):
             hsm.open_session().close()
         first.close()

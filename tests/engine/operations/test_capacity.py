@@ -123,10 +123,14 @@ def test_concurrent_keys_do_not_exceed_the_limit(open_small):
 
 
 def test_every_process_has_the_same_counts_and_labels(open_hsm):
-    rng, machines, labels = random.Random(7), [open_hsm(), open_hsm()], {}
+    rng = random.Random(7)
+    machines = [open_hsm(), open_hsm()]
+    labels = {}
     sessions = [log_in(hsm, "alice") for hsm in machines]
     for _ in range(60):
-        session, action, label = rng.choice(sessions), rng.randrange(4), rng.choice("ab")
+        session = rng.choice(sessions)
+        action = rng.randrange(4)
+        label = rng.choice("ab")
         if action == 0:
             labels |= dict.fromkeys(new_pair(session, TOKEN=True, LABEL=label), label)
         elif action == 1 and labels:

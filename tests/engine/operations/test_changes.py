@@ -35,7 +35,8 @@ def test_every_attribute_changes_only_as_specified(session, attribute):
 
 
 def try_changes(session: Session, attribute: Attribute, handle: int) -> None:
-    rule, before = CHANGES.get(attribute.name, Change.NEVER), dict(session.attributes(handle))
+    rule = CHANGES.get(attribute.name, Change.NEVER)
+    before = dict(session.attributes(handle))
     for value in SAMPLES[RULES[attribute].kind]:
         current = session.attributes(handle).get(attribute)
         change = partial(session.set_attributes, handle, {attribute: value})

@@ -65,7 +65,8 @@ def test_banned_keys_are_not_generated(fips):
 
 @pytest.mark.parametrize("use", DECRYPT_DES3, ids=str)
 def test_triple_des_still_decrypts(fips, session, use):
-    data, parameter = bytes(range(32)), parameter_of(use.mechanism)
+    data = bytes(range(32))
+    parameter = parameter_of(use.mechanism)
     encrypted = session.encrypt(new_key(session, use.key_type, SECRET), use.mechanism, data, parameter)
     assert fips.decrypt(new_key(fips, use.key_type, SECRET), use.mechanism, encrypted, parameter) == data
 
@@ -80,8 +81,10 @@ def test_triple_des_keys_are_unwrapped(fips):
 
 @pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)
 def test_ecdsa_does_not_sign_a_hash_that_is_weaker_than_the_key(fips, session, curve):
-    key, bits = ec.generate_private_key(curve.curve), min(curve.curve.key_size, 512)
-    (public, private), (_, elsewhere) = import_both(fips, key), import_both(session, key)
+    key = ec.generate_private_key(curve.curve)
+    bits = min(curve.curve.key_size, 512)
+    public, private = import_both(fips, key)
+    _, elsewhere = import_both(session, key)
     for hash_bits in (160, 224, 256, 384, 512, 160):
         digest = bytes(range(hash_bits // 8))
         if hash_bits < bits:

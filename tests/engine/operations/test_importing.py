@@ -33,7 +33,9 @@ from engine.samples import (
     software_rsa,
 )
 
-PRIVATE, PUBLIC, VALUE = Attribute.PRIVATE_KEY_INFO, Attribute.PUBLIC_KEY_INFO, Attribute.VALUE
+PRIVATE = Attribute.PRIVATE_KEY_INFO
+PUBLIC = Attribute.PUBLIC_KEY_INFO
+VALUE = Attribute.VALUE
 SIGNING = (MechanismType.RSA_PKCS, MechanismType.ECDSA, MechanismType.EDDSA, MechanismType.ML_DSA)
 EC_KEY = ec.derive_private_key(0x1234567890ABCDEF, ec.SECP256R1())
 
@@ -120,7 +122,8 @@ def test_import_requires_exactly_one_value(session, template):
 
 @pytest.mark.parametrize("bits", [1024, 1536])
 def test_legacy_rsa_sizes_are_accepted_for_private_keys_only(session, bits):
-    key, wrapping = software_rsa(bits), new_aes(session)
+    key = software_rsa(bits)
+    wrapping = new_aes(session)
     signer = session.import_key({PRIVATE: private_info(key)})
     signature = session.sign(signer, MechanismType.RSA_PKCS, b"data")
     assert key.public_key().recover_data_from_signature(signature, padding.PKCS1v15(), None) == b"data"
@@ -175,7 +178,8 @@ def test_rsa_key_with_a_wrong_prime_is_refused_without_showing_it(session):
 
 
 def test_rsa_key_with_a_composite_factor_is_refused_every_time(session):
-    p, q = software_rsa().private_numbers().p + 2, software_rsa().private_numbers().q
+    p = software_rsa().private_numbers().p + 2
+    q = software_rsa().private_numbers().q
     d = pow(65537, -1, math.lcm(p - 1, q - 1))
     key = pkcs1(software_rsa(), n=p * q, d=d, p=p, dmp1=d % (p - 1), dmq1=d % (q - 1), iqmp=pow(q, -1, p))
     for _ in range(2):
@@ -189,7 +193,8 @@ def test_rsa_key_with_a_composite_factor_is_refused_every_time(session):
 def test_damaged_key_is_refused_or_usable(session, use):
     """With one wrong bit anywhere, the import or the use may raise HsmError, and nothing else."""
     ((attribute, whole),) = import_template(use.key_type, use.object_class).items()
-    rng, parameter = random.Random(7), parameter_of(use.mechanism)
+    rng = random.Random(7)
+    parameter = parameter_of(use.mechanism)
     places = rng.sample(range(len(whole)), min(len(whole), 30))
     changed = [whole[:at] + bytes([whole[at] ^ 1 << rng.randrange(8)]) + whole[at + 1 :] for at in places]
     for damaged in (*changed, *(whole[:at] for at in range(0, len(whole), 19))):

@@ -32,7 +32,8 @@ def test_the_table_has_every_operation():
 
 @pytest.mark.parametrize("use", USES, ids=str)
 def test_operation_needs_its_usage_flag_and_no_other(session, use):
-    call, usage = prepare(session, use), USAGE[use.operation]
+    call = prepare(session, use)
+    usage = USAGE[use.operation]
     flags = [flag for flag in GIVEN_FLAGS if may_have(use.object_class, flag)]
     for value in (True, False):
         given: Template = {**dict.fromkeys(flags, value), usage: False, Attribute.MODIFIABLE: True}
@@ -178,7 +179,8 @@ def test_public_key_is_always_exported(session):
 
 
 def test_implicit_import_can_be_disabled(hsm, session):
-    secret, public = import_template(KeyType.AES, SECRET), import_template(KeyType.EC, ObjectClass.PUBLIC_KEY)
+    secret = import_template(KeyType.AES, SECRET)
+    public = import_template(KeyType.EC, ObjectClass.PUBLIC_KEY)
     private = import_template(KeyType.EC, ObjectClass.PRIVATE_KEY)
     for template in (secret, public, private):
         handle = session.import_for_use({**template, Attribute.TOKEN: True})

@@ -14,7 +14,8 @@ from engine.approvers import approved, log_in_as, require_two, set_mfa
 from engine.samples import refused
 
 NEW = b"new-password"
-ADMIN, CRYPTO_USER = Role.ADMIN, Role.CRYPTO_USER
+ADMIN = Role.ADMIN
+CRYPTO_USER = Role.CRYPTO_USER
 
 Change = Callable[[Session], object]
 
@@ -32,7 +33,8 @@ CHANGES: dict[Opcode, Change] = {**OWN, Opcode.DELETE_USER: lambda session: sess
 
 @pytest.mark.parametrize("opcode", CHANGES, ids=lambda opcode: opcode.name)
 def test_logged_in_user_cannot_be_changed(hsm, open_hsm, admin, home, opcode):
-    sessions, before = [log_in(hsm, "alice"), log_in(open_hsm(), "alice")], admin.users()
+    sessions = [log_in(hsm, "alice"), log_in(open_hsm(), "alice")]
+    before = admin.users()
     for session, leave in zip(sessions, (Session.logout, Session.close), strict=True):
         with refused(ReturnCode.USER_ALREADY_LOGGED_IN, "'alice' is logged in to another session", "log out there"):
             CHANGES[opcode](admin)
@@ -48,7 +50,8 @@ def test_logged_in_user_cannot_be_changed(hsm, open_hsm, admin, home, opcode):
 @pytest.mark.parametrize("opcode", OWN, ids=lambda opcode: opcode.name)
 @pytest.mark.parametrize("same", [True, False], ids=["one HSM", "opened twice"])
 def test_callers_own_session_does_not_block_the_change(hsm, open_hsm, opcode, same):
-    session, other = log_in(hsm, "alice"), log_in(hsm if same else open_hsm(), "alice")
+    session = log_in(hsm, "alice")
+    other = log_in(hsm if same else open_hsm(), "alice")
     with refused(ReturnCode.USER_ALREADY_LOGGED_IN, "'alice'"):
         OWN[opcode](session)
     other.logout()

@@ -13,7 +13,8 @@ from bridge.engine.operations import login as login_logout
 from engine.approvers import log_in_as
 from engine.samples import import_secret, in_threads, new_aes, new_pair, refused, run_after
 
-CU, ADMIN = Role.CRYPTO_USER, Role.ADMIN
+CU = Role.CRYPTO_USER
+ADMIN = Role.ADMIN
 
 
 @pytest.fixture(autouse=True)
@@ -200,7 +201,8 @@ def test_password_is_accepted_in_latin_1_and_windows_1252(hsm, admin, password):
 @pytest.fixture
 def hashed(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
     """The passwords that get the slow hash from now on."""
-    seen, derive = [], passwords._derive
+    seen = []
+    derive = passwords._derive
     monkeypatch.setattr(passwords, "_derive", lambda password, *rest: seen.append(password) or derive(password, *rest))
     return seen
 

@@ -10,7 +10,8 @@ from bridge.engine.model.quorum import Service
 from engine.approvers import approved, log_in_as, require_two, set_mfa
 from engine.samples import refused
 
-CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
+CRYPTO_USER = Role.CRYPTO_USER
+ADMIN = Role.ADMIN
 CAROL = b"carols-password"
 
 

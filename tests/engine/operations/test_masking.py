@@ -17,7 +17,8 @@ from engine.approvers import approved, log_in_as, register
 from engine.calls import GIVEN_FLAGS, PRIVATE, PUBLIC, SECRET, new_key, parameter_of, perform, prepare, uses
 from engine.samples import ZERO_PAD, code_of, flipped, import_secret, new_aes, new_pair, refused
 
-CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
+CRYPTO_USER = Role.CRYPTO_USER
+ADMIN = Role.ADMIN
 CAROL = b"carols-password"
 VALUE = bytes.fromhex("a1b2c3d4e5f60718293a4b5c6d7e8f90a1b2c3d4e5f60718293a4b5c6d7e8f91")
 
@@ -41,7 +42,8 @@ def test_unextractable_private_key_is_replicated_and_signs(session, there, key_t
     with refused(ReturnCode.KEY_UNEXTRACTABLE):
         there.wrap(new_aes(there), ZERO_PAD, copy)
     use = next(use for use in uses() if (use.operation, use.key_type) == ("sign", key_type))
-    signature, public = prepare(there, use)(copy, {}), new_key(session, key_type, PUBLIC)
+    signature = prepare(there, use)(copy, {})
+    public = new_key(session, key_type, PUBLIC)
     perform(session, use._replace(operation="verify"), public, parameter_of(use.mechanism), signature)
 
 
@@ -95,7 +97,8 @@ def test_each_clone_allocates_its_own_handles(session, there):
 
 def test_only_the_owner_and_admins_replicate_a_key(hsm, clone, session, bob):
     admin = log_in(hsm, "admin")
-    shared, own = new_aes(session, TOKEN=True, LABEL="shared"), new_aes(session, TOKEN=True, LABEL="own")
+    shared = new_aes(session, TOKEN=True, LABEL="shared")
+    own = new_aes(session, TOKEN=True, LABEL="own")
     session.share(shared, "bob")
     public, _ = new_pair(session, TOKEN=True)
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
@@ -123,7 +126,8 @@ def test_session_key_cannot_be_replicated(session):
 
 
 def test_unrelated_hsm_refuses_masked_objects(stranger, session, admin):
-    key, user = session.extract_masked(new_aes(session, TOKEN=True)), admin.extract_masked_user(CRYPTO_USER, "bob")
+    key = session.extract_masked(new_aes(session, TOKEN=True))
+    user = admin.extract_masked_user(CRYPTO_USER, "bob")
     for name in ("alice", "admin"):
         with refused(ReturnCode.ACTION_PROHIBITED, "clone of this one"):
             log_in(stranger, name).insert_masked(key)
@@ -227,7 +231,8 @@ def test_malformed_blobs_are_refused(clone, session, there):
 
 
 def test_masked_key_and_masked_user_are_not_interchangeable(clone, session, admin):
-    key, user = session.extract_masked(new_aes(session, TOKEN=True)), admin.extract_masked_user(CRYPTO_USER, "bob")
+    key = session.extract_masked(new_aes(session, TOKEN=True))
+    user = admin.extract_masked_user(CRYPTO_USER, "bob")
     there = log_in(clone, "admin")
     with refused(ReturnCode.ARGUMENTS_BAD, "is a user, where a key"):
         there.insert_masked(user)
@@ -238,8 +243,10 @@ def test_masked_key_and_masked_user_are_not_interchangeable(clone, session, admi
 def test_both_sides_record_replications_and_refusals(home, clone_home, clone, session, admin, there):
     chief = log_in(clone, "admin")
     admin.create_user(CRYPTO_USER, "carol", CAROL)
-    key, session_key = new_aes(session, TOKEN=True), new_aes(session)
-    blob, user = session.extract_masked(key), admin.extract_masked_user(CRYPTO_USER, "carol")
+    key = new_aes(session, TOKEN=True)
+    session_key = new_aes(session)
+    blob = session.extract_masked(key)
+    user = admin.extract_masked_user(CRYPTO_USER, "carol")
     copy = there.insert_masked(blob)
     chief.insert_masked_user(user)
     code_of(lambda: session.extract_masked(session_key))
@@ -248,7 +255,9 @@ def test_both_sides_record_replications_and_refusals(home, clone_home, clone, se
     code_of(lambda: there.insert_masked(b"secret garbage"))
     code_of(lambda: chief.insert_masked_user(user))
     events = [record.event for record in (*list(read_audit(home))[-4:], *list(read_audit(clone_home))[-5:])]
-    carol, out, into = Actor(CRYPTO_USER, "carol"), Opcode.EXTRACT_MASKED_OBJECT_USER, Opcode.INSERT_MASKED_OBJECT_USER
+    carol = Actor(CRYPTO_USER, "carol")
+    out = Opcode.EXTRACT_MASKED_OBJECT_USER
+    into = Opcode.INSERT_MASKED_OBJECT_USER
     assert [(event.opcode, event.actor.name, event.key, event.user, event.response) for event in events] == [
         (out, "alice", key, None, 0),
         (Opcode.EXTRACT_MASKED_USER, "admin", 0, carol, 0),

@@ -19,7 +19,8 @@ from engine.samples import public_info, refused
 
 
 def authority(name: str) -> bytes:
-    key, subject = ec.generate_private_key(ec.SECP256R1()), x509.Name.from_rfc4514_string(f"CN={name}")
+    key = ec.generate_private_key(ec.SECP256R1())
+    subject = x509.Name.from_rfc4514_string(f"CN={name}")
     now = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC)
     builder = x509.CertificateBuilder().subject_name(subject).issuer_name(subject).public_key(key.public_key())
     builder = builder.serial_number(x509.random_serial_number()).not_valid_before(now)
@@ -27,7 +28,8 @@ def authority(name: str) -> bytes:
 
 
 def test_at_most_two_anchors_are_registered(hsm, admin):
-    first, second = authority("one"), authority("two")
+    first = authority("one")
+    second = authority("two")
     assert [admin.register_trust_anchor(each).reference for each in (first, second)] == [1, 2]
     assert [anchor.certificate.encode() for anchor in hsm.open_session().trust_anchors()] == [first, second]
     with refused(ReturnCode.DATA_INVALID, "Invalid Certificate: Trust anchor already exists."):
@@ -43,7 +45,8 @@ def test_at_most_two_anchors_are_registered(hsm, admin):
 
 def test_only_the_certificates_of_a_file_are_stored(admin):
     key = ec.generate_private_key(ec.SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    first, second = authority("one"), authority("two")
+    first = authority("one")
+    second = authority("two")
     saved = (b"Friendly name: caf\xe9\n" + key + first + key + second).replace(b"\n", b"\r\n")
     assert admin.register_trust_anchor(saved).certificate.encode() == first + second
     with refused(ReturnCode.DATA_INVALID, "already exists"):
@@ -97,7 +100,8 @@ def test_enforcement_is_enabled_only_over_mutual_tls(hsm, admin):
 
 
 def test_mutual_tls_changes_need_the_cluster_quorum(hsm):
-    admin, certificate = require_two(hsm, Service.CLUSTER), authority("one")
+    admin = require_two(hsm, Service.CLUSTER)
+    certificate = authority("one")
     with refused(ReturnCode.QUORUM_REQUIRED):
         admin.register_trust_anchor(certificate)
     given = approved(admin, Service.CLUSTER, "admin", "officer")

@@ -60,7 +60,8 @@ def test_handle_is_never_reused(open_hsm):
 
 
 def test_only_a_key_that_an_admin_trusts_wraps_protected_keys(session, admin):
-    wrapping, payload = new_aes(session, TOKEN=True, LABEL="wrapping"), new_aes(session, WRAP_WITH_TRUSTED=True)
+    wrapping = new_aes(session, TOKEN=True, LABEL="wrapping")
+    payload = new_aes(session, WRAP_WITH_TRUSTED=True)
     assert admin.info(wrapping).owner == "alice"
     admin.set_attributes(wrapping, {Attribute.TRUSTED: True})
     assert len(session.wrap(wrapping, NO_PAD, payload)) == 40

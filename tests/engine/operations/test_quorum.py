@@ -27,7 +27,8 @@ from engine.approvers import (
 )
 from engine.samples import refused
 
-ADMIN, CRYPTO_USER = Role.ADMIN, Role.CRYPTO_USER
+ADMIN = Role.ADMIN
+CRYPTO_USER = Role.CRYPTO_USER
 NAMES = ("admin", "officer1", "officer2")
 
 

@@ -64,7 +64,8 @@ def test_refusal_of_a_cached_use_is_audited(use, open_hsm, home):
 def test_cache_does_not_keep_destroyed_keys_in_memory(hsm, session, use):
     own = new_aes(session)
     Use(session, own).encrypt()
-    token_key, session_key = ref(hsm.get(use.key)), ref(session._context.session.get(own))
+    token_key = ref(hsm.get(use.key))
+    session_key = ref(session._context.session.get(own))
     session.destroy(use.key)
     session.logout()
     gc.collect()

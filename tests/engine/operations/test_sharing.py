@@ -16,7 +16,8 @@ from engine.samples import AES_KEY, P256, ZERO_PAD, Template, new_aes, new_pair,
 
 CRYPTO_USER = Role.CRYPTO_USER
 TOKEN: Template = {Attribute.TOKEN: True}
-ECDSA, DIGEST = MechanismType.ECDSA, bytes(range(32))
+ECDSA = MechanismType.ECDSA
+DIGEST = bytes(range(32))
 BOTH = KeyQuorum(2, 2)
 
 
@@ -45,7 +46,8 @@ def to_manage(session: Session, key: int) -> Approval:
 
 
 def test_shared_key_is_visible_until_it_is_unshared(session, bob, open_hsm):
-    key, there = new_aes(session, TOKEN=True), log_in(open_hsm(), "bob")
+    key = new_aes(session, TOKEN=True)
+    there = log_in(open_hsm(), "bob")
     session.share(key, "BOB")
     assert bob.info(key).shared_with == session.info(key).shared_with == {"bob"}
     assert bob.find({}) == there.find({}) == [key]
@@ -141,7 +143,8 @@ def test_only_users_of_the_key_can_approve(alice, hsm):
 
 
 def test_approval_for_another_service_key_or_login_is_refused(alice, bob):
-    key, other = quorum_pair(alice), quorum_pair(alice)
+    key = quorum_pair(alice)
+    other = quorum_pair(alice)
     for given, text in (
         (to_manage(alice, key), "for the service key-management"),
         (to_use(alice, other), "for the key"),
@@ -153,7 +156,8 @@ def test_approval_for_another_service_key_or_login_is_refused(alice, bob):
 
 
 def test_wrapping_sharing_and_changing_need_approval(alice):
-    key, plain = quorum_aes(alice), new_aes(alice)
+    key = quorum_aes(alice)
+    plain = new_aes(alice)
     wrapped = alice.wrap(key, ZERO_PAD, plain, None, None, to_manage(alice, key))
     for manage in (
         partial(alice.wrap, plain, ZERO_PAD, key, None),
@@ -170,8 +174,10 @@ def test_wrapping_sharing_and_changing_need_approval(alice):
 
 
 def test_wrap_needs_an_approval_for_each_key(alice):
-    key, kek = quorum_aes(alice), quorum_aes(alice)
-    of_key, of_kek = to_manage(alice, key), to_manage(alice, kek)
+    key = quorum_aes(alice)
+    kek = quorum_aes(alice)
+    of_key = to_manage(alice, key)
+    of_kek = to_manage(alice, kek)
     for swapped in ((of_kek, of_key), (of_key, None), (None, of_kek)):
         with refused(ReturnCode.QUORUM_FAILED if None not in swapped else ReturnCode.QUORUM_REQUIRED):
             alice.wrap(kek, ZERO_PAD, key, None, *swapped)
@@ -188,7 +194,8 @@ def test_unsharing_below_the_quorum_is_refused(alice):
 
 def test_token_requires_a_visible_key_with_quorum_values(alice, hsm):
     carol = log_in_as(hsm, "carol", PASSWORD)
-    key, plain = quorum_pair(alice), new_aes(alice, TOKEN=True)
+    key = quorum_pair(alice)
+    plain = new_aes(alice, TOKEN=True)
     with refused(ReturnCode.KEY_FUNCTION_NOT_PERMITTED, "needs no approval"):
         alice.generate_token(Service.KEY_USAGE, plain)
     with refused(ReturnCode.OBJECT_HANDLE_INVALID):
@@ -241,7 +248,9 @@ def test_encryption_and_derivation_cannot_bypass_the_signing_quorum(session, bob
 def test_refused_unwrap_does_not_consume_the_approval(alice, home):
     kek = quorum_aes(alice)
     wrapped = alice.wrap(kek, ZERO_PAD, new_aes(alice), None, None, to_manage(alice, kek))
-    unwrap, given, before = partial(alice.unwrap, kek, ZERO_PAD, wrapped), to_manage(alice, kek), alice.find({})
+    unwrap = partial(alice.unwrap, kek, ZERO_PAD, wrapped)
+    given = to_manage(alice, kek)
+    before = alice.find({})
     with refused(ReturnCode.KEY_SIZE_RANGE):
         unwrap({**AES_KEY, Attribute.KEY_TYPE: KeyType.DES3}, None, given)
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID):

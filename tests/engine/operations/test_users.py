@@ -15,7 +15,8 @@ from engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_
 from engine.samples import new_aes, public_info, refused, software_rsa
 
 NEW = b"new-password"
-CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
+CRYPTO_USER = Role.CRYPTO_USER
+ADMIN = Role.ADMIN
 
 
 def test_users_are_listed_without_login(hsm):
@@ -87,7 +88,8 @@ def test_admin_cannot_delete_own_account(admin):
 
 def test_login_of_a_deleted_user_is_invalid(hsm, open_hsm):
     """The user can be deleted while the password is still being checked."""
-    here, there = log_in(hsm, "bob"), log_in(open_hsm(), "bob")
+    here = log_in(hsm, "bob")
+    there = log_in(open_hsm(), "bob")
     key = new_aes(here)
     with hsm.transaction() as transaction:
         transaction.delete(hsm.user(CRYPTO_USER, "bob"))

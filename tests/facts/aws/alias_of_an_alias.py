@@ -6,6 +6,7 @@ import sys
 import boto3
 
 kms = boto3.client("kms")
-name, key = f"alias/{sys.argv[1]}", kms.create_key()["KeyMetadata"]["KeyId"]
+name = f"alias/{sys.argv[1]}"
+key = kms.create_key()["KeyMetadata"]["KeyId"]
 kms.create_alias(AliasName=name, TargetKeyId=key)
 kms.create_alias(AliasName=f"{name}-2", TargetKeyId=name)

@@ -7,7 +7,8 @@ import boto3
 
 kms = boto3.client("kms")
 key = kms.create_key(KeySpec="ECC_NIST_EDWARDS25519", KeyUsage="SIGN_VERIFY")["KeyMetadata"]["KeyId"]
-given, digest = {"KeyId": key, "SigningAlgorithm": "ED25519_PH_SHA_512"}, hashlib.sha512(b"text").digest()
+given = {"KeyId": key, "SigningAlgorithm": "ED25519_PH_SHA_512"}
+digest = hashlib.sha512(b"text").digest()
 once = kms.sign(Message=b"text", **given)["Signature"]
 twice = kms.sign(Message=digest, MessageType="DIGEST", **given)["Signature"]
 print(

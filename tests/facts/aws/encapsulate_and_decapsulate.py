@@ -7,7 +7,8 @@ kms = boto3.client("kms")
 key = kms.create_key(KeySpec="ML_KEM_768", KeyUsage="ENCAPSULATE_DECAPSULATE")["KeyMetadata"]
 given = {"KeyId": key["KeyId"], "EncapsulationAlgorithm": "ML_KEM"}
 made = kms.encapsulate(**given)
-secret, blob = made["SharedSecret"], made["SharedSecretCiphertextBlob"]
+secret = made["SharedSecret"]
+blob = made["SharedSecretCiphertextBlob"]
 same = kms.decapsulate(SharedSecretCiphertextBlob=blob, **given)["SharedSecret"] == secret
 public = kms.get_public_key(KeyId=key["KeyId"])
 print(key["EncapsulationAlgorithms"], public["EncapsulationAlgorithms"], len(secret), len(blob), same)

@@ -11,8 +11,13 @@ from hypothesis import strategies as st
 
 from provider.jca import HSM, java
 
-ENCRYPT, DECRYPT, WRAP, UNWRAP = 1, 2, 3, 4
-PUBLIC_KEY, PRIVATE_KEY, SECRET_KEY = 1, 2, 3
+ENCRYPT = 1
+DECRYPT = 2
+WRAP = 3
+UNWRAP = 4
+PUBLIC_KEY = 1
+PRIVATE_KEY = 2
+SECRET_KEY = 3
 BLOCKS = [
     f"{algorithm}/{mode}/{padding}"
     for algorithm, modes_ in (("AES", ("CBC", "ECB")), ("DESede", ("CBC", "ECB")))

@@ -48,7 +48,8 @@ def test_each_update_matches_sunjce(transformation, length, cuts):
     value, algorithm = key_of(transformation)
     data = noise(valid_length(transformation, length))
     start = noise(block(transformation), length)
-    key, spec = secret(value, algorithm), iv_for(transformation, start)
+    key = secret(value, algorithm)
+    spec = iv_for(transformation, start)
     pieces = cut(data, cuts)
     ours = run(cipher(transformation, ENCRYPT, key, spec), pieces)
     assert ours == run(cipher(transformation, ENCRYPT, key, spec, "SunJCE"), pieces)
@@ -64,7 +65,8 @@ def test_long_data_is_sent_in_pieces(transformation):
     value, algorithm = key_of(transformation)
     data = noise(PIECE + 48 + (3 if valid_length(transformation, 3) == 3 else 0))
     start = noise(block(transformation), 5)
-    key, spec = import_by_unwrap(value, algorithm), iv_for(transformation, start)
+    key = import_by_unwrap(value, algorithm)
+    spec = iv_for(transformation, start)
     encrypted = encrypt(transformation, secret(value, algorithm), data, spec, "SunJCE")
     assert encrypt(transformation, key, data, spec) == encrypted
     assert decrypt(transformation, key, encrypted, spec) == data
@@ -77,7 +79,8 @@ def test_long_data_is_sent_in_pieces(transformation):
 )
 @pytest.mark.parametrize("step", [5, 48])
 def test_counter_carries_and_wraps_around(first, step):
-    value, data = noise(16), noise(200)
+    value = noise(16)
+    data = noise(200)
     expected = encrypt("AES/CTR/NoPadding", secret(value), data, iv(first), "SunJCE")
     pieces = [data[start : start + step] for start in range(0, len(data), step)]
     assert b"".join(run(cipher("AES/CTR/NoPadding", ENCRYPT, secret(value), iv(first)), pieces)) == expected
@@ -94,7 +97,8 @@ def test_do_final_restarts_with_the_same_iv(transformation):
 @ALL
 def test_empty_data_gives_only_padding(transformation):
     value, algorithm = key_of(transformation)
-    key, spec = secret(value, algorithm), iv_for(transformation)
+    key = secret(value, algorithm)
+    spec = iv_for(transformation)
     encrypted = bytes(cipher(transformation, ENCRYPT, key, spec).doFinal())
     assert encrypted == bytes(cipher(transformation, ENCRYPT, key, spec, "SunJCE").doFinal())
     assert len(encrypted) == (block(transformation) if pads(transformation) else 0)
@@ -124,7 +128,8 @@ def test_partial_block_is_refused_and_the_cipher_stays_usable(transformation):
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "PKCS5" in name])
 def test_wrong_padding_or_length_is_refused_and_the_cipher_stays_usable(transformation):
     value, algorithm = key_of(transformation)
-    key, spec = secret(value, algorithm), iv_for(transformation)
+    key = secret(value, algorithm)
+    spec = iv_for(transformation)
     plain = encrypt(transformation.replace("PKCS5", "No"), key, bytes(32), spec, "SunJCE")
     good = encrypt(transformation, key, b"good", spec)
     one = cipher(transformation, DECRYPT, key, spec)
@@ -142,7 +147,8 @@ def test_wrong_padding_or_length_is_refused_and_the_cipher_stays_usable(transfor
 def test_hsm_generates_the_iv_if_none_is_given(transformation):
     value, algorithm = key_of(transformation)
     key = secret(value, algorithm)
-    one, other = cipher(transformation, ENCRYPT, key), cipher(transformation, ENCRYPT, key)
+    one = cipher(transformation, ENCRYPT, key)
+    other = cipher(transformation, ENCRYPT, key)
     assert len(one.getIV()) == block(transformation)
     assert bytes(one.getIV()) != bytes(other.getIV())
     encrypted = bytes(one.doFinal(noise(64)))

@@ -157,7 +157,8 @@ def test_buffers_may_share_memory(transformation):
     for shift in (0, 8, 40):
         one, encrypted = decrypter(transformation, data)
         memory = java("java.nio.ByteBuffer").allocateDirect(len(encrypted) + shift)
-        source, target = memory.duplicate(), memory.duplicate()
+        source = memory.duplicate()
+        target = memory.duplicate()
         source.put(jpype.JByte[:](encrypted)).flip()
         target.position(shift)
         size = one.doFinal(source, target)
@@ -184,7 +185,8 @@ def test_cipher_streams_work(transformation):
 @pytest.mark.parametrize("transformation", SOME_BLOCKS)
 @pytest.mark.parametrize("mode", [ENCRYPT, DECRYPT])
 def test_output_size_matches_sunjce(transformation, mode):
-    key, spec = key_of(transformation), iv_for(transformation)
+    key = key_of(transformation)
+    spec = iv_for(transformation)
     assert cipher(transformation, mode, key, spec).getBlockSize() == block(transformation)
     for taken in (0, 1, 8, 16, 23, 24, 100):
         one = cipher(transformation, mode, key, spec)
@@ -207,7 +209,8 @@ def test_output_size_of_gcm_covers_all_data():
 
 @ALL
 def test_init_discards_earlier_data(transformation):
-    data, key = sample(transformation), key_of(transformation)
+    data = sample(transformation)
+    key = key_of(transformation)
     one, _ = decrypter(transformation, data)
     one.update(noise(77))
     encrypted, spec = encrypt_once(transformation, data)

@@ -111,7 +111,8 @@ def test_decryption_needs_an_iv():
 
 
 def test_key_may_have_an_object_identifier_as_its_algorithm():
-    nonce, number = bytes(12), "2.16.840.1.101.3.4.1.46"
+    nonce = bytes(12)
+    number = "2.16.840.1.101.3.4.1.46"
     encrypted = AESGCM(KEY).encrypt(nonce, b"data", b"")
     key = java("javax.crypto.spec.SecretKeySpec")(KEY, number)
     assert decrypt(number, key, encrypted, gcm(nonce)) == b"data"

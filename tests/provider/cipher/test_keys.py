@@ -139,7 +139,8 @@ def without_implicit_import(jvm: Jvm) -> Iterator[None]:
 
 @pytest.mark.usefixtures("without_implicit_import")
 def test_software_keys_need_implicit_import(account, software_pairs):
-    name, provider = "RSA/ECB/OAEPPadding", account.provider
+    name = "RSA/ECB/OAEPPadding"
+    provider = account.provider
     with refused(INVALID_KEY, "implicit import is switched off", "SecretKeyFactory"):
         cipher(GCM, ENCRYPT, secret(noise(16)), provider=provider)
     with refused(INVALID_KEY, "implicit import is switched off"):
@@ -151,7 +152,8 @@ def test_software_keys_need_implicit_import(account, software_pairs):
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "ECB" not in name])
 @pytest.mark.parametrize("mode", [ENCRYPT, DECRYPT])
 def test_iv_must_have_the_block_size(transformation, mode):
-    algorithm, size = transformation.split("/")[0], block(transformation)
+    algorithm = transformation.split("/")[0]
+    size = block(transformation)
     for length in (0, size - 1, size + 1, 24):
         with refused(INVALID_PARAMETER, f"must be {size} bytes"):
             cipher(transformation, mode, secret(noise(24), algorithm), iv(bytes(length)))

@@ -56,7 +56,8 @@ def test_secret_key_is_unwrapped_under_each_algorithm_name(algorithm, length):
 
 
 def test_private_key_is_unwrapped_under_each_algorithm_name():
-    edwards, lattice = ed25519.Ed25519PrivateKey.generate(), mldsa.MLDSA87PrivateKey.generate()
+    edwards = ed25519.Ed25519PrivateKey.generate()
+    lattice = mldsa.MLDSA87PrivateKey.generate()
     keys = {"RSA": software_rsa(), "EC": ec.generate_private_key(ec.SECP256K1()), "Ed25519": edwards, "EdDSA": edwards}
     for algorithm, key in (keys | {"ML-DSA": lattice, "ML-DSA-87": lattice}).items():
         exported = export_by_wrap(import_by_unwrap(private_info(key), algorithm, PRIVATE_KEY))
@@ -80,7 +81,8 @@ def test_unwrapped_key_is_a_session_key_unless_attributes_are_given(account):
 def test_unwrap_spec_combines_attributes_and_iv(account):
     both = java("com.amazonaws.cloudhsm.jce.provider.spec.UnwrapParameterSpec")
     given = attributes(LABEL="from GCM", TOKEN=True)
-    nonce, start = noise(12), noise(16)
+    nonce = noise(12)
+    start = noise(16)
     wrapped = AESGCM(KEK).encrypt(nonce, noise(32), None)
     cipher(GCM, UNWRAP, secret(KEK), both(gcm(nonce), given), account.provider).unwrap(wrapped, "AES", SECRET_KEY)
     given = attributes(LABEL="from CBC", TOKEN=True)

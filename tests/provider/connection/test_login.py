@@ -99,7 +99,8 @@ def test_locked_account_raises_its_own_exception(logged_out, new_user_name):
 
 
 def test_password_may_have_any_characters(logged_out, jvm):
-    name, password = "anybody", "p\xe4ssw\xf6rd \u20ac\U0001f511"
+    name = "anybody"
+    password = "p\xe4ssw\xf6rd \u20ac\U0001f511"
     with jvm.hsm.transaction() as transaction:
         transaction.put(new_user(Role.CRYPTO_USER, name, password.encode()))
     # What Java has lost would be a wrong password, and is not tried.

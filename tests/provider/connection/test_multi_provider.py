@@ -63,7 +63,8 @@ def test_provider_without_identifier_has_a_name_of_its_own(add_provider):
 
 
 def test_each_provider_has_its_own_login_and_session(add_provider, new_user_name):
-    one, two = add_provider("one"), add_provider("two")
+    one = add_provider("one")
+    two = add_provider("two")
     names = {provider: new_user_name() for provider in (one, two)}
     with refused(f"{EXCEPTIONS}.AuthenticationException", "Log in first"):
         generate("EC", "one")
@@ -80,8 +81,11 @@ def test_each_provider_has_its_own_login_and_session(add_provider, new_user_name
 
 
 def test_default_providers_of_one_user_share_their_keys(jvm, new_user_name):
-    name, other_name = new_user_name(), new_user_name()
-    one, two, other = new_provider(), new_provider(), new_provider()
+    name = new_user_name()
+    other_name = new_user_name()
+    one = new_provider()
+    two = new_provider()
+    other = new_provider()
     for provider, user in ((one, name), (two, name.upper()), (other, other_name)):
         provider.login(None, pin(f"{user}:{PASSWORD}"))
     pair = generate("EC", one)

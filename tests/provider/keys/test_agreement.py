@@ -74,7 +74,8 @@ def wrong_point() -> Any:
 
 @pytest.mark.parametrize("curve", ["P-256", "P-521"])
 def test_plain_ecdh_returns_the_shared_secret(jvm, curve):
-    ours, theirs = ec.generate_private_key(CURVES[curve]), ec.generate_private_key(CURVES[curve])
+    ours = ec.generate_private_key(CURVES[curve])
+    theirs = ec.generate_private_key(CURVES[curve])
     shared = ours.exchange(ec.ECDH(), theirs.public_key())
     one = agreement("ECDH", hsm_key(ours, EXTRACTABLE=False))
     for name in ("GenericSecret", "HmacSHA256", *(["AES"] if len(shared) == 32 else [])):
@@ -98,7 +99,8 @@ def test_plain_ecdh_returns_the_shared_secret(jvm, curve):
 
 
 def test_plain_ecdh_derives_aes_keys_of_the_requested_size(jvm):
-    ours, theirs = ec.generate_private_key(ec.SECP384R1()), ec.generate_private_key(ec.SECP384R1())
+    ours = ec.generate_private_key(ec.SECP384R1())
+    theirs = ec.generate_private_key(ec.SECP384R1())
     shared = ours.exchange(ec.ECDH(), theirs.public_key())
     one = agreement("ECDH", hsm_key(ours), attributes(SIZE=128, LABEL="agreed", SIGN=False))
     one.doPhase(peer_key(theirs), True)

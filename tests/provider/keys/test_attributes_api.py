@@ -110,7 +110,8 @@ def test_builders_make_independent_maps():
 
 def test_every_way_to_build_a_pair_gives_equal_maps():
     pair_class = java(f"{ATTRIBUTES}.KeyPairAttributesMap")
-    public, private = attributes(LABEL="public"), attributes(LABEL="private")
+    public = attributes(LABEL="public")
+    private = attributes(LABEL="private")
     builder = java(f"{ATTRIBUTES}.KeyPairAttributesMapBuilder")
     one = builder().withPublic(public).withPrivate(private).build()
     two = builder().withPublic(attribute("LABEL"), "public").withPrivate(attribute("LABEL"), "private").build()
@@ -138,7 +139,8 @@ def test_null_maps_count_as_empty():
 
 
 def test_pair_sets_and_gets_single_attributes():
-    pair, label = java(f"{ATTRIBUTES}.KeyPairAttributesMap")(), attribute("LABEL")
+    pair = java(f"{ATTRIBUTES}.KeyPairAttributesMap")()
+    label = attribute("LABEL")
     pair.putPublic(label, "public")
     assert pair.getPrivate(label) is None
     pair.putPrivate(label, "private")
@@ -188,7 +190,8 @@ def test_key_references_are_equal_by_number():
 
 def test_derivation_specs_copy_their_arguments():
     spec = java("com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec")
-    info, given = array(1, 2), attributes(LABEL="derived")
+    info = array(1, 2)
+    given = attributes(LABEL="derived")
     made = spec(info, given)
     info[0] = 9
     given.put(attribute("LABEL"), "changed")
@@ -210,7 +213,8 @@ def test_derivation_specs_copy_their_arguments():
 
 def test_hmac_kdf_spec_copies_its_arguments():
     package = "com.amazonaws.cloudhsm.jce.provider.spec"
-    label, context = array(1, 2), array(3)
+    label = array(1, 2)
+    context = array(3)
     data = java(f"{package}.HmacKdfFixedInputData")(16, label, context, 64)
     label[0] = context[0] = 9
     assert (list(data.getLabel()), list(data.getContext())) == ([1, 2], [3])

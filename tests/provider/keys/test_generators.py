@@ -49,7 +49,8 @@ def test_rsa_pair_has_the_requested_size(account, form):
 
 
 def test_unsupported_rsa_size_is_refused(account):
-    one, bits = generator("RSA", account), 1024
+    one = generator("RSA", account)
+    bits = 1024
     with refused(INVALID_SIZE, str(bits), "2048"):
         one.initialize(bits)
     with refused(INVALID_SIZE, str(bits), "2048"):

@@ -128,7 +128,8 @@ def certificate_for(info: bytes) -> Any:
 
 def test_unusual_encodings_of_other_programs_are_imported(jvm):
     """Each goes through the HSM's factory; those that the JDK reads sign as software keys too."""
-    by_jdk, store = set(), java("java.security.KeyStore").getInstance("CloudHSM", HSM)
+    by_jdk = set()
+    store = java("java.security.KeyStore").getInstance("CloudHSM", HSM)
     store.load(None, None)
     for name, encoded, key in odd_keys():
         algorithm, signing, provider = (
@@ -175,7 +176,8 @@ def test_scalars_and_points_out_of_range_are_refused_not_cut(jvm, name):
     kind, constant = CURVES[name]
     numbers = ec.generate_private_key(kind).private_numbers()
     order = int(str(parameters(name).getOrder()))
-    scalar, width = numbers.private_value, 8 * ((kind.key_size + 7) // 8)
+    scalar = numbers.private_value
+    width = 8 * ((kind.key_size + 7) // 8)
     for wrong in (0, order, order + 1, scalar + order, scalar + (1 << width), scalar + (1 << (width + 80))):
         for given in (
             attributes(EC_PARAMS=curve(constant), VALUE=big_endian(wrong)),
@@ -183,7 +185,8 @@ def test_scalars_and_points_out_of_range_are_refused_not_cut(jvm, name):
         ):
             with refused(INVALID_SPEC):
                 factory("EC").generatePrivate(given)
-    x, y = numbers.public_numbers.x, numbers.public_numbers.y
+    x = numbers.public_numbers.x
+    y = numbers.public_numbers.y
     points = [spec("ECPoint", integer(a), integer(b)) for a, b in [(x + (1 << width), y), (-x, y), (x, y + 1), (y, x)]]
     given_points = [spec("ECPublicKeySpec", one, parameters(name)) for one in points]
     for one in [*points, java(f"{SPECS}.ECPoint").POINT_INFINITY]:
@@ -204,7 +207,8 @@ def test_invalid_rsa_numbers_are_refused(jvm):
 
 def test_ed25519_keys_are_imported_from_attributes_and_specs(jvm):
     key = ed25519.Ed25519PrivateKey.generate()
-    pkcs8, spki = private_info(key), public_info(key.public_key())
+    pkcs8 = private_info(key)
+    spki = public_info(key.public_key())
     edwards = {"EC_PARAMS": curve("EC_CURVE_ED25519")}
     for name, given in [("Ed25519", {}), ("EdDSA", {"KEY_TYPE": choice("KeyType", "EC")}), ("EC", edwards)]:
         private = factory(name).generatePrivate(attributes(VALUE=pkcs8, LABEL="edwards", **given))
@@ -212,7 +216,8 @@ def test_ed25519_keys_are_imported_from_attributes_and_specs(jvm):
         assert bytes(public.getEncoded()) == spki
         assert_pair(private, public, "Ed25519")
         assert sign("Ed25519", private, provider=HSM) == key.sign(DATA)
-    private, public = spec("PKCS8EncodedKeySpec", pkcs8), spec("X509EncodedKeySpec", spki)
+    private = spec("PKCS8EncodedKeySpec", pkcs8)
+    public = spec("X509EncodedKeySpec", spki)
     assert_pair(factory("Ed25519").generatePrivate(private), factory("Ed25519").generatePublic(public), "Ed25519")
     software = public_key("Ed25519", spki)
     software_spec = instance("KeyFactory", "Ed25519", "SunEC")
@@ -223,11 +228,10 @@ def test_ed25519_keys_are_imported_from_attributes_and_specs(jvm):
 
 
 def test_mldsa_keys_are_imported_from_encodings(jvm):
-    name, key = "ML-DSA-44", mldsa.MLDSA44PrivateKey.generate()
-    private, public = (
-        spec("PKCS8EncodedKeySpec", private_info(key)),
-        spec("X509EncodedKeySpec", public_info(key.public_key())),
-    )
+    name = "ML-DSA-44"
+    key = mldsa.MLDSA44PrivateKey.generate()
+    private = spec("PKCS8EncodedKeySpec", private_info(key))
+    public = spec("X509EncodedKeySpec", public_info(key.public_key()))
     for factory_name in ("ML-DSA", name):
         made = factory(factory_name).generatePublic(public)
         assert bytes(made.getEncoded()) == public_info(key.public_key())
@@ -296,7 +300,8 @@ def test_keys_are_translated(account, software_pairs, pairs):
     for algorithm in ("RSA", "EC"):
         ours = factory(algorithm, account.provider)
         pair = software_pairs[algorithm]
-        private, public = ours.translateKey(pair.getPrivate()), ours.translateKey(pair.getPublic())
+        private = ours.translateKey(pair.getPrivate())
+        public = ours.translateKey(pair.getPublic())
         assert public.equals(pair.getPublic())
         signed = sign(f"SHA256with{'RSA' if algorithm == 'RSA' else 'ECDSA'}", private, provider=account.provider)
         assert verifies(f"SHA256with{'RSA' if algorithm == 'RSA' else 'ECDSA'}", pair.getPublic(), DATA, signed)
@@ -332,7 +337,8 @@ def test_private_key_without_pkcs8_encoding_is_translated(jvm, software_pairs):
 
 
 def test_incomplete_or_unknown_ec_parts_are_refused(jvm):
-    p256, valid = curve("EC_CURVE_PRIME256"), parameters("secp256r1").getGenerator()
+    p256 = curve("EC_CURVE_PRIME256")
+    valid = parameters("secp256r1").getGenerator()
     for wrong in (
         attributes(EC_PARAMS=p256),
         attributes(EC_POINT=valid),

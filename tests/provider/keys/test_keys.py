@@ -29,7 +29,9 @@ DESTROY_FAILED = "javax.security.auth.DestroyFailedException"
 @pytest.fixture
 def keys(pairs: dict[str, Any]) -> dict[str, Any]:
     """One key of each class."""
-    rsa, ec, aes = pairs["RSA"], pairs["EC"], new_secret()
+    rsa = pairs["RSA"]
+    ec = pairs["EC"]
+    aes = new_secret()
     return {
         "RSA private": rsa.getPrivate(),
         "RSA public": rsa.getPublic(),

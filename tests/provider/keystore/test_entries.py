@@ -172,7 +172,8 @@ def test_entries_may_be_set_as_objects(account, pair):
 
 def test_alias_in_use_is_refused_and_nothing_overwritten(account, store, pair):
     other = generate("EC", account.provider)
-    chain, root = chain_for(other.getPublic()), java_certificate(authority()[1])
+    chain = chain_for(other.getPublic())
+    root = java_certificate(authority()[1])
     with refused(KEYSTORE_ERROR, '"signer" is in use by a key'):
         store.setKeyEntry("signer", other.getPrivate(), None, chain)
     with refused(KEYSTORE_ERROR, '"root" is in use by a certificate'):

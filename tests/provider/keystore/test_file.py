@@ -155,7 +155,8 @@ def test_software_key_is_imported_with_one_warning(account, capfd):
 
 def test_software_key_with_the_certificate_of_another_is_refused(account):
     store = account.store()
-    one, other = generate("EC", "SunEC"), generate("EC", "SunEC")
+    one = generate("EC", "SunEC")
+    other = generate("EC", "SunEC")
     with refused(KEYSTORE_ERROR, "does not belong to the software key"):
         store.setKeyEntry("moved", one.getPrivate(), None, chain_for(other.getPublic()))
     assert list(store.aliases()) == []

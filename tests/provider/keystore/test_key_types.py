@@ -60,7 +60,8 @@ def test_pair_is_an_entry_that_the_jdk_accepts(account, algorithm):
 
 def test_ml_dsa_pair_is_an_entry_if_the_jdk_knows_its_name(account):
     pair = labelled_pair(account, "ML-DSA", "ml")
-    store, chain = account.store(), chain_for(pair.getPublic())
+    store = account.store()
+    chain = chain_for(pair.getPublic())
     store.setKeyEntry("ml:Private", pair.getPrivate(), None, chain)
     if chain[0].getPublicKey().getAlgorithm() == pair.getPrivate().getAlgorithm():
         assert store.getEntry("ml:Private", protection()).getPrivateKey().equals(pair.getPrivate())

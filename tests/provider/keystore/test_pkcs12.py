@@ -72,7 +72,8 @@ def test_other_programs_find_a_stand_in_key(account, algorithm):
 def test_entry_can_be_deleted_by_copying_the_others(account, password):
     store = account.store()
     wanted = {alias: add_key(account, store, alias) for alias in ("one", "two", "three")}
-    file, rest = open_pkcs12(write(account.store(write(store), STORE_PASSWORD), password), password), open_pkcs12()
+    file = open_pkcs12(write(account.store(write(store), STORE_PASSWORD), password), password)
+    rest = open_pkcs12()
     for alias in file.aliases():
         if alias != name("two"):
             rest.setEntry(alias, file.getEntry(alias, protection(password)), protection(password))
@@ -99,7 +100,8 @@ def test_key_entries_that_another_provider_wrote_are_read(account, of_entries):
     ("of_entries", "later"), [(STORE_PASSWORD, STORE_PASSWORD), (STORE_PASSWORD, "changed"), ("own", STORE_PASSWORD)]
 )
 def test_keys_of_other_programs_stay_in_the_file(account, of_entries, later):
-    pair, file = generate("EC", "SunEC"), open_pkcs12()
+    pair = generate("EC", "SunEC")
+    file = open_pkcs12()
     secret = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES")
     file.setKeyEntry("4242", pair.getPrivate(), chars(of_entries), chain_for(pair.getPublic()))
     file.setKeyEntry(name("secret"), secret, chars(of_entries), None)
@@ -113,14 +115,16 @@ def test_keys_of_other_programs_stay_in_the_file(account, of_entries, later):
 
 @pytest.mark.parametrize("alias", ["2025", "10", "cafe", "20250131"])
 def test_real_key_whose_name_only_looks_like_hexadecimal_is_refused(account, alias):
-    pair, file = generate("EC", "SunEC"), open_pkcs12()
+    pair = generate("EC", "SunEC")
+    file = open_pkcs12()
     file.setKeyEntry(alias, pair.getPrivate(), chars(STORE_PASSWORD), chain_for(pair.getPublic()))
     with refused(IO_ERROR, "holds private keys", f"-alias {alias} "):
         account.store(write(file), STORE_PASSWORD)
 
 
 def test_chains_of_older_files_stay_beside_new_entries(account):
-    old, file = add_key(account, account.store(), "Old"), open_pkcs12()
+    old = add_key(account, account.store(), "Old")
+    file = open_pkcs12()
     file.setCertificateEntry(name("Old"), old[0])
     file.setCertificateEntry(f"{name('Old')}.1", old[1])
     store = account.store(write(file), STORE_PASSWORD)
@@ -129,7 +133,8 @@ def test_chains_of_older_files_stay_beside_new_entries(account):
 
 
 def test_chains_that_the_jdk_would_change_are_preserved(account):
-    store, wanted = account.store(), {}
+    store = account.store()
+    wanted = {}
     for alias in ("without issuer", "other issuer of the same name", "first", "out of order", " blank"):
         pair = generate("EC", account.provider)
         leaf, issuer = chain_for(pair.getPublic())
@@ -182,10 +187,12 @@ def test_files_work_with_and_without_bouncycastle_before_the_jdk(account, bouncy
     store = account.store()
     wanted = {"without": add_key(account, store, "without", "RSA"), "root": [root()]}
     store.setCertificateEntry("root", root())
-    file, theirs = open_pkcs12(write(store)), generate("EC", "SunEC")
+    file = open_pkcs12(write(store))
+    theirs = generate("EC", "SunEC")
     chain = chain_for(theirs.getPublic())
     file.setKeyEntry(name("theirs"), theirs.getPrivate(), chars(STORE_PASSWORD), chain)
-    content, wanted["theirs"] = write(file), [chain[0]]
+    content = write(file)
+    wanted["theirs"] = [chain[0]]
     with bouncycastle(position):
         with refused(IO_ERROR, "keystore password was incorrect"):
             account.store(content, "not-this-one")

@@ -102,7 +102,8 @@ def test_all_given_attributes_must_be_equal(account, store):
     pair = generate("EC", account.provider)
     for label in ("one", "two"):
         new_aes(account.session, LABEL=label, TOKEN=True)
-    types, classes = java(f"{ATTRIBUTES}.KeyType"), java(f"{ATTRIBUTES}.ObjectClassType")
+    types = java(f"{ATTRIBUTES}.KeyType")
+    classes = java(f"{ATTRIBUTES}.ObjectClassType")
     assert labels(store.getKeys(attributes(KEY_TYPE=types.AES))) == ["one", "two"]
     assert labels(store.getKeys(attributes(KEY_TYPE=types.AES, LABEL="two"))) == ["two"]
     in_session = False
@@ -121,11 +122,13 @@ def test_ids_may_be_bytes_or_text(account, store):
 
 
 def test_public_numbers_find_both_keys_of_a_pair(account, store):
-    rsa, ec = generate("RSA", account.provider), generate("EC", account.provider)
+    rsa = generate("RSA", account.provider)
+    ec = generate("EC", account.provider)
     modulus = rsa.getPublic().getModulus().toByteArray()
     assert modulus[0] == 0
     assert len(store.getKeys(attributes(MODULUS=modulus))) == 2
-    point, curve = ec.getPublic().getW(), java(f"{ATTRIBUTES}.EcParams").EC_CURVE_PRIME256
+    point = ec.getPublic().getW()
+    curve = java(f"{ATTRIBUTES}.EcParams").EC_CURVE_PRIME256
     assert store.getKeys(attributes(EC_POINT=point, EC_PARAMS=curve)).contains(ec.getPublic())
     parameters = ec.getPublic().getParams()
     assert store.getKeys(attributes(EC_POINT=point, EC_PARAMS=parameters)).contains(ec.getPublic())
@@ -140,7 +143,8 @@ def test_points_need_no_factory_of_another_provider(account, store, classes):
     """Some take only their own curves, or write a curve's parameters instead of its name."""
     public = generate("EC", account.provider).getPublic()
     edwards = generate("Ed25519", account.provider, 255).getPublic()
-    point, curve = public.getW(), public.getParams()
+    point = public.getW()
+    curve = public.getParams()
     edwards_point = edwards.getPoint()
     other = new_helper(classes, "OtherCurves")
     security = java("java.security.Security")

@@ -40,7 +40,8 @@ def verifies(
 
 @pytest.mark.parametrize("algorithm", NAMED)
 def test_named_algorithms_need_no_parameters(pairs, algorithm):
-    pair, hash_ = pairs["RSA"], NAMED[algorithm]
+    pair = pairs["RSA"]
+    hash_ = NAMED[algorithm]
     size = HASHES[hash_].digest_size
     for spelling in (algorithm, algorithm.upper()):
         signed = sign(pair.getPrivate(), DATA, None, algorithm=spelling)
@@ -67,7 +68,8 @@ def test_named_algorithms_need_no_parameters(pairs, algorithm):
 )
 def test_jdk_accepts_any_length_of_data_and_salt(pairs, length, salt, hash_, mgf):
     data = (DATA * (length // len(DATA) + 1))[:length]
-    pair, parameters = pairs["RSA"], pss(hash_, salt, mgf)
+    pair = pairs["RSA"]
+    parameters = pss(hash_, salt, mgf)
     signed = sign(pair.getPrivate(), data, parameters)
     assert verifies(pair.getPublic(), data, signed, parameters, "SunRsaSign")
 

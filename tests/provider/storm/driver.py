@@ -33,10 +33,13 @@ def count_objects() -> Counter[str]:
 
 def count_when(settled: Callable[[Counter[str], Counter[str]], bool]) -> Counter[str]:
     """Count until the last two counts meet a condition, or for 20 seconds; return the last."""
-    end, previous, latest = time.monotonic() + 20, Counter[str](), count_objects()
+    end = time.monotonic() + 20
+    previous = Counter[str]()
+    latest = count_objects()
     while not settled(previous, latest) and time.monotonic() < end:
         time.sleep(0.2)
-        previous, latest = latest, count_objects()
+        previous = latest
+        latest = count_objects()
     return latest
 
 

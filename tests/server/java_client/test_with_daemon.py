@@ -71,8 +71,10 @@ def test_session_keys_outlive_a_silent_connection(client, daemon):
 def test_virtual_threads_survive_a_killed_daemon(classes, daemon):
     with shell([jdks()[-1] / "bin" / "java"], classes, "-Dvirtual=true") as client, ThreadPoolExecutor(8) as pool:
         log_in(client, daemon.socket)
-        token_key, session_key = Signer(client, TOKEN=True), Signer(client)
-        outcomes, done = [], threading.Event()
+        token_key = Signer(client, TOKEN=True)
+        session_key = Signer(client)
+        outcomes = []
+        done = threading.Event()
 
         def load() -> None:
             while not done.is_set():
@@ -95,7 +97,8 @@ def test_virtual_threads_survive_a_killed_daemon(classes, daemon):
 @pytest.fixture(scope="module")
 def files(door: Door) -> Path:
     """A client's PEM files, and the same as Java's key store and trust store."""
-    files, password = door.client("known"), BestAvailableEncryption(b"password")
+    files = door.client("known")
+    password = BestAvailableEncryption(b"password")
     key = load_pem_private_key((files / "client.key").read_bytes(), None)
     own, ca = (x509.load_pem_x509_certificate((files / name).read_bytes()) for name in ("client.crt", "ca.crt"))
     (files / "client.p12").write_bytes(pkcs12.serialize_key_and_certificates(b"client", key, own, None, password))
@@ -113,7 +116,8 @@ def test_tls_carries_parallel_and_large_requests(client, door, files):
     for number in [client.begin(*signer.request) for _ in range(4)]:
         signer.check(client.end(number))
     assert len(client.call("random", 1_044_480)) == 1_044_480
-    key, data = client.call("generateKey", M.AES_KEY_GEN, AES), os.urandom(100_000)
+    key = client.call("generateKey", M.AES_KEY_GEN, AES)
+    data = os.urandom(100_000)
     assert client.call("decrypt", key, M.AES_CBC_PAD, IV, client.call("encrypt", key, M.AES_CBC_PAD, IV, data)) == data
     client.call("close")
 

@@ -62,10 +62,13 @@ def connect(path: Path) -> sqlite3.Connection:
 def commit(path: Path, name: int) -> None:
     rng = random.Random(name)
     _slow = slow_checkpoints(rng)
-    sqlite._MAX_LOG_PAGES, bridge.store.database.database._LOG_CHECK_INTERVAL = 5, 1
-    database, last = Database(path, connect), 0
+    sqlite._MAX_LOG_PAGES = 5
+    bridge.store.database.database._LOG_CHECK_INTERVAL = 1
+    database = Database(path, connect)
+    last = 0
     while True:
-        first, last = last + 1, last + rng.randrange(1, 8)
+        first = last + 1
+        last = last + rng.randrange(1, 8)
         with database.write_transaction() as connection:
             for number in range(first, last + 1):
                 connection.execute("INSERT INTO numbers VALUES (?, ?, ?)", (name, number, rng.randbytes(300)))

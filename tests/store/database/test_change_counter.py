@@ -34,7 +34,8 @@ def test_wrong_counter_after_a_crash_does_no_harm(home, damage):
     with closing(ChangeCounter(home / "generation")) as counter:
         (home / "generation").write_bytes(damage) if isinstance(damage, bytes) else counter.set(counter.get() + damage)
     with opened(home) as one, opened(home) as two:
-        writer, reader = log_in(one, "alice"), log_in(two, "alice")
+        writer = log_in(one, "alice")
+        reader = log_in(two, "alice")
         for _ in range(3):
             handle = new_aes(writer, TOKEN=True)
             assert reader.attributes(handle)
@@ -62,7 +63,8 @@ def test_counter_equals_the_committed_generation(session, home):
 def test_change_after_removal_of_the_counter_does_not_deadlock(home, monkeypatch):
     monkeypatch.setattr("bridge.store.disk.sqlite._WAIT_SECONDS", 0.5)
     with opened(home) as hsm, opened(home) as other:
-        session, reader = log_in(hsm, "alice"), log_in(other, "alice")
+        session = log_in(hsm, "alice")
+        reader = log_in(other, "alice")
         handle = new_aes(session, TOKEN=True)
         assert reader.attributes(handle)
         (home / "generation").unlink()
@@ -73,7 +75,8 @@ def test_change_after_removal_of_the_counter_does_not_deadlock(home, monkeypatch
 @pytest.mark.usefixtures("fast_thread_switches")
 def test_threads_survive_removal_of_the_counter(session, home):
     """Closing a descriptor twice could close another file."""
-    handle, done = new_aes(session, TOKEN=True), threading.Event()
+    handle = new_aes(session, TOKEN=True)
+    done = threading.Event()
 
     def use() -> None:
         while not done.is_set():

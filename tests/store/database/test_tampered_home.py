@@ -118,10 +118,14 @@ def all_keys(home: Path) -> list[object]:
 
 @pytest.mark.parametrize("times", [70, pytest.param(10_000, marks=pytest.mark.soak)])
 def test_randomly_damaged_file_gives_the_same_keys_or_an_error(stocked, times):
-    expected, original = all_keys(stocked.home), (stocked.home / "hsm.db").read_bytes()
-    rng, refusals = random.Random(times), 0
+    expected = all_keys(stocked.home)
+    original = (stocked.home / "hsm.db").read_bytes()
+    rng = random.Random(times)
+    refusals = 0
     for _ in range(times):
-        content, kind, at = bytearray(original), rng.random(), rng.randrange(len(original))
+        content = bytearray(original)
+        kind = rng.random()
+        at = rng.randrange(len(original))
         if kind < 0.1:
             del content[at:]
         elif kind < 0.2:

@@ -93,7 +93,8 @@ def test_value_of_another_type_is_refused(stocked, column):
 
 
 def test_parts_of_another_record_are_refused(stocked):
-    one, two = stocked.row(stocked.victim), stocked.row(stocked.bystander)
+    one = stocked.row(stocked.victim)
+    two = stocked.row(stocked.bystander)
     for columns in ((1, 2, 3), (2, 3), (3,), (2,)):
         with tampered(stocked.home, REPLACE, [(two if n in columns else one)[n] for n in range(4)]):
             assert_detected(stocked, stocked.victim)

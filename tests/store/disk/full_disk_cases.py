@@ -38,7 +38,8 @@ def disk_is_full(disk: Path):
 
 
 def test_change_that_does_not_fit_is_refused_and_the_rest_stays(disk):
-    session, labels = log_in(open_home(new_home(disk / "home")), "alice"), {}
+    session = log_in(open_home(new_home(disk / "home")), "alice")
+    labels = {}
     for _ in range(4):
         with disk_is_full(disk):
             for label in map(str, count(len(labels))):
@@ -54,7 +55,9 @@ def test_change_that_does_not_fit_is_refused_and_the_rest_stays(disk):
 
 def test_operation_that_cannot_be_audited_is_refused(disk):
     home = new_home(disk / "home")
-    first, hsm, sessions = log_in(open_home(home), "alice"), open_home(home), []
+    first = log_in(open_home(home), "alice")
+    hsm = open_home(home)
+    sessions = []
     handle = new_aes(first, TOKEN=True)
     fill(disk)
     assert first.attributes(handle)

@@ -69,7 +69,8 @@ def test_aws_folder_and_its_clusters_are_fixed_together(home, tmp_path, caplog, 
 def test_foreign_files_and_link_targets_keep_their_modes(tmp_path):
     top = tmp_path / "top"
     Records(aws_folder(top) / DATABASE).close()
-    beside, outside = write_secret(top / "notes.txt"), write_secret(tmp_path / "outside/file", 0o644)
+    beside = write_secret(top / "notes.txt")
+    outside = write_secret(tmp_path / "outside/file", 0o644)
     (aws_folder(top) / "folder").symlink_to(outside.parent)
     (aws_folder(top) / "file").symlink_to(outside)
     mount_with_fs_group(top)
@@ -87,7 +88,8 @@ def test_home_with_a_linked_master_key_is_fixed(home, tmp_path):
 
 @pytest.mark.parametrize("before", [0o440, 0o640, 0o604, 0o660, 0o620, 0o610, 0o666, 0o777], ids=oct)
 def test_file_outside_a_home_is_fixed_alone(tmp_path, caplog, before):
-    key, beside = write_secret(tmp_path / "aws/client.key", before), write_secret(tmp_path / "aws/client.crt", 0o644)
+    key = write_secret(tmp_path / "aws/client.key", before)
+    beside = write_secret(tmp_path / "aws/client.crt", 0o644)
     (tmp_path / "link").symlink_to(key)
     for _ in range(2):
         require_private(tmp_path / "link")

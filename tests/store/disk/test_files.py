@@ -13,7 +13,8 @@ from needs import needs
 from bridge.store.disk import private_files
 from bridge.store.disk.private_files import draft_folder, replace_file
 
-OLD, NEW = b"old", b"new and longer"
+OLD = b"old"
+NEW = b"new and longer"
 
 
 @pytest.fixture

@@ -83,7 +83,9 @@ def test_format_is_stable():
     key = HKDFExpand(SHA256(), 32, b"hsmbridge masking key").derive(MASTER)
     lineage = HKDFExpand(SHA256(), 32, b"hsmbridge lineage").derive(MASTER)[:16]
     blob = HERE.mask(KEY)
-    header, nonce, sealed = blob[:22], blob[22:34], blob[34:]
+    header = blob[:22]
+    nonce = blob[22:34]
+    sealed = blob[34:]
     assert header == b"HSMM\x01\x01" + lineage
     content = AESGCM(key).decrypt(nonce, sealed, header)
     readable = b'{"attributes":{"CLASS":4,"KEY_TYPE":31,"LABEL":"unmistakable"},"owner":"alice","shared_with":["bob"]}'
@@ -93,7 +95,8 @@ def test_format_is_stable():
 
 def test_masking_key_does_not_depend_on_the_passphrase(home, clone_home):
     file = home / "master.key"
-    key, identity = master_key.read(file, None), bytes.fromhex(master_key.home_of(file))
+    key = master_key.read(file, None)
+    identity = bytes.fromhex(master_key.home_of(file))
     file.unlink()
     master_key.write(file, key, identity, "passphrase")
     with closing(open_home(home, lambda: "passphrase")) as sealed, closing(open_home(clone_home)) as plain:

@@ -44,7 +44,8 @@ def needles(secret: bytes) -> Iterator[bytes]:
 
 def pkcs8_slices(key: rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey) -> Iterator[bytes]:
     """Yield the parts of a private key's DER that the public key's does not have."""
-    der, public = private_info(key), public_info(key.public_key())
+    der = private_info(key)
+    public = public_info(key.public_key())
     for at in range(0, len(der) - 24, 8):
         if der[at : at + 12] not in public and der[at + 12 : at + 24] not in public:
             yield der[at : at + 24]
@@ -121,7 +122,8 @@ def test_attributes_and_representations_hold_no_secret(hsm, session):
 
 
 def test_error_messages_hold_no_secret(session):
-    rsa_info, ec_info = private_info(RSA_KEY), private_info(EC_KEY)
+    rsa_info = private_info(RSA_KEY)
+    ec_info = private_info(EC_KEY)
     handle = import_all(session)[0]
     secrets = (rsa_info, ec_info, AES_KEY, AES_KEY[:-1], rsa_info[:-1], ec_info[:-1])
     names = ("PRIVATE_KEY_INFO", "PUBLIC_KEY_INFO", "VALUE", "EC_PARAMS", "PUBLIC_EXPONENT", "MODULUS")

@@ -25,7 +25,8 @@ def test_unchanged_settings_are_not_written(hsm, home):
 
 
 def test_other_processes_see_a_change_at_once_and_keep_it(open_hsm):
-    first, second = open_hsm(), open_hsm()
+    first = open_hsm()
+    second = open_hsm()
     for value in (True, False, True):
         first.configure(clear_extraction=value)
         assert second.settings.clear_extraction is value

@@ -30,7 +30,8 @@ class Cbc(Kind):
         key = keys.secret("AES", test.hex("key"))
         with refusals():
             iv = java("javax.crypto.spec.IvParameterSpec")(test.hex("iv"))
-            decrypter, encrypter = cipher(_CBC), cipher(_CBC)
+            decrypter = cipher(_CBC)
+            encrypter = cipher(_CBC)
             decrypter.init(decrypter.DECRYPT_MODE, key, iv)
             same("the plaintext", bytes(decrypter.doFinal(test.hex("ct"))), test.hex("msg"))
             encrypter.init(encrypter.ENCRYPT_MODE, key, iv)

@@ -29,7 +29,8 @@ class Gcm(Kind):
         return {"AEADBadTagException"} if test.hex("iv") else {"InvalidAlgorithmParameterException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        message, aad = test.hex("msg"), test.hex("aad")
+        message = test.hex("msg")
+        aad = test.hex("aad")
         key = keys.secret("AES", test.hex("key"))
         with refusals():
             opener = cipher(_GCM)

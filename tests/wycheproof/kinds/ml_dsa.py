@@ -12,7 +12,8 @@ from wycheproof.limits import NotApplicable
 from wycheproof.vectors import Fields, Test
 
 _FACTORY = "ML-DSA"
-_PURE, _EXTERNAL_MU = "ML-DSA", "ML-DSA-EXTERNAL-MU"
+_PURE = "ML-DSA"
+_EXTERNAL_MU = "ML-DSA-EXTERNAL-MU"
 _PARAMETER_SETS = ("ML-DSA-44", "ML-DSA-65", "ML-DSA-87")
 _LONGEST_CONTEXT = 255
 
@@ -38,7 +39,8 @@ class MlDsaKind(Kind):
         """Return the algorithm and the data to sign."""
         if not test.has("msg"):
             return _EXTERNAL_MU, test.hex("mu")
-        context, message = test.hex("ctx", ""), test.hex("msg")
+        context = test.hex("ctx", "")
+        message = test.hex("msg")
         if not context:
             return _PURE, message
         key_hash = hashlib.shake_256(self.group.hex("publicKey")).digest(64)

@@ -54,7 +54,8 @@ class RsaDecrypt(Kind):
         return {"BadPaddingException"} if whole else {"BadPaddingException", "IllegalBlockSizeException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        message, parameters = test.hex("msg"), self.parameters(test)
+        message = test.hex("msg")
+        parameters = self.parameters(test)
         with refusals():
             same("the plaintext", self.decrypt(test), message)
             encrypter = cipher(self.transformation)

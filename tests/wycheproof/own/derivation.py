@@ -83,7 +83,8 @@ def _agreements(
     curve: ec.EllipticCurve,
 ) -> Iterator[tuple[ec.EllipticCurvePrivateKey, ec.EllipticCurvePublicKey, bytes]]:
     for _ in range(2):
-        own, other = ec.generate_private_key(curve), ec.generate_private_key(curve).public_key()
+        own = ec.generate_private_key(curve)
+        other = ec.generate_private_key(curve).public_key()
         yield own, other, own.exchange(ec.ECDH(), other)
 
 

@@ -19,7 +19,8 @@ def files() -> Iterator[OwnFile]:
         for key_length, tag_length in ((1, size), (size, size), (size, size // 2), (size, 4), (200, size), (800, size)):
             file.group("MacTest", keySize=8 * key_length, tagSize=8 * tag_length)
             for length in (0, 1, 300, limit):
-                key, message = secrets.token_bytes(key_length), secrets.token_bytes(length)
+                key = secrets.token_bytes(key_length)
+                message = secrets.token_bytes(length)
                 tag = hmac.digest(key, message, f"sha{name}")[:tag_length]
                 file.valid(key=key, msg=message, tag=tag)
                 file.invalid(key=key, msg=message, tag=flipped(tag))

@@ -81,7 +81,8 @@ def oaep(keys: list[rsa.RSAPrivateKey]) -> OwnFile:
 
 
 def _oaep_tests(file: OwnFile, key: rsa.RSAPrivateKey, scheme: padding.OAEP, message: bytes) -> None:
-    ciphertext, label = key.public_key().encrypt(message, scheme), scheme._label or b""
+    ciphertext = key.public_key().encrypt(message, scheme)
+    label = scheme._label or b""
     file.valid(msg=message, ct=ciphertext, label=label)
     file.invalid(msg=message, ct=ciphertext, label=label + b"!")
     file.invalid(msg=message, ct=flipped(ciphertext), label=label)

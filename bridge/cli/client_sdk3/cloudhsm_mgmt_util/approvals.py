@@ -25,7 +25,9 @@ from bridge.engine.keys.private_keys import load_key_file
 from bridge.engine.model.quorum import Approval, Service, Signature
 
 _SERVICES = {3: (Service.USER, "USER_MGMT"), 4: (Service.QUORUM, "MISC_CO")}
-_SERVICE, _VALUE, _FILE = "service", "value", "file"
+_SERVICE = "service"
+_VALUE = "value"
+_FILE = "file"
 
 _RULE = "=" * 21
 _COMMENT = re.compile(r"#.*")
@@ -40,13 +42,15 @@ def _service(args: Arguments) -> Service:
 
 
 def _get_value(tool: ManagementTool, args: Arguments) -> None:
-    service, number = _service(args), args.number(_SERVICE)
+    service = _service(args)
+    number = args.number(_SERVICE)
     name = f"MValue of service {number}[{_SERVICES[number][1]}]"
     tool.report("getMValue", lambda hsm: f"{name} on server {hsm.number} : [{hsm.session.quorum_values()[service]}]\n")
 
 
 def _set_value(tool: ManagementTool, args: Arguments) -> None:
-    service, value = _service(args), args.number(_VALUE)
+    service = _service(args)
+    value = args.number(_VALUE)
     if tool.confirm():
         click.echo(f"Setting M Value({value}) for {args[_SERVICE]} on {len(tool.targets())} nodes")
         approval = tool.approvals.get(Service.QUORUM)
@@ -95,8 +99,10 @@ def _describe_token(server: Server, token: bytes, user: str) -> str:
 
 def _approve(tool: ManagementTool, args: Arguments) -> None:
     path = Path(args[_FILE])
-    token, signatures = b"", list[Signature]()
-    role, name = Role.ADMIN, ""
+    token = b""
+    signatures = list[Signature]()
+    role = Role.ADMIN
+    name = ""
     lines = _LINE.findall(_COMMENT.sub("", read_text(path)))
     for field, value in ((field.strip(), value.strip()) for field, value in lines):
         if field.endswith("Token File Path") and value:

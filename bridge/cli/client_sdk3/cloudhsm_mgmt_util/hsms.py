@@ -15,7 +15,8 @@ from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.engine import HsmError
 from bridge.engine.model.quorum import Service
 
-_SERVER, _KIND = "server", "certificate-type"
+_SERVER = "server"
+_KIND = "certificate-type"
 
 
 def _enter_server_mode(tool: ManagementTool, args: Arguments) -> None:
@@ -59,7 +60,8 @@ def _certificate(tool: ManagementTool, args: Arguments) -> None:
 
 
 def _sync_key(tool: ManagementTool, args: Arguments) -> None:
-    source, destination = tool.require_server_mode("syncKey"), tool.server(args.number(_SERVER))
+    source = tool.require_server_mode("syncKey")
+    destination = tool.server(args.number(_SERVER))
     try:
         masked = source.session.extract_masked(args.number(KEY))
         # Within a clone, let its HSMs synchronise the new key.
@@ -72,7 +74,8 @@ def _sync_key(tool: ManagementTool, args: Arguments) -> None:
 
 
 def _sync_user(tool: ManagementTool, args: Arguments) -> None:
-    source, destination = tool.require_server_mode("syncUser"), tool.server(args.number(_SERVER))
+    source = tool.require_server_mode("syncUser")
+    destination = tool.server(args.number(_SERVER))
     user = user_by_number(source.session, args.number(USER))
     step = "ExtractMaskedObject"
     try:

@@ -15,12 +15,18 @@ from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
 from bridge.engine import KeyInfo, Role
 from bridge.engine.operations.search import describe_keys
 
-KEY, USER, FILE = "key-handle", "user-id", "file"
-_ATTRIBUTE, _VALUE, _HASH, _SHARE = "attribute", "value", "key-hash 0|1", "share 1|unshare 0"
+KEY = "key-handle"
+USER = "user-id"
+FILE = "file"
+_ATTRIBUTE = "attribute"
+_VALUE = "value"
+_HASH = "key-hash 0|1"
+_SHARE = "share 1|unshare 0"
 
 
 def _find_all(tool: ManagementTool, args: Arguments) -> None:
-    number, hashed = args.number(USER), _parse_flag(args, _HASH)
+    number = args.number(USER)
+    hashed = _parse_flag(args, _HASH)
 
     def keys(server: Server) -> str:
         user = user_by_number(server.session, number)
@@ -54,7 +60,8 @@ def _info(tool: ManagementTool, args: Arguments) -> None:
 
 
 def _get(tool: ManagementTool, args: Arguments) -> None:
-    handle, number = args.number(KEY), args.number(_ATTRIBUTE)
+    handle = args.number(KEY)
+    number = args.number(_ATTRIBUTE)
 
     def value(server: Server) -> str:
         return f"\nAttribute Value on server {server}:\n{format_attributes(server.session.info(handle), number)}"
@@ -63,14 +70,17 @@ def _get(tool: ManagementTool, args: Arguments) -> None:
 
 
 def _set(tool: ManagementTool, args: Arguments) -> None:
-    handle, attribute = args.number(KEY), attribute_by_number(args.number(_ATTRIBUTE))
+    handle = args.number(KEY)
+    attribute = attribute_by_number(args.number(_ATTRIBUTE))
     template = {attribute: parse(attribute, args[_VALUE])}
     if tool.confirm():
         tool.run_on_each("setAttribute", lambda server: server.session.set_attributes(handle, template))
 
 
 def _share(tool: ManagementTool, args: Arguments) -> None:
-    handle, number, shares = args.number(KEY), args.number(USER), _parse_flag(args, _SHARE)
+    handle = args.number(KEY)
+    number = args.number(USER)
+    shares = _parse_flag(args, _SHARE)
 
     def share(server: Server) -> None:
         name = user_by_number(server.session, number).name

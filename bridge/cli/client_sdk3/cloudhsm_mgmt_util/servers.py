@@ -99,7 +99,8 @@ def connect(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Sequenc
                     click.echo(f"Failed to connect to {name}: {error.message}")
                     continue
                 # Client SDK 3 accepts a key that only one HSM has.
-                rules, state = SessionRules(min_hsms=1), _State(logins)
+                rules = SessionRules(min_hsms=1)
+                state = _State(logins)
                 session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
                 servers.append(Server(len(servers), hsm, cluster, session, hsm.open_session(rules, state)))
                 click.echo(f"Connected to {name}.")

@@ -74,9 +74,11 @@ class ManagementTool:
 
         With ``prompt_on_error`` the user can retry or ignore a failure, and roll back with ``undo`` or else abort.
         """
-        question, answers = "Retry/Ignore/Abort?(R/I/A):", "RIA"
+        question = "Retry/Ignore/Abort?(R/I/A):"
+        answers = "RIA"
         if undo is not None:
-            question, answers = "Retry/rollBack/Ignore?(R/B/I):", "RBI"
+            question = "Retry/rollBack/Ignore?(R/B/I):"
+            answers = "RBI"
         done: list[Server] = []
         waiting = list(self.targets())
         with closing(self._hasher), sync_used_tokens([server.hsm for server in waiting]):

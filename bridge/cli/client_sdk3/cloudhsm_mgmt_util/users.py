@@ -49,7 +49,9 @@ def _ask_second_factor(tool: ManagementTool, args: Arguments) -> tuple[bytes, Ma
         raise CommandError(f"{signed} is not the file that the tool wrote, with a signature for each HSM.") from None
 
 
-TYPE, NAME, PASSWORD = "user-type", "user-name", "password|-hpswd"
+TYPE = "user-type"
+NAME = "user-name"
+PASSWORD = "password|-hpswd"
 _USER = f"<{TYPE}> <{NAME}>"
 _HIDDEN = "-hpswd"
 _FACTOR = "-2fa"
@@ -95,7 +97,8 @@ def _new_password(tool: ManagementTool, args: Arguments) -> bytes:
 
 
 def _create(tool: ManagementTool, args: Arguments) -> None:
-    role, password = parse_user_type(args[TYPE]), _new_password(tool, args)
+    role = parse_user_type(args[TYPE])
+    password = _new_password(tool, args)
     approval = tool.approvals.get(Service.USER)
 
     def create(server: Server) -> None:
@@ -108,7 +111,8 @@ def _create(tool: ManagementTool, args: Arguments) -> None:
 
 
 def _delete(tool: ManagementTool, args: Arguments) -> None:
-    role, approval = parse_user_type(args[TYPE]), tool.approvals.get(Service.USER)
+    role = parse_user_type(args[TYPE])
+    approval = tool.approvals.get(Service.USER)
     masked: dict[int, bytes] = {}
 
     def delete(server: Server) -> None:
@@ -123,7 +127,8 @@ def _delete(tool: ManagementTool, args: Arguments) -> None:
 
 
 def _change_password(tool: ManagementTool, args: Arguments) -> None:
-    role, password = parse_user_type(args[TYPE]), _new_password(tool, args)
+    role = parse_user_type(args[TYPE])
+    password = _new_password(tool, args)
     approval = tool.approvals.get(Service.USER)
     public_key, signatures = _ask_second_factor(tool, args)
 

@@ -24,7 +24,8 @@ from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.private_keys import UnusableKey, load_key_file
 from bridge.pem import REFERENCE_MARK, blocks, public_key
 
-_FILE, _OUT = "-f", "-out"
+_FILE = "-f"
+_OUT = "-out"
 _IMPORT_SYNTAX = f"-f <file> -l <label> {STORAGE_OPTIONS}"
 _WRAPPED_SYNTAX = f"-w <wrapping-key> [-wk <file>] [-u <user-ids>] {_IMPORT_SYNTAX}"
 _EXPORT_SYNTAX = "-k <key-handle> -w <wrapping-key> -out <file> [-m <mechanism>] [-wk <file>]"
@@ -122,7 +123,8 @@ def _export_in_clear(tool: KeyTool, handle: int, expected: ObjectClass) -> bytes
     """Return a secret key's bytes or a private key's PKCS#8, by wrapping it for a temporary RSA key."""
     if tool.session.attributes(handle)[Attribute.CLASS] != expected:
         raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "exSymKey is for secret, exportPrivateKey for private keys.")
-    rsa_key, wrapping = generate_private_key(65537, _BITS), WRAPPINGS["rsa-aes"]
+    rsa_key = generate_private_key(65537, _BITS)
+    wrapping = WRAPPINGS["rsa-aes"]
     info = rsa_key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
     wrapping_key = tool.session.import_key(
         {Attribute.PUBLIC_KEY_INFO: info, Attribute.WRAP: True, Attribute.TOKEN: False}

@@ -36,7 +36,8 @@ def _operation(args: Arguments) -> Operation:
 
 
 def _sign(tool: KeyTool, args: Arguments) -> str:
-    handle, operation = args.number("-k"), _operation(args)
+    handle = args.number("-k")
+    operation = _operation(args)
     signature = tool.session.sign(handle, *operation)
     if operation.mechanism is MechanismType.ECDSA:
         signature = ecdsa_to_raw(tool.session, handle, signature)
@@ -45,7 +46,8 @@ def _sign(tool: KeyTool, args: Arguments) -> str:
 
 
 def _verify(tool: KeyTool, args: Arguments) -> str:
-    handle, operation = args.number("-k"), _operation(args)
+    handle = args.number("-k")
+    operation = _operation(args)
     signature = args.read("-s")
     if operation.mechanism is MechanismType.ECDSA:
         signature = ecdsa_to_der(tool.session, handle, signature)

@@ -86,12 +86,16 @@ def with_status(
     """
 
     def run(tool: KeyTool, args: Arguments) -> None:
-        output, code, text, names = "", 0, SUCCESS, [*before, name, *after]
+        output = ""
+        code = 0
+        text = SUCCESS
+        names = [*before, name, *after]
         try:
             output = handler(tool, args) or ""
         except HsmError as error:
             tool.failed = True
-            (code, text), names = error_status(error), [name]
+            code, text = error_status(error)
+            names = [name]
             if error.message not in text:
                 click.echo(f"hsmbridge: {error.message}", err=True)
         if "-attest" in args and not code:

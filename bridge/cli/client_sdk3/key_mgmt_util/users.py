@@ -48,7 +48,8 @@ def _describe(tool: KeyTool, args: Arguments) -> None:
 
 
 def _describe_partition(tool: KeyTool, args: Arguments) -> None:
-    hsm, values = tool.cluster.first(), tool.session.quorum_values()
+    hsm = tool.cluster.first()
+    values = tool.session.quorum_values()
     users = len(hsm.users())
     rows = {
         "name": membership_of(hsm).identifier,

@@ -64,7 +64,8 @@ def _parameter(args: Arguments, wrapping: Wrapping, iv: bytes = b"") -> Paramete
 
 
 def _wrap(tool: KeyTool, args: Arguments) -> str:
-    wrapping, handle = _mechanism(args), args.number("-k")
+    wrapping = _mechanism(args)
+    handle = args.number("-k")
     wrapped = tool.session.wrap(args.number("-w"), wrapping.mechanism, handle, _parameter(args, wrapping))
     if "-noheader" in args:
         if "-iv_file" in args:
@@ -79,17 +80,22 @@ def _wrap(tool: KeyTool, args: Arguments) -> str:
 
 
 def _unwrap(tool: KeyTool, args: Arguments) -> str:
-    wrapping, content = _mechanism(args), args.read("-f")
+    wrapping = _mechanism(args)
+    content = args.read("-f")
     if "-noheader" in args:
         iv = args.read("-iv_file") if "-iv_file" in args else b""
-        attributes, wrapped = _attributes_from_options(tool, args), content
+        attributes = _attributes_from_options(tool, args)
+        wrapped = content
     else:
         attributes, whole = _parse_header(args["-f"], content)
-        iv, wrapped = whole[: wrapping.iv_bytes], whole[wrapping.iv_bytes :]
+        iv = whole[: wrapping.iv_bytes]
+        wrapped = whole[wrapping.iv_bytes :]
     changed = {Attribute.TOKEN: "-sess" not in args}
     if "-nex" in args:
         changed[Attribute.EXTRACTABLE] = False
-    by, new, parameter = args.number("-w"), {**attributes, **changed}, _parameter(args, wrapping, iv)
+    by = args.number("-w")
+    new = {**attributes, **changed}
+    parameter = _parameter(args, wrapping, iv)
     handle = tool.session.unwrap(by, wrapping.mechanism, wrapped, new, parameter, shared_with=shared_users(tool, args))
     return f"\n\tKey Unwrapped.  Key Handle: {tool.report_for(handle)}\n"
 
@@ -100,7 +106,8 @@ def _attributes_from_options(tool: KeyTool, args: Arguments) -> Attributes:
     kind = args.number("-kc"), args.number("-kt")
     if kind not in KEY_USAGE:
         raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, f"No key has the class {kind[0]} and the type {kind[1]}.")
-    object_class, key_type = ObjectClass(kind[0]), KeyType(kind[1])
+    object_class = ObjectClass(kind[0])
+    key_type = KeyType(kind[1])
     facts: Attributes = {Attribute.CLASS: object_class, Attribute.KEY_TYPE: key_type}
     return key_template(tool, args, object_class, key_type, facts)
 

@@ -53,12 +53,14 @@ def make_ready(
         specified["mode"] = False
     plan = replace(plan, hsms=plan.hsms or (MIN_KEY_COPIES if strict else 1))
     shape = {"twin": _digest(plan), "hsm_type": plan.hsm_type, "mode": plan.mode, "hsms": plan.hsms}
-    database, homes = aws_folder(home) / DATABASE, Homes(home)
+    database = aws_folder(home) / DATABASE
+    homes = Homes(home)
     if not (database.exists() or homes.all()):
         _first_users(plan)
     with closing(Records(database)) as records:
         clusters = CloudHsm(records, homes, first_place(records))
-        now, record = Clock(records).now(), records.get(*FIRST_CLUSTER)
+        now = Clock(records).now()
+        record = records.get(*FIRST_CLUSTER)
         if record["ready"] if record else homes.all() or any(records.scan("cluster")):
             requested = {name: value for name, value in shape.items() if specified.get(name)}
             actual = {**record.get("shape", _DEFAULT_SHAPE), "cluster_id": record["cluster"]} if record else {}

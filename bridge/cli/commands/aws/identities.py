@@ -68,7 +68,8 @@ def _profiles() -> Iterator[Profiles]:
 
 def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = False) -> Any:
     """Read and validate a user's, role's or trust policy, with the running server's options. Errors name the file."""
-    content, folder = read(file), aws_folder(default_home())
+    content = read(file)
+    folder = aws_folder(default_home())
     server = read_server_info(folder) if is_served(folder) else {}
     strictness = strictness_from_env().or_stricter(Strictness(server.get("as_aws", Strictness.OFF)))
     with aws_records() as records, closing(Uses(folder)) as uses:

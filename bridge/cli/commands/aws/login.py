@@ -47,7 +47,8 @@ _NOT_FOR_ALL_READERS = re.compile(r"""[\s$`'"\\;&|<>()~]""")
 
 def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
     """Yield the lines for a local shell. ``with_key`` exports the access key itself, not only its file."""
-    url, endpoints = info["url"], endpoint_variables(info["url"])
+    url = info["url"]
+    endpoints = endpoint_variables(info["url"])
     others = {name: value for name, value in info["variables"].items() if name not in endpoints}
     wanted = others | endpoint_variables(url, services)
     stale = [name for name in endpoints if name not in wanted and os.environ.get(name) == url]
@@ -57,7 +58,8 @@ def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: boo
 
 def _no_proxy_variables(url: str) -> dict[str, str]:
     """Return the variables that make clients bypass an HTTP proxy for the server's address."""
-    host, names = urlsplit(url).hostname or "", ("no_proxy", "NO_PROXY")
+    host = urlsplit(url).hostname or ""
+    names = ("no_proxy", "NO_PROXY")
     hosts = next((os.environ[name] for name in names if os.environ.get(name)), "")
     if host in hosts.split(",") or not (os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")):
         return {}
@@ -101,12 +103,14 @@ class Login(NamedTuple):
 def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: int | None) -> Login:
     """Return the login to a server. ``port`` overrides the first cluster's published port."""
     url = published_url(info["url"], "localhost")
-    variables, others = endpoint_variables(url, services), endpoint_variables(url, SERVICES.keys() - set(services))
+    variables = endpoint_variables(url, services)
+    others = endpoint_variables(url, SERVICES.keys() - set(services))
     variables |= dict.fromkeys(_ACCESS_KEY, "test") if info.get("test_credentials") else _access_key(info)
     variables |= dict.fromkeys(("AWS_REGION", "AWS_DEFAULT_REGION"), _profile(info).get("region", FIRST_REGION))
     cluster = (records.get(*FIRST_CLUSTER) or {}).get("cluster", "")
     port = port or aws_records("cluster").get(cluster, {}).get("_port", PORT)
-    address, authority = Address(published_address("localhost").host, port), customer_ca(cluster) if cluster else None
+    address = Address(published_address("localhost").host, port)
+    authority = customer_ca(cluster) if cluster else None
     if authority:
         variables |= first_login(authority.parents[1]) | {"HSMBRIDGE_ENDPOINT": str(address)}
     return Login(variables, address, cluster, authority, others)

@@ -91,7 +91,9 @@ def _slots() -> Iterator[str]:
     from bridge.locate.slot_options import SlotOptions
     from bridge.server.listeners import SOCKET
 
-    home, here, file = default_home(), local_clusters(), ConfigFile(c_config_path())
+    home = default_home()
+    here = local_clusters()
+    file = ConfigFile(c_config_path())
     file.check()
     if setting(_CONFIG_VARIABLE) and not file.exists:
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{_CONFIG_VARIABLE} names {file.path}, which does not exist.")

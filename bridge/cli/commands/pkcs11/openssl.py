@@ -6,7 +6,8 @@ import os
 import subprocess
 from pathlib import Path
 
-ENGINE, PROVIDER = "engine", "provider"
+ENGINE = "engine"
+PROVIDER = "provider"
 TEMPLATES = {
     ENGINE: """\
 # The PIN comes from the environment: CLOUDHSM_PIN=user:password.

@@ -15,7 +15,9 @@ from bridge.engine.keys.curves import curve_of
 from bridge.engine.mechanisms import signature_encodings
 from bridge.engine.mechanisms.parameters import Eddsa, Parameter, Pss
 
-RAW, DIGEST, EXTERNAL_MU = "raw", "digest", "external-mu"
+RAW = "raw"
+DIGEST = "digest"
+EXTERNAL_MU = "external-mu"
 
 
 class Operation(NamedTuple):
