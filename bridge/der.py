@@ -85,7 +85,9 @@ def length_of(data: bytes) -> int | None:
         start, length = _read_header(data, 0)
     except ValueError:
         return None
-    return None if length is None else start + length
+    if length is None:
+        return None
+    return start + length
 
 
 def to_der(data: bytes) -> bytes:

@@ -24,11 +24,9 @@ def message_line(text: str) -> str:
 
 def shorten(text: str) -> str:
     """Leave out the middle of a long message."""
-    return (
-        text
-        if len(text) <= _MAX_MESSAGE_LENGTH
-        else f"{text[: _MAX_MESSAGE_LENGTH // 2]} … {text[-_MAX_MESSAGE_LENGTH // 2 :]}"
-    )
+    if len(text) <= _MAX_MESSAGE_LENGTH:
+        return text
+    return f"{text[: _MAX_MESSAGE_LENGTH // 2]} … {text[-_MAX_MESSAGE_LENGTH // 2 :]}"
 
 
 def for_shell(value: object) -> str:
@@ -43,7 +41,9 @@ def for_shell(value: object) -> str:
 def one_of(choices: Iterable[object]) -> str:
     """List choices for a message, as in ``1, 2 or 3``."""
     *others, last = map(str, choices)
-    return f"{', '.join(others)} or {last}" if others else last
+    if others:
+        return f"{', '.join(others)} or {last}"
+    return last
 
 
 def _escape(char: str) -> str:

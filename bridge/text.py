@@ -121,7 +121,9 @@ def words(line: str) -> list[str]:
         elif word:
             result.append("".join(word))
             word = []
-    return [*result, "".join(word)] if word else result
+    if word:
+        return [*result, "".join(word)]
+    return result
 
 
 def _detect_encoding(data: bytes) -> str:
@@ -130,7 +132,9 @@ def _detect_encoding(data: bytes) -> str:
             return name
     if b"\0" in data[:4]:
         # ASCII in UTF-16 without a mark has a zero in every other byte.
-        return "utf-16-be" if data[:1] == b"\0" else "utf-16-le"
+        if data[:1] == b"\0":
+            return "utf-16-be"
+        return "utf-16-le"
     return "utf-8"
 
 

@@ -208,7 +208,9 @@ def _form_data(request: HttpRequest) -> bytes:
 
 
 def _query_format(request: HttpRequest) -> Query:
-    return QueryForJson() if "application/json" in request.headers.get("accept", "") else Query()
+    if "application/json" in request.headers.get("accept", ""):
+        return QueryForJson()
+    return Query()
 
 
 def _wire_format(request: HttpRequest) -> WireFormat:

@@ -160,8 +160,12 @@ def _session_context(caller: Caller, session: Session) -> dict[str, Any]:
 
 
 def _unless_too_large(content: Mapping[str, Any] | None) -> Mapping[str, Any] | None:
-    return content if content and len(json.dumps(content, default=_json_default)) <= _MAX_FIELD_LENGTH else None
+    if content and len(json.dumps(content, default=_json_default)) <= _MAX_FIELD_LENGTH:
+        return content
+    return None
 
 
 def _json_default(value: object) -> str:
-    return value.isoformat() if isinstance(value, datetime) else str(value)
+    if isinstance(value, datetime):
+        return value.isoformat()
+    return str(value)

@@ -85,7 +85,9 @@ class Component:
     def config_advice(self, error: str, file: Path) -> str:
         """Return :meth:`advice` about a configuration file, which may be another than the one that the tool writes."""
         advice = self.advice(error, file)
-        return advice if file == self.config else f"{advice} That writes {self.config}: copy it, or name no other file."
+        if file == self.config:
+            return advice
+        return f"{advice} That writes {self.config}: copy it, or name no other file."
 
     def advice(self, error: str, file: Path) -> str:
         """Return the message of a rule ``error.*`` that names a file and the configure tool."""

@@ -44,7 +44,9 @@ def home_of(identifier: str | None) -> Path:
     default home itself. Without that variable and that folder, any identifier means the default home.
     """
     homes = clusters_from_environment()
-    return default_hsm().home if identifier is None else _resolve_identifier(identifier, homes, default_home())
+    if identifier is None:
+        return default_hsm().home
+    return _resolve_identifier(identifier, homes, default_home())
 
 
 def _resolve_identifier(identifier: str, homes: Mapping[str, Path] | None, default: Path) -> Path:

@@ -100,4 +100,6 @@ def describe_faults(faults: Faults) -> dict[str, object]:
 
 
 def _select_hsms(cluster: Cluster, hsm: str) -> list[Hsm]:
-    return [hsm_lifecycle.find(cluster, hsm)] if hsm else hsm_lifecycle.existing_hsms(cluster)
+    if hsm:
+        return [hsm_lifecycle.find(cluster, hsm)]
+    return hsm_lifecycle.existing_hsms(cluster)

@@ -77,7 +77,9 @@ def with_real_rate(
             session.use_addition("rate")
         return operation(*arguments, **keywords)
 
-    return call if name in _WITH_PRIVATE_KEYS else operation
+    if name in _WITH_PRIVATE_KEYS:
+        return call
+    return operation
 
 
 def try_add_load(path: Path, now: float, rate: int) -> bool:
@@ -142,7 +144,9 @@ def operations_since_order(hsm: Hsm, home: Path) -> int:
         counts = _Counts(*_COUNTS.unpack((home / f"faults-{hsm.membership.number}").read_bytes()))
     except (FileNotFoundError, struct.error):
         return 0
-    return counts.operations if counts.order == hsm.membership.faults.order else 0
+    if counts.order != hsm.membership.faults.order:
+        return 0
+    return counts.operations
 
 
 def _should_fail(faults: Faults, before: int) -> bool:

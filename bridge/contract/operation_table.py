@@ -44,11 +44,15 @@ class Codec(NamedTuple):
         """Return the engine's form of a received value; raises InvalidValue or HsmError."""
         if type(value) not in self.types:
             raise InvalidValue("A value is of another type than it should be.")
-        return value if self.read is None else self.read(value)
+        if self.read is None:
+            return value
+        return self.read(value)
 
     def encode(self, value: Any) -> Any:
         """Return a value in the form for MessagePack."""
-        return value if self.write is None else self.write(value)
+        if self.write is None:
+            return value
+        return self.write(value)
 
 
 def _convert_all(convert: Callable[[Any], Any], values: Iterable[object]) -> list[Any]:
@@ -56,7 +60,9 @@ def _convert_all(convert: Callable[[Any], Any], values: Iterable[object]) -> lis
 
 
 def _allow_none(convert: Callable[[Any], Any] | None) -> Callable[[Any], Any] | None:
-    return None if convert is None else lambda value: None if value is None else convert(value)
+    if convert is None:
+        return None
+    return lambda value: None if value is None else convert(value)
 
 
 def _pair(values: tuple[object, ...]) -> tuple[int, int]:

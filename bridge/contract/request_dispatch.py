@@ -92,7 +92,9 @@ def method_of(operation: Operation) -> Method:
         if at is not None:
             values.insert(at, parameter_of(values[1], values.pop(2)))
         result = getattr(context.session, name)(*values)
-        return result if write is None else write(result)
+        if write is None:
+            return result
+        return write(result)
 
     def change(context: RequestContext, changes: Mapping[str, object]) -> object:
         for switch, value in changes.items():

@@ -27,7 +27,9 @@ class Strictness(StrEnum):
 
     def or_stricter(self, other: Strictness) -> Strictness:
         """Return the stricter of the two."""
-        return other if self is Strictness.OFF or other is Strictness.LIMITS else self
+        if self is Strictness.OFF or other is Strictness.LIMITS:
+            return other
+        return self
 
     def refuses(self, name: str) -> bool:
         """Return whether an addition is refused; an inferred one never is."""

@@ -11,7 +11,9 @@ _semaphores: dict[str, threading.Semaphore] = {}
 
 def processor_count() -> int:
     """Return the number of processors that this process may use."""
-    return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+    if sys.platform == "linux":
+        return len(os.sched_getaffinity(0))
+    return os.cpu_count() or 1
 
 
 def semaphore(kind: str, size: int) -> threading.Semaphore:

@@ -57,7 +57,9 @@ class Certificate:
         """The end of validity, as a sortable string."""
         end: bytes = items(self._fields[2])[1]
         moment = octets(end).decode("ascii")
-        return moment if end[0] == 0x18 else ("19" if moment >= "50" else "20") + moment
+        if end[0] == 0x18:
+            return moment
+        return ("19" if moment >= "50" else "20") + moment
 
     @cached_property
     def public_key(self) -> bytes:

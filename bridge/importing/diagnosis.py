@@ -79,7 +79,9 @@ def explain_pem(kinds: Sequence[str]) -> str:
     """Explain PEM that has neither a private key nor a certificate."""
     known = {"PGP PRIVATE KEY BLOCK": _PGP, "PKCS#11 PROVIDER URI": REFERENCE}
     other = f"it holds no private key, only {', '.join(map(repr, dict.fromkeys(kinds)))}"
-    return _PUBLIC if kinds[0].endswith("PUBLIC KEY") else known.get(kinds[0], other)
+    if kinds[0].endswith("PUBLIC KEY"):
+        return _PUBLIC
+    return known.get(kinds[0], other)
 
 
 def explain_der(der: bytes) -> str:

@@ -42,7 +42,9 @@ def from_openssh(block: Block, alias: str, passwords: Passwords) -> bytes:
         except IndexError:
             raise ValueError("a part is empty") from None
 
-    return decrypt("") if cipher == b"none" else passwords.open_key(alias, decrypt)
+    if cipher == b"none":
+        return decrypt("")
+    return passwords.open_key(alias, decrypt)
 
 
 def from_xml(text: str) -> bytes:

@@ -30,7 +30,9 @@ class Unsupported(Exception):
 
 def password_forms(password: str) -> tuple[str, ...]:
     """Return the forms of a password to try, with a trailing zero. Java omits the zero if the password is empty."""
-    return (f"{password}\0",) if password else ("", "\0")
+    if password:
+        return (f"{password}\0",)
+    return ("", "\0")
 
 
 _HASHES = ("sha1", "sha224", "sha256", "sha384", "sha512", "sha512_224", "sha512_256")

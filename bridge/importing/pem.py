@@ -77,7 +77,9 @@ def _decrypt_block(block: Block, alias: str, passwords: Passwords) -> bytes:
 
     def decrypt(password: str) -> bytes | None:
         der, _, _ = PEM.decode(block.text, password.encode(errors="surrogateescape"))
-        return der if length_of(der) == len(der) else None
+        if length_of(der) == len(der):
+            return der
+        return None
 
     return passwords.open_key(alias, decrypt)
 

@@ -43,7 +43,9 @@ def find_jdk() -> Path:
 def readable_locale() -> dict[str, str]:
     """Return the ``LC_ALL`` that a JVM needs to find non-ASCII paths if ``LC_ALL`` is C, or is not installed."""
     is_c = {os.environ.get("LC_ALL"), locale.setlocale(locale.LC_CTYPE)} & {"C", "POSIX"}
-    return {"LC_ALL": "C.UTF-8"} if is_c and os.environ.get("LC_ALL") else {}
+    if is_c and os.environ.get("LC_ALL"):
+        return {"LC_ALL": "C.UTF-8"}
+    return {}
 
 
 def release(home: Path) -> int:

@@ -251,7 +251,9 @@ def _split_jvm_options(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
 def _store_type(arguments: Sequence[str]) -> str:
     """Return the type of the keystore that a tool will open: the last one named, or else the JVM's default."""
     types = _named_types(arguments, "-storetype")
-    return types[-1] if types else str(jpype.JClass("java.security.KeyStore").getDefaultType()).lower()
+    if types:
+        return types[-1]
+    return str(jpype.JClass("java.security.KeyStore").getDefaultType()).lower()
 
 
 def _named_types(arguments: Sequence[str], *options: str) -> list[str]:

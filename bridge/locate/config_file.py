@@ -58,7 +58,11 @@ class ConfigFile:
     def min_hsms(self, identifier: str | None) -> int | None:
         """Return the number of HSMs that a cluster's keys must be on, if the file sets it."""
         disabled = self._option(identifier, "disable_key_availability_check")
-        return 1 if disabled is True else MIN_KEY_COPIES if disabled is False else None
+        if disabled is True:
+            return 1
+        if disabled is not False:
+            return None
+        return MIN_KEY_COPIES
 
     def repeats(self, identifier: str | None) -> bool:
         """Return whether clients of a cluster retry throttled operations."""

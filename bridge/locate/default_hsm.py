@@ -24,7 +24,9 @@ def platform_home() -> Path | None:
             user = pwd.getpwuid(os.getuid()).pw_dir
     if not data.startswith("/"):
         data = os.path.join(user, RULES["home.data_on_mac" if sys.platform == "darwin" else "home.data"])
-    return Path(data, RULES["home.name"]) if data.startswith("/") else None
+    if not data.startswith("/"):
+        return None
+    return Path(data, RULES["home.name"])
 
 
 def default_home() -> Path:
@@ -72,7 +74,9 @@ class HsmChoice(NamedTuple):
     @property
     def daemon_home(self) -> Path:
         """The folder of its daemon: the daemon of the default home serves all clusters in that home too."""
-        return default_home() if HsmChoice(default_home()).exists else self.home
+        if HsmChoice(default_home()).exists:
+            return default_home()
+        return self.home
 
 
 def default_hsm() -> HsmChoice:

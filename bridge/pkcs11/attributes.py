@@ -41,7 +41,9 @@ def parse_long(value: bytes) -> int:
 
 def attribute_name(number: int) -> str:
     """Name an attribute in a message or in the report."""
-    return f"CKA_{_NAMES[number]}" if number in _NAMES else f"attribute 0x{number:x}"
+    if number in _NAMES:
+        return f"CKA_{_NAMES[number]}"
+    return f"attribute 0x{number:x}"
 
 
 def parse_template(template: tuple[object, ...]) -> dict[int, object]:
@@ -123,4 +125,6 @@ def _encode_value(value: Value) -> object:
         return b"\1" if value else b"\0"
     if isinstance(value, int):
         return long_bytes(value)
-    return value.encode() if isinstance(value, str) else value
+    if isinstance(value, str):
+        return value.encode()
+    return value

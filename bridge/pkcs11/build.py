@@ -45,7 +45,9 @@ class BuildError(Exception):
 def compiler() -> list[str] | None:
     """Return the C compiler's command, from ``$CC`` or else ``cc``; None if it is not installed."""
     command = shlex.split(os.environ.get("CC", "")) or ["cc"]
-    return command if shutil.which(command[0]) else None
+    if not shutil.which(command[0]):
+        return None
+    return command
 
 
 def rule_macros() -> list[str]:

@@ -116,7 +116,9 @@ class Ciphering:
         if not self._block and len(self._buffer) + len(data) > MAX_DATA_BYTES:
             raise HsmError(self._range_code, f"The mechanism accepts at most {MAX_DATA_BYTES} bytes in all.")
         blocks = (self._buffer + data)[: self.ready_bytes(len(data))]
-        return bytes(self._transform(self._key, self._unpadded, blocks, self._parameter)) if blocks else b""
+        if not blocks:
+            return b""
+        return bytes(self._transform(self._key, self._unpadded, blocks, self._parameter))
 
     def commit_part(self, data: bytes, result: bytes) -> None:
         """Advance past a part whose result was delivered."""

@@ -66,7 +66,9 @@ class KeyCalls(Calls):
             self._ask_for("standard-usage", "CKA_PRIVATE false", ReturnCode.ATTRIBUTE_VALUE_INVALID)
         if object_class is ObjectClass.PUBLIC_KEY:
             wanted.pop(Attribute.DERIVE, None)
-        return wanted if self._standard else with_defaults(wanted, object_class)
+        if self._standard:
+            return wanted
+        return with_defaults(wanted, object_class)
 
     def _without_implicit_uses(self, wanted: Attributes, template: Iterable[object]) -> Attributes:
         """In the strict mode, let a secret key that is not generated sign and verify only if its template says so."""

@@ -71,7 +71,9 @@ class Row(NamedTuple):
 
     def fips_codes(self, use: str) -> Mapping[ReturnCode, ReturnCode]:
         """Return the code mapping of CloudHSM's library for a function of this mechanism that FIPS mode forbids."""
-        return {ReturnCode.MECHANISM_INVALID: ReturnCode.FUNCTION_FAILED} if use in self.functions else {}
+        if use not in self.functions:
+            return {}
+        return {ReturnCode.MECHANISM_INVALID: ReturnCode.FUNCTION_FAILED}
 
     def parameter(self, sent: object, key: Attributes) -> Parameter | None:
         """Return the engine's parameter; raises ``MECHANISM_PARAM_INVALID``."""

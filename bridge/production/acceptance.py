@@ -64,7 +64,9 @@ def with_reasons(uses: Mapping[Use, int], reasons: Reasons) -> Counter[Use]:
 
 def _marked(use: Use, reasons: Reasons) -> Use:
     reason = reasons.get(use.name)
-    return use if reason is None else use._replace(name=f"{use.name}{_ACCEPTED}{reason}")
+    if reason is None:
+        return use
+    return use._replace(name=f"{use.name}{_ACCEPTED}{reason}")
 
 
 def split_reason(name: str) -> tuple[str, str]:

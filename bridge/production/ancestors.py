@@ -29,7 +29,9 @@ class Process(NamedTuple):
     @property
     def name(self) -> str:
         """The name of its program; a login shell has no dash here."""
-        return os.path.basename(self.command[0]).removeprefix("-") if self.command else ""
+        if not self.command:
+            return ""
+        return os.path.basename(self.command[0]).removeprefix("-")
 
 
 def ancestors() -> list[Process]:
@@ -47,7 +49,9 @@ def find_process(pid: int) -> Process | None:
     if pid <= 0:
         return None
     try:
-        return from_proc(pid) if os.path.exists("/proc/self/stat") else from_ps(pid)
+        if os.path.exists("/proc/self/stat"):
+            return from_proc(pid)
+        return from_ps(pid)
     except (OSError, ValueError, IndexError, subprocess.SubprocessError):
         return None
 

@@ -177,7 +177,9 @@ def _sections(uses: Sequence[Use]) -> Report:
 def _section(name: str) -> str:
     row = ADDITIONS[name]
     if row.effect is Effect.REFUSE:
-        return "refused" if row.evidence in (Evidence.SEEN, Evidence.DOCUMENTED) else "may-be-refused"
+        if row.evidence in (Evidence.SEEN, Evidence.DOCUMENTED):
+            return "refused"
+        return "may-be-refused"
     return _SECTION_OF[row.effect]
 
 

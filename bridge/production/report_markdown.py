@@ -83,4 +83,6 @@ def _code(text: str) -> str:
     line = printable(shorten(text))
     longest = max(map(len, re.findall("`+", line)), default=0)
     fence = "`" * (longest + 1)
-    return f"{fence} {line} {fence}" if longest else f"{fence}{line}{fence}"
+    if longest:
+        return f"{fence} {line} {fence}"
+    return f"{fence}{line}{fence}"

@@ -70,7 +70,9 @@ def size_for(use: Use, hsm_type: HsmType, rate: int, searches: float) -> Size | 
     """
     free = 1 - rate * searches / max(RATES[hsm_type].values())  # the part of each HSM's time that searches leave
     if free <= 0:
-        return Size(NO_CLUSTER_IS_ENOUGH, Evidence.INFERRED) if use.name == "find" else None
+        if use.name != "find":
+            return None
+        return Size(NO_CLUSTER_IS_ENOUGH, Evidence.INFERRED)
 
     speeds = _SPEEDS[hsm_type].get(use.detail.partition(" ")[0])
     if speeds is None or not is_sized(use):

@@ -10,7 +10,9 @@ MARKER = "hsmbridge-runtime.json"
 def runtime_folder() -> Path | None:
     """Return the runtime that runs this process; None if it is another Python."""
     prefix = Path(sys.prefix)
-    return prefix if (prefix / MARKER).is_file() else None
+    if (prefix / MARKER).is_file():
+        return prefix
+    return None
 
 
 def own_command() -> list[str]:

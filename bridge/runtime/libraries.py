@@ -61,7 +61,9 @@ def check_binaries(runtime: Path, target: Platform, tools: Tools) -> None:
 
 
 def _needs_of(binary: Path, target: Platform, tools: Tools) -> Needs:
-    return elf.needs_of(binary, tools) if target.is_linux else mach_o.needs_of(binary, target.machine)
+    if target.is_linux:
+        return elf.needs_of(binary, tools)
+    return mach_o.needs_of(binary, target.machine)
 
 
 def _magic(file: Path) -> bytes:

@@ -36,7 +36,9 @@ class Platform:
 
     def oldest_system(self) -> dict[str, str]:
         """Return the name and version of the oldest system that the runtime supports, as conda names it."""
-        return {"glibc": dotted(OLDEST_GLIBC)} if self.is_linux else {"osx": dotted(OLDEST_MACOS)}
+        if self.is_linux:
+            return {"glibc": dotted(OLDEST_GLIBC)}
+        return {"osx": dotted(OLDEST_MACOS)}
 
     def wheel_tags(self) -> list[str]:
         """Return the tags of the wheels that run on the oldest system. For macOS, pip adds the older ones."""

@@ -179,7 +179,9 @@ def _served_for(
     """Return a connection's view of its session: through its interface, and without the home for remote peers."""
     if interface is not None:
         served = served._replace(session=interface.begin(served, options), methods=interface.methods)
-    return served if door_of(identity).reveals_home else served._replace(home="")
+    if door_of(identity).reveals_home:
+        return served
+    return served._replace(home="")
 
 
 def _no_session() -> HsmError:

@@ -205,7 +205,9 @@ def _tls_addresses(listeners: Sequence[socket.socket]) -> Sequence[str]:
 def _tls_context(home: Path, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None:
     if (home / IDENTITY).is_dir():
         return cluster_context(home / IDENTITY, anchors)
-    return server_context(home / CERTIFICATES, anchors) if needed else None
+    if not needed:
+        return None
+    return server_context(home / CERTIFICATES, anchors)
 
 
 def _without_prompt(cached: functools._lru_cache_wrapper[str | None]) -> Passphrase:

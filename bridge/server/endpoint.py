@@ -155,7 +155,9 @@ def contexts_of(ca: Path | bytes, certificate: Path | None, key: Path | None) ->
     """
     contexts = _context(ca, certificate, key), _trust_clusters(_context(ca, certificate, key))
     # Clients of clusters seldom have a certificate; clients of other servers always do.
-    return contexts if certificate else contexts[::-1]
+    if certificate:
+        return contexts
+    return contexts[::-1]
 
 
 def ca_data() -> bytes | None:

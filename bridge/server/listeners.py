@@ -28,7 +28,9 @@ class Address(NamedTuple):
 
     def __str__(self) -> str:
         """Return ``HOST:PORT``, with IPv6 in brackets."""
-        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+        if ":" in self.host:
+            return f"[{self.host}]:{self.port}"
+        return f"{self.host}:{self.port}"
 
 
 def parse_address(text: str) -> Address:

@@ -37,7 +37,9 @@ def door_of(identity: bytes) -> Door:
     """Return the door through which a peer came."""
     if identity.startswith(_USER):
         return Door.SOCKET
-    return Door.CERTIFICATE if identity.startswith(_CERTIFICATE) else Door.NETWORK
+    if identity.startswith(_CERTIFICATE):
+        return Door.CERTIFICATE
+    return Door.NETWORK
 
 
 def peer_name(identity: bytes) -> str:

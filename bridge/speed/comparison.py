@@ -25,7 +25,9 @@ def running_contenders(
 
 def _start(name: str, hsm: MeasuredHsm, workers: int, stack: ExitStack) -> Contender:
     if name in ("openssl", "cryptography"):
-        return OpenSsl(workers) if name == "openssl" else Cryptography()
+        if name == "openssl":
+            return OpenSsl(workers)
+        return Cryptography()
     if name == "in-process":
         jvm = start_in_process(hsm)
     elif name == "socket":

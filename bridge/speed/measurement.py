@@ -118,7 +118,9 @@ def _format_result(result: Result) -> str:
 def _time_text(result: Result, name: str) -> str:
     """Format the time per operation; with several threads, the inverse of their total rate."""
     microseconds = 1e6 / result.rate(name)
-    return f"{microseconds / 1000:,.1f} ms" if microseconds >= 10_000 else f"{microseconds:,.1f} µs"
+    if microseconds >= 10_000:
+        return f"{microseconds / 1000:,.1f} ms"
+    return f"{microseconds:,.1f} µs"
 
 
 def _rate_text(result: Result, name: str) -> str:

@@ -66,7 +66,9 @@ class Row(NamedTuple):
     @property
     def met(self) -> bool:
         """Whether the value is within the limit."""
-        return self.value <= self.limit if self.at_most else self.value >= self.limit
+        if self.at_most:
+            return self.value <= self.limit
+        return self.value >= self.limit
 
 
 def measure_limits(workers: int, effort: Effort, progress: Progress) -> list[Row]:

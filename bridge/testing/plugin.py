@@ -120,7 +120,9 @@ def _rate(config: pytest.Config) -> str:
 
 def _setting(config: pytest.Config, name: str) -> Any:
     values = config.getoption(f"cloudhsm_{name}")
-    return (values if name == "twin" else values[-1]) if values else config.getini(f"cloudhsm_{name}")
+    if values:
+        return values if name == "twin" else values[-1]
+    return config.getini(f"cloudhsm_{name}")
 
 
 def _shape(request: pytest.FixtureRequest) -> Any:

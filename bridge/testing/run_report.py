@@ -158,7 +158,9 @@ def _origin_of_client() -> Origin:
 
 
 def _parts_in(path: Path) -> Sequence[Part]:
-    return read_run_file(path).parts if path.is_file() and path.stat().st_size else []
+    if path.is_file() and path.stat().st_size:
+        return read_run_file(path).parts
+    return []
 
 
 def _publish(rows: Rows, file: str, rate: str, new_parts: Callable[[Path], Sequence[Part]]) -> str:

@@ -124,7 +124,9 @@ def key_of(shape: Shape) -> Hashable:
 
 def _twin_paths(shape: Shape) -> list[Path]:
     twin = shape.get("twin", ())
-    return [Path(twin)] if isinstance(twin, str | Path) else [Path(each) for each in twin]
+    if isinstance(twin, str | Path):
+        return [Path(twin)]
+    return [Path(each) for each in twin]
 
 
 def _with_new_identifier(membership: Membership, serial: bytes) -> Membership:

@@ -116,7 +116,9 @@ class _Server:
                 plan, strictness = parse_shape(shape)
                 require_fitting_files(plan.kms_keys)
                 answer = self._reset(plan, strictness) if request == "reset" else self._create_cluster(plan, strictness)
-                return {**answer, "twin_summary": summary_text(plan, _user_of(plan))} if plan.is_twin else answer
+                if plan.is_twin:
+                    return {**answer, "twin_summary": summary_text(plan, _user_of(plan))}
+                return answer
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
         except (HsmError, OSError, ValueError) as error:
             return {"error": str(error)}
@@ -132,7 +134,9 @@ class _Server:
             self._removals.append(self._worker.submit(_remove, *old))
 
         add_twin_keys(self._clusters, time.time(), plan.kms_keys)
-        return {"uses": json.dumps(uses)} if uses else {}
+        if not uses:
+            return {}
+        return {"uses": json.dumps(uses)}
 
     def _create_cluster(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
         clusters = self._clusters

@@ -68,12 +68,16 @@ def read_attributes(node: Node, differences: Differences) -> dict[Attribute, Val
 
 
 def _problem(given: object) -> str:
-    return "inconsistent between the HSMs" if given == INCONSISTENT else f"{given!r}, which hsmbridge does not know"
+    if given == INCONSISTENT:
+        return "inconsistent between the HSMs"
+    return f"{given!r}, which hsmbridge does not know"
 
 
 def _text(given: object) -> str:
     # jq and spreadsheets write whole numbers with a fraction.
-    return given if isinstance(given, str) else json.dumps(given).removesuffix(".0")
+    if isinstance(given, str):
+        return given
+    return json.dumps(given).removesuffix(".0")
 
 
 def _value(node: Node, name: str, differences: Differences) -> Value | None:
@@ -81,7 +85,9 @@ def _value(node: Node, name: str, differences: Differences) -> Value | None:
     given = node[name]
     parse = FIELDS[name].parse
     if parse is None:
-        return _template(given, differences) if isinstance(given, Node) else None
+        if not isinstance(given, Node):
+            return None
+        return _template(given, differences)
 
     with suppress(ValueError, HsmError):
         return parse(_text(given))

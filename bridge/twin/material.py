@@ -113,7 +113,9 @@ def kind_name(attributes: Attributes) -> str:
     """Return the type and size of a key, for a message."""
     key_type = key_type_of(attributes)
     kind = f"{key_type.title} {size_name(attributes)}"
-    return f"{kind} with the exponent {public_exponent(attributes)}" if key_type is KeyType.RSA else kind
+    if key_type is KeyType.RSA:
+        return f"{kind} with the exponent {public_exponent(attributes)}"
+    return kind
 
 
 def _with_value(planned: PlannedKey, key: GivenKey) -> PlannedKey:

@@ -45,13 +45,17 @@ class _Page:
     def listers(self) -> set[str]:
         """The users who may have made this list; empty if that may be anybody."""
         named = [users for users in self.viewers.values() if users != {_ANYBODY}]
-        return set.intersection(*named) if named else set()
+        if named:
+            return set.intersection(*named)
+        return set()
 
 
 def users_of(key: Node, field: str) -> list[Node]:
     """Return the entries of a key's ``key-owners`` or ``shared-users``; none if the HSMs disagree on them."""
     info = key.child("key-info")
-    return [] if info.get(field) == INCONSISTENT else info.children(field)
+    if info.get(field) == INCONSISTENT:
+        return []
+    return info.children(field)
 
 
 def listed_keys(nodes: Sequence[Node], differences: Differences) -> list[Node]:

@@ -48,18 +48,24 @@ def _check_value(half: PlannedKey) -> object:
 
 def _identifier(half: PlannedKey) -> object:
     identifier = half.key.attributes.get(Attribute.ID)
-    return (half.key.owner, identifier) if identifier else None
+    if not identifier:
+        return None
+    return (half.key.owner, identifier)
 
 
 def _label(half: PlannedKey) -> object:
     label = half.key.label
-    return (half.key.owner, label) if label else None
+    if not label:
+        return None
+    return (half.key.owner, label)
 
 
 def _label_stem(half: PlannedKey) -> object:
     """Return the owner, and the label without words such as "public"."""
     label = half.key.label
-    return (half.key.owner, _NAME_OF_A_HALF.sub("", label)) if label else None
+    if not label:
+        return None
+    return (half.key.owner, _NAME_OF_A_HALF.sub("", label))
 
 
 _CLUES: Sequence[Sequence[_Clue]] = (

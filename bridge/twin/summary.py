@@ -49,7 +49,9 @@ def summary_text(plan: Plan, user: str | None) -> str:
 
 
 def _summary_and_notes(plan: Plan, user: str | None) -> list[str]:
-    return [*summary(plan, user), *plan.notes] if plan.is_twin else []
+    if not plan.is_twin:
+        return []
+    return [*summary(plan, user), *plan.notes]
 
 
 def log_line(line: str) -> None:
@@ -73,7 +75,9 @@ def _source_of_shape(plan: Plan) -> str:
     hsms = real.hsms or plan.hsms or 1
     if (real.hsm_type, real.mode, hsms) != (plan.hsm_type, plan.mode, plan.hsms or 1):
         return f"Options override the files, by which the report judges: {_shape(real.hsm_type, real.mode, hsms)}."
-    return "" if real.hsms else "The files list no HSMs, so their number is an option or the default."
+    if real.hsms:
+        return ""
+    return "The files list no HSMs, so their number is an option or the default."
 
 
 def _users_and_keys(plan: Plan, user: str) -> list[str]:
@@ -113,4 +117,6 @@ def _kms_keys(plan: Plan) -> list[str]:
 
 
 def _count(number: int, noun: str) -> str:
-    return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"
+    if number == 1:
+        return f"{number:,} {noun}"
+    return f"{number:,} {noun}s"

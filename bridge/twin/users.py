@@ -66,7 +66,9 @@ def _role(node: Node, differences: Differences) -> Role | None:
     if role is Role.UNACTIVATED_ADMIN:
         differences.add("the admin is activated", name)
     if role is not None:
-        return role if role in (Role.ADMIN, Role.CRYPTO_USER) else None
+        if role in (Role.ADMIN, Role.CRYPTO_USER):
+            return role
+        return None
 
     if not text and name in _FIXED_ROLES:
         return _FIXED_ROLES[name]

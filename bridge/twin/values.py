@@ -53,7 +53,9 @@ def _require_rsa_size(facts: Attributes) -> None:
 def public_exponent(attributes: Attributes) -> int:
     """Return that of an RSA key; the usual one if the attributes have none."""
     given = attributes.get(Attribute.PUBLIC_EXPONENT)
-    return int.from_bytes(given) if isinstance(given, bytes) else _USUAL_EXPONENT
+    if isinstance(given, bytes):
+        return int.from_bytes(given)
+    return _USUAL_EXPONENT
 
 
 def new_value(facts: Attributes) -> Key:
@@ -101,7 +103,9 @@ def listed_public_key(attributes: Attributes) -> PublicKey | None:
     with suppress(ValueError, IndexError):
         if key_type is KeyType.RSA and isinstance(modulus, bytes):
             key = rsa.RSAPublicNumbers(public_exponent(attributes), int.from_bytes(modulus)).public_key()
-            return key if key.key_size == attributes[Attribute.MODULUS_BITS] else None
+            if key.key_size == attributes[Attribute.MODULUS_BITS]:
+                return key
+            return None
         if key_type is KeyType.EC_EDWARDS and isinstance(point, bytes):
             return ed25519.Ed25519PublicKey.from_public_bytes(octets(point))
         if key_type is KeyType.EC and isinstance(point, bytes) and isinstance(params, bytes):

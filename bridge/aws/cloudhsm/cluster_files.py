@@ -48,7 +48,9 @@ class Homes:
     def folder(self, cluster: str) -> Path:
         """Return the home of a cluster, which need not exist."""
         folder = self.home / CLUSTERS / cluster
-        return self.home if not folder.exists() and cluster == cluster_identifier(self.home) else folder
+        if not folder.exists() and cluster == cluster_identifier(self.home):
+            return self.home
+        return folder
 
     def changes(self) -> InterProcessLock:
         """Return the lock that keeps the server's changes of state apart from a reset by another process."""
@@ -70,7 +72,9 @@ class Homes:
     def devices(self, cluster: str) -> Sequence[Device]:
         """Return the HSMs of a cluster; none if it has no home."""
         folder = self.folder(cluster)
-        return devices(folder) if (folder / DATABASE).exists() else ()
+        if (folder / DATABASE).exists():
+            return devices(folder)
+        return ()
 
     def open(self, cluster: str) -> Cluster:
         """Open a cluster. The caller must close it."""
@@ -178,7 +182,9 @@ class Homes:
     def certificates(self, name: str) -> dict[str, str]:
         """Return the ``Certificates`` member of a cluster that is restored from a backup."""
         found = self._read_backup(name).files.get(f"{IDENTITY}/{CERTIFICATE}")
-        return {"ClusterCertificate": found.decode()} if found else {}
+        if not found:
+            return {}
+        return {"ClusterCertificate": found.decode()}
 
     def has_backup(self, name: str) -> bool:
         """Return whether a backup's file exists."""

@@ -164,7 +164,9 @@ class Resources:
             for each in self.records.all(BACKUP, place).values()
             if each.get("ClusterId") == identifier and self.homes.has_backup(each["BackupId"])
         ]
-        return max(backups, key=lambda each: each["CreateTimestamp"])["BackupId"] if backups else None
+        if not backups:
+            return None
+        return max(backups, key=lambda each: each["CreateTimestamp"])["BackupId"]
 
     def served_homes(self) -> Mapping[Path, Address | None]:
         """Return the homes of initialized clusters, each with its address for other machines.

@@ -291,7 +291,9 @@ def _get_position(params: Mapping[str, Any], available: range) -> tuple[bool, in
     """Return whether GetLogEvents goes forward, and its start position."""
     token = params.get("nextToken")
     if token is None:
-        return (True, available.start) if params.get("startFromHead") else (False, available.stop)
+        if params.get("startFromHead"):
+            return (True, available.start)
+        return (False, available.stop)
     found = re.fullmatch(r"([fb])/([0-9]{1,18})", token)
     if found is None:
         raise _wrong_token()

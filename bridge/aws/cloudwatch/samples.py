@@ -156,7 +156,9 @@ def _new_requests(home: Path, request_totals: dict[Path, int]) -> int:
     before = request_totals.get(home, total)
     request_totals[home] = total
     # A restarted daemon counts from 0.
-    return total - before if total >= before else total
+    if total >= before:
+        return total - before
+    return total
 
 
 def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, float]:

@@ -159,7 +159,9 @@ class CloudWatch(Service):
 
 
 def _namespace(metric: str) -> str:
-    return OWN_NAMESPACE if metric == REQUESTS else NAMESPACE
+    if metric == REQUESTS:
+        return OWN_NAMESPACE
+    return NAMESPACE
 
 
 def _time_range(params: Mapping[str, Any]) -> tuple[float, float]:

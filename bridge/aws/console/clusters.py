@@ -75,7 +75,9 @@ def _other_type(visit: Visit, cluster: Mapping[str, Any]) -> str:
         return ""
     if cluster["HsmType"] != CREATABLE:
         return CREATABLE
-    return HsmType.HSM1_MEDIUM.value if cluster.get("HsmTypeRollbackExpiration", 0) > visit.api.clock() else ""
+    if cluster.get("HsmTypeRollbackExpiration", 0) > visit.api.clock():
+        return HsmType.HSM1_MEDIUM.value
+    return ""
 
 
 def _activate(visit: Visit) -> Done:

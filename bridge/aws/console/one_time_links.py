@@ -36,7 +36,9 @@ def redeem(records: Records, code: str) -> str | None:
     with records.transaction():
         link = records.get(_KIND, GLOBAL, _record_name(code))
         records.delete(_KIND, GLOBAL, _record_name(code))
-    return link["key"] if link and link["until"] >= time.time() else None
+    if link and link["until"] >= time.time():
+        return link["key"]
+    return None
 
 
 def _record_name(code: str) -> str:

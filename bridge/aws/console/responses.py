@@ -82,7 +82,9 @@ def _container_prefix() -> str:
     """Return the prefix that runs a command in this container; empty outside a container."""
     if not os.environ.get("HSMBRIDGE_CONTAINER"):
         return ""
-    return "kubectl exec deploy/hsm -- " if "KUBERNETES_SERVICE_HOST" in os.environ else "docker exec hsm "
+    if "KUBERNETES_SERVICE_HOST" in os.environ:
+        return "kubectl exec deploy/hsm -- "
+    return "docker exec hsm "
 
 
 def redirect(path: str) -> Response:
@@ -174,7 +176,9 @@ def _templates() -> Environment:
 
 def _visible_text(value: object) -> object:
     """Make characters visible that could hide or reorder text. Fields that send their value back use ``| e``."""
-    return value if isinstance(value, Markup) else printable(value)
+    if isinstance(value, Markup):
+        return value
+    return printable(value)
 
 
 def _with_code(text: str) -> Markup:
@@ -194,4 +198,6 @@ def _format_state(state: str) -> str:
 
 
 def _state_style(words: str) -> str:
-    return "busy" if words.endswith(("in progress", "rollback")) else _STATE_STYLES.get(words, "plain")
+    if words.endswith(("in progress", "rollback")):
+        return "busy"
+    return _STATE_STYLES.get(words, "plain")

@@ -124,7 +124,9 @@ class Console:
 
     def _verified_key(self, key: str, secret: str) -> str | None:
         expected = self._api.identities.secret(key)
-        return key if expected is not None and hmac.compare_digest(expected.encode(), secret.encode()) else None
+        if expected is not None and hmac.compare_digest(expected.encode(), secret.encode()):
+            return key
+        return None
 
     def _log_out(self, request: Request, fields: Fields) -> Response:
         visit = self._visit(request, fields)

@@ -24,7 +24,9 @@ class Clock:
     def ahead(self) -> float:
         """Return the offset in seconds."""
         record = self._records.get(*_RECORD)
-        return float(record["ahead"]) if record else 0.0
+        if record:
+            return float(record["ahead"])
+        return 0.0
 
     def move(self, seconds: float) -> None:
         """Move the clock forward permanently; raise HsmError if that is too far."""

@@ -157,7 +157,9 @@ def for_log(shape: Shape | None, value: Any) -> Any:
     if shape is None or value is None:
         return value
     if shape.type_name == "list":
-        return [for_log(shape.member, inner) for inner in value] if isinstance(value, list | tuple) else None
+        if not isinstance(value, list | tuple):
+            return None
+        return [for_log(shape.member, inner) for inner in value]
     if shape.type_name != "structure" or not isinstance(value, Mapping):
         return value
     return {
@@ -177,7 +179,9 @@ def pattern(text: str) -> re.Pattern[str]:
 
 def _shorten(value: Any) -> str:
     text = str(value)
-    return text if len(text) <= _MAX_QUOTED_LENGTH else f"{text[:_MAX_QUOTED_LENGTH]}..."
+    if len(text) <= _MAX_QUOTED_LENGTH:
+        return text
+    return f"{text[:_MAX_QUOTED_LENGTH]}..."
 
 
 def lower_first(name: str) -> str:
@@ -186,4 +190,6 @@ def lower_first(name: str) -> str:
 
 
 def _member_path(path: str, name: str) -> str:
-    return f"{path}.{lower_first(name)}" if path else lower_first(name)
+    if path:
+        return f"{path}.{lower_first(name)}"
+    return lower_first(name)

@@ -17,7 +17,9 @@ _MAX_KMS_PAGE = {50: 100, 100: 1000}  # by default size; that a higher Limit is 
 
 def parse_token(token: str) -> int | None:
     """Parse a numeric token; None if it is invalid."""
-    return int(token) if re.fullmatch(r"[0-9]{1,18}", token) else None
+    if not re.fullmatch(r"[0-9]{1,18}", token):
+        return None
+    return int(token)
 
 
 def offset_of(token: str | None, error: AwsError) -> int:
@@ -30,7 +32,9 @@ def offset_of(token: str | None, error: AwsError) -> int:
 
 def next_token(member: str, end: int, length: int) -> dict[str, str]:
     """Return the output member with the numeric token of the next page; empty after the last page."""
-    return {member: str(end)} if end < length else {}
+    if end < length:
+        return {member: str(end)}
+    return {}
 
 
 def cloudhsm_page(

@@ -68,7 +68,9 @@ def public_fields(content: Any) -> Any:
     """Return a record without its internal members."""
     if isinstance(content, dict):
         return {name: public_fields(value) for name, value in content.items() if not name.startswith("_")}
-    return [public_fields(each) for each in content] if isinstance(content, list) else content
+    if isinstance(content, list):
+        return [public_fields(each) for each in content]
+    return content
 
 
 def tag_dict(tags: Iterable[Mapping[str, str]] | None) -> dict[str, str]:

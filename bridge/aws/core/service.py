@@ -49,7 +49,9 @@ class Caller(NamedTuple):
     @property
     def web_identity(self) -> Mapping[str, str]:
         """The identity provider's claims, for a caller who has no access key yet; empty for others."""
-        return {} if self.access_key or self.session is None else self.session.federated
+        if self.access_key or self.session is None:
+            return {}
+        return self.session.federated
 
     @property
     def principal(self) -> str:
@@ -70,7 +72,9 @@ class Caller(NamedTuple):
     def identifier(self) -> str:
         """The caller's unique ID, such as ``AIDAJQABLZS4A3QDU576Q``."""
         name = unique_identifier(self.principal)
-        return f"{name}:{self.session.role}" if self.session is not None and self.session.role else name
+        if self.session is not None and self.session.role:
+            return f"{name}:{self.session.role}"
+        return name
 
 
 @lru_cache(maxsize=1024)

@@ -35,7 +35,9 @@ class _QueryRoute(Route):
     @override
     def matches(self, scope: Scope) -> tuple[Match, Scope]:
         is_call = re.search(rb"(?:^|&)(?:Action=|X-Amz-)", scope["query_string"])
-        return super().matches(scope) if is_call else (Match.NONE, {})
+        if is_call:
+            return super().matches(scope)
+        return (Match.NONE, {})
 
 
 def application(

@@ -30,7 +30,9 @@ def published_host(called: str) -> str:
     A published loopback address is meant for the container's host. It would lead another container to itself.
     """
     host = published_address(called).host
-    return called if called and is_loopback(host) and not is_loopback(called) else host
+    if called and is_loopback(host) and not is_loopback(called):
+        return called
+    return host
 
 
 def published_address(host: str = "", port: int = 0) -> Address:

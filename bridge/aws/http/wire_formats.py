@@ -144,7 +144,9 @@ class Cbor(WireFormat):
 
     def check_body(self, body: bytes) -> bytes:
         """Replace an empty body with an empty map."""
-        return b"\xa0" if body in (b"", b"\xf6") else body
+        if body in (b"", b"\xf6"):
+            return b"\xa0"
+        return body
 
 
 class Query(WireFormat):
@@ -160,7 +162,9 @@ class Query(WireFormat):
         fields = parse_fields(body)
         shape = operation.input_shape
         try:
-            return {} if shape is None else self._parse_value(shape, fields, "") or {}
+            if shape is None:
+                return {}
+            return self._parse_value(shape, fields, "") or {}
         except _PARSE_ERRORS as error:
             raise _malformed(error) from None
 
@@ -212,7 +216,9 @@ class Query(WireFormat):
                 items.append(self._parse_value(shape.member, fields, at))
             return items or None
         text = fields.get(prefix)
-        return None if text is None else _SCALARS.get(shape.type_name, str)(text)
+        if text is None:
+            return None
+        return _SCALARS.get(shape.type_name, str)(text)
 
     def _field_name(self, member: Shape, name: str) -> str:
         params = member.serialization
@@ -286,11 +292,15 @@ def _error_names(code: str, model: ServiceModel | None) -> tuple[str, str]:
 
 
 def _fault_side(error: AwsError) -> str:
-    return "Receiver" if error.status >= 500 else "Sender"
+    if error.status >= 500:
+        return "Receiver"
+    return "Sender"
 
 
 def _serialize_result(protocol: str, operation: OperationModel, result: Mapping[str, Any]) -> bytes:
-    return b"" if operation.output_shape is None else _serialize(protocol, mirror_operation(operation), result)
+    if operation.output_shape is None:
+        return b""
+    return _serialize(protocol, mirror_operation(operation), result)
 
 
 def _serialize(protocol: str, model: OperationModel, content: Mapping[str, Any]) -> bytes:

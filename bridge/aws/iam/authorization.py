@@ -68,7 +68,9 @@ def _denial_reason(call: Call, action: str, resource: Resource) -> str:
         return decide(policies, action, resource.arn, context, resource.legacy_arn, principals)
 
     def resource_decision(*principals: str) -> bool | None:
-        return None if resource.policy is None else decision(resource.policy, principals=principals)
+        if resource.policy is None:
+            return None
+        return decision(resource.policy, principals=principals)
 
     own = decision(*caller.policies)
     session_policy = decision(caller.session.policy) if caller.session and caller.session.policy else True

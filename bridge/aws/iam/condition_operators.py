@@ -64,7 +64,9 @@ def _glob(pattern: str, variables: Variables) -> str | None:
 @lru_cache(maxsize=1024)
 def complete_arn(arn: str) -> str:
     """Pad a resource pattern to an ARN's six parts with stars."""
-    return arn if arn == "*" else arn + ":*" * (5 - _VARIABLE_START.sub("", arn).count(":"))
+    if arn == "*":
+        return arn
+    return arn + ":*" * (5 - _VARIABLE_START.sub("", arn).count(":"))
 
 
 def variable_keys(text: str) -> Iterator[str]:
@@ -82,7 +84,9 @@ def _resolve(text: str, variables: Variables) -> str | None:
         return text
     name, default = variable.groups()
     found = name if name in _ESCAPED else value_of(name, variables)
-    return found if isinstance(found, str) else default
+    if isinstance(found, str):
+        return found
+    return default
 
 
 Test = Callable[[str, str, Variables], bool]
@@ -105,7 +109,9 @@ def _parse_time(text: str) -> datetime:
     if re.fullmatch(r"[0-9]{9,11}(?:\.[0-9]+)?", text):
         return datetime.fromtimestamp(float(text), UTC)
     moment = datetime.fromisoformat(text.replace("Z", "+00:00"))
-    return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
+    if moment.tzinfo:
+        return moment
+    return moment.replace(tzinfo=UTC)
 
 
 def _parse_bool(text: str) -> bool:
@@ -160,7 +166,9 @@ def parse_operator(name: str) -> tuple[str, str, bool] | None:
     scope, _, rest = name.rpartition(":")
     base = rest.removesuffix("IfExists")
     known = base == "Null" or (base.replace("Not", "") if _NEGATED.fullmatch(base) else base) in _TESTS
-    return (scope, base, base != rest) if known and scope in ("", "ForAllValues", "ForAnyValue") else None
+    if known and scope in ("", "ForAllValues", "ForAnyValue"):
+        return (scope, base, base != rest)
+    return None
 
 
 def is_valid_value(name: str, value: str) -> bool:
@@ -198,8 +206,6 @@ def condition_holds(name: str, wanted: Sequence[Any], actual: str | Sequence[str
     def satisfies(value: str) -> bool:
         return any(matches(value, text) for text in texts) is not negated
 
-    return (
-        all(map(satisfies, values))
-        if scope == "ForAllValues" or (negated and not scope)
-        else any(map(satisfies, values))
-    )
+    if scope == "ForAllValues" or (negated and not scope):
+        return all(map(satisfies, values))
+    return any(map(satisfies, values))

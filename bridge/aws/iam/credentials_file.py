@@ -112,4 +112,6 @@ def usual_region() -> str:
         region = region or load_config(config)["profiles"]["default"]["region"]
     except (BotoCoreError, KeyError):
         return FIRST_REGION
-    return str(region) if is_region(str(region)) else FIRST_REGION
+    if is_region(str(region)):
+        return str(region)
+    return FIRST_REGION

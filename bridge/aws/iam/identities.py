@@ -44,7 +44,9 @@ _ROLE_NAME = re.compile(r"(?:[\w+=,.@-]+/)*[\w+=,.@-]{1,64}", re.ASCII)
 def twin_place(records: Records) -> Place | None:
     """Return the account and region that a twin's KMS keys have made the first ones; None if none has."""
     record = records.get(*_FIRST_PLACE)
-    return None if record is None else Place(record["account"], record["region"])
+    if record is None:
+        return None
+    return Place(record["account"], record["region"])
 
 
 def region_variable() -> str | None:
@@ -72,7 +74,9 @@ class Identities:
     def first_account(self) -> str:
         """The account of the first user, and of the access key ``test``."""
         place = twin_place(self._records)
-        return FIRST_ACCOUNT if place is None else place.account
+        if place is None:
+            return FIRST_ACCOUNT
+        return place.account
 
     def secret(self, key: str, *, temporary: bool = False) -> str | None:
         """Return an access key's secret, or None. With ``temporary``, also that of a session's key.
@@ -81,7 +85,9 @@ class Identities:
         """
         self._records.refresh()  # runs with each request
         record = self._key_record(key) if temporary or not key.startswith(_TEMPORARY_PREFIX) else None
-        return None if record is None else record["secret"]
+        if record is None:
+            return None
+        return record["secret"]
 
     def _key_record(self, key: str) -> Record | None:
         if self._test_users and (key == _TEST or ACCOUNT.fullmatch(key)):
@@ -89,7 +95,9 @@ class Identities:
             return {"account": account, "user": _TEST, "secret": _TEST}
         # Check the length first: strangers can send keys of any length, and the records cache every lookup.
         kind = _SESSION if key.startswith(_TEMPORARY_PREFIX) else _KEY
-        return self._records.get(kind, GLOBAL, key) if len(key) == _KEY_LENGTH else None
+        if len(key) != _KEY_LENGTH:
+            return None
+        return self._records.get(kind, GLOBAL, key)
 
     def caller(self, key: str, token: str = "", additions: Additions | None = None) -> Caller:
         """Return the owner of an access key; raise AwsError if it is revoked or expired, or the token is wrong."""
@@ -169,7 +177,9 @@ class Identities:
     def all(self, kind: str, account: str) -> Mapping[str, Record]:
         """Return an account's users, roles or identity providers by name."""
         record = self._records.all(kind, Place(account, _NO_REGION))
-        return {**record, **self._test_users} if kind == _USER else record
+        if kind == _USER:
+            return {**record, **self._test_users}
+        return record
 
     def put_role(
         self, name: str, account: str, policy: Mapping[str, Any], trust: Mapping[str, Any] | None, max_seconds: int

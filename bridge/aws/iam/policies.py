@@ -69,7 +69,9 @@ class LegacyPolicy(dict[str, Any]):
 
 def upgrade_policy(policy: Mapping[str, Any], stored_format: int) -> Mapping[str, Any]:
     """Return a policy that decides as it did when it was stored."""
-    return policy if stored_format >= POLICY_FORMAT else LegacyPolicy(policy)
+    if stored_format >= POLICY_FORMAT:
+        return policy
+    return LegacyPolicy(policy)
 
 
 def decide(
@@ -92,13 +94,17 @@ def decide(
         if principals is None or not _principal_names(statement.get("Principal")).isdisjoint(principals)
         if _applies(statement, action.lower(), arns, context, policy)
     }
-    return False if "Deny" in effects else True if "Allow" in effects else None
+    if "Deny" in effects:
+        return False
+    return True if "Allow" in effects else None
 
 
 def _principal_names(principal: Any) -> set[str]:
     if isinstance(principal, Mapping):
         return {name for kind in ("AWS", "Federated") for name in as_list(principal.get(kind) or [])}
-    return {principal} if isinstance(principal, str) else set()
+    if isinstance(principal, str):
+        return {principal}
+    return set()
 
 
 def _applies(
@@ -278,7 +284,9 @@ def is_principal(name: object) -> bool:
 
 def as_list(value: Any) -> list[Any]:
     """Return an element's values; a policy may write a single value without a list."""
-    return value if isinstance(value, list) else [value]
+    if isinstance(value, list):
+        return value
+    return [value]
 
 
 def _malformed(rule: str, aws_text: str = "") -> AwsError:

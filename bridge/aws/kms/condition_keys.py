@@ -52,13 +52,17 @@ def call_conditions(call: Call, context: Mapping[str, str] | None) -> Conditions
 def alias_conditions(name: str | None) -> Conditions:
     """Return ``kms:RequestAlias`` if the key's name is an alias."""
     _, alias, rest = (name or "").partition("alias/")
-    return {"kms:RequestAlias": alias + rest} if alias else {}
+    if not alias:
+        return {}
+    return {"kms:RequestAlias": alias + rest}
 
 
 def context_conditions(context: Mapping[str, str] | None) -> Conditions:
     """Return the condition keys for an encryption context."""
     pairs = {f"kms:EncryptionContext:{name}": value for name, value in (context or {}).items()}
-    return {"kms:EncryptionContextKeys": list(context), **pairs} if context else {}
+    if not context:
+        return {}
+    return {"kms:EncryptionContextKeys": list(context), **pairs}
 
 
 def constraint_conditions(constraints: Mapping[str, Any]) -> Conditions:
@@ -98,4 +102,6 @@ def _condition_value(value: object) -> str | list[str]:
         return [str(each) for each in value]
     if isinstance(value, datetime):
         return str(value.timestamp())
-    return str(value).lower() if isinstance(value, bool) else str(value)
+    if isinstance(value, bool):
+        return str(value).lower()
+    return str(value)

@@ -315,7 +315,9 @@ def inactive_cluster(cluster: Record) -> AwsError:
 
 def _proxy_address(store: Record) -> str:
     proxy = store.get("XksProxyConfiguration")
-    return f"{proxy['UriEndpoint']}{proxy['UriPath']}" if proxy else ""
+    if not proxy:
+        return ""
+    return f"{proxy['UriEndpoint']}{proxy['UriPath']}"
 
 
 def is_external(store: Record) -> bool:

@@ -197,7 +197,9 @@ def _outer_aad(material: str, context: Context) -> bytes:
 
 def _material_field(key: Record, member: str, material: str = "") -> Record:
     """Return the response field with the material ID. Only symmetric keys in KMS's own HSM have it."""
-    return {member: material or backing_key(key).identifier} if "CurrentKeyMaterialId" in key else {}
+    if "CurrentKeyMaterialId" not in key:
+        return {}
+    return {member: material or backing_key(key).identifier}
 
 
 def _has_material(key: Record, material: str) -> bool:

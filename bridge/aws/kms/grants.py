@@ -188,13 +188,17 @@ class Grants(KmsBase):
             # A grantee cannot pass on more operations than it has.
             and (operation != "CreateGrant" or set(params["Operations"]) <= set(grant["Operations"]))
         }
-        return None if known == {False} else bool(known)
+        if known == {False}:
+            return None
+        return bool(known)
 
 
 def _widest_context(constraints: Mapping[str, Any]) -> Mapping[str, str]:
     """Return a context that satisfies other constraints only if every context that these allow does."""
     equal = constraints.get("EncryptionContextEquals")
-    return equal if equal is not None else {**constraints.get("EncryptionContextSubset", {}), "": "more"}
+    if equal is not None:
+        return equal
+    return {**constraints.get("EncryptionContextSubset", {}), "": "more"}
 
 
 def _satisfies(constraints: Mapping[str, Any], context: Mapping[str, str] | None) -> bool:

@@ -76,7 +76,9 @@ def _due_time(key: Record, info: dict[str, Record]) -> float | None:
     if key["KeyState"] == "PendingDeletion":
         return float(key["DeletionDate"])
     if "_rotation" in key:  # a disabled key is rotated when it is enabled again
-        return float(key["_rotation"]["next"]) if key["KeyState"] == "Enabled" and not is_replica(key) else None
+        if key["KeyState"] == "Enabled" and not is_replica(key):
+            return float(key["_rotation"]["next"])
+        return None
     return min((each["ValidTo"] for each in info.values() if "ValidTo" in each), default=None)
 
 

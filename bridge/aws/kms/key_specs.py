@@ -168,7 +168,9 @@ def key_class(spec: str, *, public: bool = False) -> ObjectClass:
     """Return the HSM's object class for a spec. For a pair, ``public`` selects the half."""
     if spec == SYMMETRIC or spec.startswith("HMAC"):
         return ObjectClass.SECRET_KEY
-    return ObjectClass.PUBLIC_KEY if public else ObjectClass.PRIVATE_KEY
+    if public:
+        return ObjectClass.PUBLIC_KEY
+    return ObjectClass.PRIVATE_KEY
 
 
 def require_algorithm(key: Record, algorithm: str) -> None:

@@ -122,7 +122,9 @@ class KmsKeys(KeyStores):
         found = self.records.page(KEY, call.place, last, enough) if own else shared
         names = [{"KeyId": key["KeyId"], "KeyArn": key["Arn"]} for key in found]
         page = kms_page("Keys", names, params, "KeyId" if own else "KeyArn")
-        return {"NextMarker": kms_marker("arn:")} | page | {"Truncated": True} if own and shared else page
+        if own and shared:
+            return {"NextMarker": kms_marker("arn:")} | page | {"Truncated": True}
+        return page
 
     def update_key_description(self, call: Call) -> None:
         with self.modify_key(call) as key:

@@ -85,7 +85,9 @@ class Rotation(KmsBase):
         """Return the state of the material that is pending rotation. Every replica must have it too."""
         info = [import_info(each).get(key.get("_next", ""), {}) for each in (key, *map(self.reload, replicas(key)))]
         here = all("ExpirationModel" in each for each in info)
-        return "PENDING_ROTATION" if here else "PENDING_MULTI_REGION_IMPORT_AND_ROTATION"
+        if here:
+            return "PENDING_ROTATION"
+        return "PENDING_MULTI_REGION_IMPORT_AND_ROTATION"
 
     def list_key_rotations(self, call: Call) -> Record:
         key = self.find(call, call.params["KeyId"])
@@ -111,7 +113,9 @@ class Rotation(KmsBase):
 def _import_fields(key: Record, material: str) -> Record:
     info = import_info(key).get(material, {})
     state = "IMPORTED" if "ExpirationModel" in info else "PENDING_IMPORT"
-    return {"ImportState": state, **info} if key["Origin"] == IMPORTED else {}
+    if key["Origin"] != IMPORTED:
+        return {}
+    return {"ImportState": state, **info}
 
 
 def _require_symmetric(key: Record) -> None:

@@ -129,7 +129,9 @@ def _spec(key: KeyInfo) -> str:
 
 def _check_value(key: KeyInfo) -> bytes:
     value = key.attributes.get(Attribute.CHECK_VALUE)
-    return value if isinstance(value, bytes) else b""
+    if not isinstance(value, bytes):
+        return b""
+    return value
 
 
 def check_health(cluster: Cluster, session: Session) -> dict[str, Any]:

@@ -112,7 +112,9 @@ def _further_options(component: Component) -> list[Decorator]:
     """Return the options that differ from those of ``hsmbridge configure``, or from tool to tool."""
     names = [name for name in SWITCHES if component.name == "jce" or name != "clear-key-extraction-in-software"]
     switches = [switch(name, SWITCHES[name]) for name in names]
-    return [*switches, c_options] if component.name == "pkcs11" else switches
+    if component.name == "pkcs11":
+        return [*switches, c_options]
+    return switches
 
 
 def _configure(component: Component, values: _Values) -> None:

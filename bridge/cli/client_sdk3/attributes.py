@@ -83,7 +83,9 @@ def _value(key: KeyInfo, attribute: Attribute) -> Value | None:
     if attribute is Attribute.MODULUS and number(key.attributes, Attribute.KEY_TYPE) == KeyType.EC:
         point = key.attributes[Attribute.EC_POINT]
         # Drop the header of the octet string that PKCS#11 wraps it in.
-        return point[2 + (point[1] > 0x80) :] if isinstance(point, bytes) else None
+        if not isinstance(point, bytes):
+            return None
+        return point[2 + (point[1] > 0x80) :]
     missing = False if RULES[attribute].kind is bool else None
     return key.attributes.get(attribute, attribute is Attribute.EXTRACTABLE or missing)
 

@@ -33,7 +33,9 @@ class Arguments(dict[str, str]):
 
     def number(self, name: str, default: int = 0) -> int:
         """Return a number, decimal or hexadecimal with ``0x``; ``default`` for an omitted option."""
-        return _parse_number(name, self[name]) if name in self else default
+        if name in self:
+            return _parse_number(name, self[name])
+        return default
 
     def numbers(self, name: str) -> list[int]:
         """Return the numbers of a comma-separated list, which may be omitted."""
@@ -179,7 +181,9 @@ class Terminal:
 
     def secret(self, prompt: str) -> str:
         """Return the next line, without echo on a terminal."""
-        return getpass(prompt) if sys.stdin.isatty() else self.ask(prompt)
+        if sys.stdin.isatty():
+            return getpass(prompt)
+        return self.ask(prompt)
 
     def choose(self, question: str, answers: str) -> str:
         """Prompt until the user types one of these letters, and return it in upper case."""

@@ -42,7 +42,9 @@ def chosen_home() -> Path:
 
 def new_home() -> Path:
     """Return the folder for a new cluster; raises as :func:`chosen_home`."""
-    return chosen_home() if interactive_session() or connection() != DEFAULT_HSM else default_home()
+    if interactive_session() or connection() != DEFAULT_HSM:
+        return chosen_home()
+    return default_home()
 
 
 def _aws_hooks(cluster: Cluster) -> AbstractContextManager[CliHooks | None]:
@@ -71,7 +73,9 @@ def create(**options: Any) -> dict[str, object]:
     log_summary(created.plan, created.user)
     with closing(Cluster(created.home, lambda: created.passphrase)) as cluster:
         result = {"home": str(created.home), "mode": created.plan.mode.value, **_list_hsms(cluster)}
-    return result if created.login is None else {**result, "login-file": str(created.login)}
+    if created.login is None:
+        return result
+    return {**result, "login-file": str(created.login)}
 
 
 @click.command("add-hsm", cls=HomeCommand)
@@ -153,7 +157,9 @@ def _hsm_json(member: Device) -> dict[str, object]:
         "users": counts.users,
     }
     faults = describe_faults(member.membership.faults)
-    return {**fields, "faults": faults} if faults else fields
+    if faults:
+        return {**fields, "faults": faults}
+    return fields
 
 
 COMMANDS = create, list_, add, remove, stop, start

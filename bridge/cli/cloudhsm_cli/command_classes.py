@@ -45,7 +45,9 @@ class ConnectedCommand(Command):
     @override
     def get_help(self, ctx: click.Context) -> str:
         text = super().get_help(ctx)
-        return for_component("cli", text) if tree_cli() else text
+        if tree_cli():
+            return for_component("cli", text)
+        return text
 
     @override
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -99,7 +101,9 @@ class HsmGroup(ConnectedCommand, HelpGroup):
     @override
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         command = super().get_command(ctx, cmd_name)
-        return None if tree_cli() and isinstance(command, HomeCommand) else command
+        if tree_cli() and isinstance(command, HomeCommand):
+            return None
+        return command
 
     @override
     def list_commands(self, ctx: click.Context) -> list[str]:

@@ -127,4 +127,6 @@ def _reuse_or_open(where: Connection) -> AbstractContextManager[Session]:
     if interactive and where.config:
         return nullcontext(interactive.session_at(where.cluster))
     same = interactive and interactive.home is not None and interactive.home == home_of(where)
-    return nullcontext(interactive.session) if interactive and same else open_session(where)
+    if interactive and same:
+        return nullcontext(interactive.session)
+    return open_session(where)

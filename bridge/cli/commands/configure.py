@@ -230,4 +230,6 @@ def _file_json(file: ConfigEditor) -> dict[str, object]:
 
 
 def _path(option: Path | None) -> Path:
-    return option.absolute() if option else config_path()
+    if option:
+        return option.absolute()
+    return config_path()

@@ -215,7 +215,9 @@ def _import_keys(session: Session, keys: Sequence[SourceKey], extractable: bool,
 
 
 def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+    if number == 1:
+        return f"{number} {noun}"
+    return f"{number} {noun}s"
 
 
 def _supported_entries(session: Session, source: Source, progress: Progress, *, skip: bool) -> tuple[Source, list[str]]:

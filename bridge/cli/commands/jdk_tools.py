@@ -76,7 +76,9 @@ def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tupl
         files = ", and takes those files from HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY instead"
         source = f"This command has the address from HSMBRIDGE_ENDPOINT{files if ' --' in error.message else ''}."
         raise HsmError(error.code, f"{error.message} {source}") from None
-    return (endpoint.removeprefix(UNIX),) if endpoint.startswith(UNIX) else parse_address(endpoint)
+    if endpoint.startswith(UNIX):
+        return (endpoint.removeprefix(UNIX),)
+    return parse_address(endpoint)
 
 
 FIRST_KEY = """\

@@ -131,7 +131,9 @@ def _request_json(requests: Requests) -> dict[str, object]:
 
 
 def _finite(seconds: float) -> float | None:
-    return None if seconds == float("inf") else seconds
+    if seconds == float("inf"):
+        return None
+    return seconds
 
 
 def _used_methods(counters: Snapshot) -> list[tuple[str, Requests]]:

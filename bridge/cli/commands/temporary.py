@@ -90,7 +90,9 @@ def temporary(aws: bool, **values: Any) -> None:
 @_shape_options
 def _shape(aws_limits: bool | None, **values: Any) -> dict[str, Any]:
     shape = {name: value for name, value in values.items() if value not in (None, ())}
-    return shape | {"as_aws": "limits"} if aws_limits else shape
+    if aws_limits:
+        return shape | {"as_aws": "limits"}
+    return shape
 
 
 _REQUEST = click.command(add_help_option=False)(_shape)

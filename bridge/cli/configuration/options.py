@@ -123,7 +123,9 @@ def cluster_changes(values: Mapping[str, Any]) -> Entry:
     if values.get("certificate_storage") is not None:
         options["enable_certificate_storage"] = values["certificate_storage"]
     options |= {name: values[name] for name in ("aes_key_wrap_mapping", "default_retry_mode") if values.get(name)}
-    return {**changes, "options": options} if options else changes
+    if options:
+        return {**changes, "options": options}
+    return changes
 
 
 def logging_changes(values: Mapping[str, Any]) -> Entry:

@@ -34,4 +34,6 @@ def template(kind: ObjectClass, key_type: KeyType, label: str, attributes: Attri
     for name, shown in _SHOWN_ON_EVERY_KEY.items():
         if kind not in RULES[name].classes and defaults.get(name) is shown:
             del defaults[name]
-    return defaults | {Attribute.TOKEN: False} if session else defaults
+    if session:
+        return defaults | {Attribute.TOKEN: False}
+    return defaults

@@ -57,7 +57,9 @@ def stage_certificates(path: Path, source: Source, *, replace: bool) -> Iterator
 
 
 def _content(path: Path) -> bytes | None:
-    return files.read(path, MAX_FILE_BYTES) if path.exists() else None
+    if not path.exists():
+        return None
+    return files.read(path, MAX_FILE_BYTES)
 
 
 def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> bytes:

@@ -56,7 +56,9 @@ def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
         return uri_pem(key)
     placeholder = reference_pem(key)
     has_name = key.attributes[Attribute.LABEL] or key.attributes.get(Attribute.ID)
-    return uri_pem(key) + placeholder if has_name else placeholder
+    if has_name:
+        return uri_pem(key) + placeholder
+    return placeholder
 
 
 def uri_pem(key: KeyInfo) -> bytes:

@@ -90,7 +90,9 @@ def _read(path: Path) -> Mapping[str, object]:
 
 def _first_entry(file: Mapping[str, object], name: str) -> Mapping[str, object] | None:
     values = file.get(name)
-    return values[0] if isinstance(values, list) and values and isinstance(values[0], dict) else None
+    if isinstance(values, list) and values and isinstance(values[0], dict):
+        return values[0]
+    return None
 
 
 def _parse_signature(path: Path, entry: object) -> Signature:

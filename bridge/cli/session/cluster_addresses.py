@@ -60,7 +60,9 @@ def local_addresses(cluster: str) -> list[str]:
     """Return the addresses of a cluster on this machine; empty for any other cluster."""
     home = _local_home(cluster)
     port = aws_records("cluster").get(cluster, {}).get("_port")
-    return _with_port((hsm.membership.address for hsm in devices(home)), port) if home else []
+    if not home:
+        return []
+    return _with_port((hsm.membership.address for hsm in devices(home)), port)
 
 
 def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
@@ -84,7 +86,9 @@ def real_address(address: str) -> str:
 def customer_ca(cluster: str) -> Path | None:
     """Return the file of the CA that a cluster on this machine was initialised with."""
     home = _local_home(cluster)
-    return file if home and (file := home / IDENTITY / CUSTOMER_CA).exists() else None
+    if home and (file := home / IDENTITY / CUSTOMER_CA).exists():
+        return file
+    return None
 
 
 def has_only_a_socket(cluster: str) -> bool:
@@ -99,4 +103,8 @@ def _with_port(addresses: Iterable[str], port: object) -> list[str]:
 def _local_home(cluster: str) -> Path | None:
     home = default_home()
     folder = home / CLUSTERS / cluster
-    return folder if os.path.exists(folder) else home if cluster_identifier(home) == cluster else None
+    if os.path.exists(folder):
+        return folder
+    if cluster_identifier(home) == cluster:
+        return home
+    return None

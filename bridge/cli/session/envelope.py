@@ -25,7 +25,9 @@ def message_of(error: Exception) -> str | None:
     # If one of these was raised, its module is loaded. Importing it here would load JPype for every refusal.
     others = (sys.modules.get(module) for module in _REFUSALS)
     refusals = (HsmError, *(getattr(module, _REFUSALS[module.__name__]) for module in others if module))
-    return with_cli_names(str(error)) if isinstance(error, refusals) else None
+    if not isinstance(error, refusals):
+        return None
+    return with_cli_names(str(error))
 
 
 def print_envelope(data: object, error_code: int = 0) -> None:

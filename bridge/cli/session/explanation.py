@@ -106,7 +106,9 @@ def _warn(text: str) -> None:
 
 def _existing_default() -> HsmChoice | None:
     with suppress(HsmError):
-        return hsm if (hsm := default_hsm()).exists else None
+        if (hsm := default_hsm()).exists:
+            return hsm
+        return None
     return None
 
 

@@ -109,7 +109,9 @@ def interactive_session() -> InteractiveSession | None:
 def local_home() -> Path | None:
     """Return the resolved home of the command's HSM, or None if a daemon has the HSM."""
     interactive = interactive_session()
-    return interactive.home if interactive else home_of(connection())
+    if interactive:
+        return interactive.home
+    return home_of(connection())
 
 
 def open_cluster(home: Path) -> closing[Cluster]:
@@ -166,7 +168,9 @@ def session_without_login() -> AbstractContextManager[Session]:
     """Provide the interactive session, or else a new one."""
     if interactive := interactive_session():
         note_command(interactive.session)
-    return nullcontext(interactive.session) if interactive else open_session(connection())
+    if interactive:
+        return nullcontext(interactive.session)
+    return open_session(connection())
 
 
 @contextmanager
@@ -190,7 +194,9 @@ def aws_login_role() -> Role | None:
         return interactive.role
     if not os.environ.get(_PIN):
         return None
-    return Role.ADMIN if setting(_ROLE).lower() == Role.ADMIN.value else Role.CRYPTO_USER
+    if setting(_ROLE).lower() == Role.ADMIN.value:
+        return Role.ADMIN
+    return Role.CRYPTO_USER
 
 
 @contextmanager
@@ -258,4 +264,6 @@ def _password_from_environment(role: Role, name: str) -> str | None:
     if user.lower() == name and (setting(_ROLE) or role.value).lower() == role.value:
         return password
     own = "admin" if role is Role.ADMIN else setting(USER).lower()
-    return os.environ.get(PASSWORD_VARIABLES.get(role, PASSWORD)) if name == own else None
+    if name != own:
+        return None
+    return os.environ.get(PASSWORD_VARIABLES.get(role, PASSWORD))

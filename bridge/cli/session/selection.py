@@ -81,7 +81,9 @@ def _store_option(context: click.Context, parameter: click.Parameter, value: Any
 
 def _stored_option(name: str) -> Any:
     context = click.get_current_context(silent=True)
-    return context.meta.get(f"{__name__}.{name}") if context else None
+    if not context:
+        return None
+    return context.meta.get(f"{__name__}.{name}")
 
 
 def _option(name: str, metavar: str, text: str, kind: Any = None) -> Decorator:
@@ -167,7 +169,9 @@ def daemon_home() -> Path:
     """Return the folder of the daemon that serves the HSM of :func:`hsm_home`."""
     from bridge.locate.default_hsm import default_hsm
 
-    return default_hsm().daemon_home if named_cluster() is None else hsm_home()
+    if named_cluster() is None:
+        return default_hsm().daemon_home
+    return hsm_home()
 
 
 def connection() -> Connection:
@@ -190,7 +194,9 @@ def home_of(where: Connection) -> Path | None:
     """Return the resolved home of a local HSM; None for one that a daemon serves."""
     from bridge.cli.session.cluster_home import find_home
 
-    return find_home(where.cluster).resolve() if where.endpoint is None and where.config is None else None
+    if where.endpoint is None and where.config is None:
+        return find_home(where.cluster).resolve()
+    return None
 
 
 def require_local_hsm() -> None:

@@ -110,7 +110,9 @@ class Command(click.Command):
         if isinstance(self, click.Group) and not self.invoke_without_command:
             name = _GROUP_EXAMPLES.get(str(self.name)) or self.list_commands(ctx)[0]
             first = self.commands[name]
-            return first.example(click.Context(first, ctx, name)) if isinstance(first, Command) else ""
+            if not isinstance(first, Command):
+                return ""
+            return first.example(click.Context(first, ctx, name))
         # An option stays on one line with its value.
         words = " ".join(part.replace(" ", "\xa0") for part in (f"  {ctx.command_path}", *self._example_arguments(ctx)))
         return _LINE_CONTINUATION.join(textwrap.wrap(words, _WIDTH, break_on_hyphens=False)).replace("\xa0", " ")

@@ -44,7 +44,9 @@ class KeyType(IntEnum):
     @property
     def at_aws(self) -> KeyType:
         """The type that AWS's clients show: for them, an Ed25519 key is an EC key."""
-        return KeyType.EC if self is KeyType.EC_EDWARDS else self
+        if self is KeyType.EC_EDWARDS:
+            return KeyType.EC
+        return self
 
 
 _TITLES: Mapping[int, str] = {

@@ -56,4 +56,6 @@ def curve_of(params: bytes) -> Curve:
 
 def curve_name(params: bytes) -> str:
     """Return the name of the curve that has these parameters."""
-    return ED25519 if params == ED25519_PARAMS else curve_of(params).name
+    if params == ED25519_PARAMS:
+        return ED25519
+    return curve_of(params).name

@@ -165,7 +165,9 @@ def parse_unwrapped(template: Attributes, value: bytes) -> Key:
     try:
         key = import_private(value)
         is_named_as_at_aws = template.get(Attribute.KEY_TYPE) == type_of(key).at_aws
-        return key if is_named_as_at_aws else _require_type(key, template)
+        if is_named_as_at_aws:
+            return key
+        return _require_type(key, template)
     except HsmError as error:
         if error.code is ReturnCode.KEY_SIZE_RANGE:
             raise

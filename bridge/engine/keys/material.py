@@ -66,7 +66,9 @@ def type_of(key: PrivateKey | PublicKey) -> KeyType:
         return KeyType.EC
     if isinstance(key, Ed25519PrivateKey | Ed25519PublicKey):
         return KeyType.EC_EDWARDS
-    return KeyType.ML_KEM if isinstance(key, MlKemPrivateKey | MlKemPublicKey) else KeyType.ML_DSA
+    if isinstance(key, MlKemPrivateKey | MlKemPublicKey):
+        return KeyType.ML_KEM
+    return KeyType.ML_DSA
 
 
 def describe(key: Key, key_type: KeyType | None = None) -> dict[Attribute, Value]:

@@ -52,7 +52,9 @@ def derived_length(given: Attributes, key_type: KeyType) -> int | None:
     """Return the length of a key to derive, None for the whole secret; raises ``KEY_SIZE_RANGE``."""
     if Attribute.VALUE_LEN in given:
         return requested_length(given, MAX_GENERIC_SECRET_BYTES)
-    return DES3_KEY_BYTES if key_type is KeyType.DES3 else None
+    if key_type is not KeyType.DES3:
+        return None
+    return DES3_KEY_BYTES
 
 
 def check_value(key_type: KeyType, value: bytes) -> bytes:

@@ -125,7 +125,9 @@ def _bad_kdf(reason: str) -> HsmError:
 
 def _key_types_of(parameter: LabelledKdf) -> frozenset[KeyType]:
     """AES-CMAC needs an AES key; HMAC accepts generic secrets too."""
-    return frozenset({KeyType.AES}) if parameter.prf == M.AES_CMAC else _SECRET_KEYS
+    if parameter.prf == M.AES_CMAC:
+        return frozenset({KeyType.AES})
+    return _SECRET_KEYS
 
 
 def _hkdf(key: bytes, parameter: Hkdf, length: int | None) -> bytes:

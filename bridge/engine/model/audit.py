@@ -129,7 +129,9 @@ class Event:
     def command_type(self) -> CommandType:
         """The kind of command."""
         certificates = self.opcode.name.startswith("CERT_AUTH_")
-        return CommandType.CERT_AUTH_CMD if certificates else CommandType.MGMT_CMD
+        if certificates:
+            return CommandType.CERT_AUTH_CMD
+        return CommandType.MGMT_CMD
 
 
 @dataclass(frozen=True)

@@ -35,7 +35,9 @@ def event_time(event: Event) -> datetime:
 
 def response_name(response: int) -> str:
     """Return the PKCS#11 name of a response."""
-    return f"CKR_{ReturnCode(response).name}" if response else "CKR_OK"
+    if response:
+        return f"CKR_{ReturnCode(response).name}"
+    return "CKR_OK"
 
 
 def _lines(record: Record) -> Iterator[str]:
@@ -63,5 +65,7 @@ def _response(event: Event) -> str:
     if not event.response:
         return "0:HSM Return: SUCCESS"
     if event.opcode is Opcode.LOGIN and event.response is ReturnCode.PIN_INCORRECT:
-        return _NO_SUCH_USER if event.user is None else _WRONG_PASSWORD
+        if event.user is None:
+            return _NO_SUCH_USER
+        return _WRONG_PASSWORD
     return f"{int(event.response)}:HSM Error: {response_name(event.response)}"

@@ -88,4 +88,6 @@ class Certificate:
 def describe(handle: int, label: str) -> str:
     """Name a key in a message: its label, if it has one, and its reference as the CloudHSM CLI prints it."""
     reference = f"0x{handle:016x}"
-    return f"key {label!r} ({reference})" if label else f"key {reference}"
+    if label:
+        return f"key {label!r} ({reference})"
+    return f"key {reference}"

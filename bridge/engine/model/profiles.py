@@ -50,7 +50,9 @@ class Profile:
 
     def fixed_on(self, key_type: KeyType) -> frozenset[Attribute]:
         """Return the attributes that cannot change on keys of a type."""
-        return self.fixed | self.fixed_on_rsa if key_type is KeyType.RSA else self.fixed
+        if key_type is KeyType.RSA:
+            return self.fixed | self.fixed_on_rsa
+        return self.fixed
 
 
 _ONLY_IN_KMS = {KeyType.ML_KEM: "ML-KEM exists in KMS only"}

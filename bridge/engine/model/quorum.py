@@ -44,7 +44,9 @@ class Service(StrEnum):
     @property
     def role(self) -> Role:
         """The role that creates and approves tokens for the service."""
-        return Role.CRYPTO_USER if self in KEY_SERVICES else Role.ADMIN
+        if self in KEY_SERVICES:
+            return Role.CRYPTO_USER
+        return Role.ADMIN
 
 
 ADMIN_SERVICES = (Service.USER, Service.QUORUM, Service.CLUSTER)

@@ -75,7 +75,9 @@ class Settings:
 
     def for_client(self, switches: ClientSwitches | None) -> Settings:
         """Return the settings that apply to a client: its own switches, if it has any, replace the HSM's."""
-        return self if switches is None else replace(self, **switches._asdict())
+        if switches is None:
+            return self
+        return replace(self, **switches._asdict())
 
     def without_private_keys(self) -> Settings:
         """Return the settings without the private keys that old stored anchors may hold: anybody can read them."""

@@ -70,7 +70,9 @@ def with_approvals(
 
 def required_for(quorum: KeyQuorum, service: Service) -> int:
     """Return the number of approvals that a key needs for a service."""
-    return quorum.use if service is Service.KEY_USAGE else quorum.manage
+    if service is Service.KEY_USAGE:
+        return quorum.use
+    return quorum.manage
 
 
 def find_token(context: Context, approval: Approval, service: Service, key: int) -> Token:

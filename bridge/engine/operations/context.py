@@ -200,7 +200,9 @@ class Context:
             self.use_addition("key-on-one-hsm")
         if requested is not None:
             return requested
-        return MIN_KEY_COPIES if clustered or self.rules.as_aws is not Strictness.OFF else 1
+        if clustered or self.rules.as_aws is not Strictness.OFF:
+            return MIN_KEY_COPIES
+        return 1
 
     def require_open(self) -> None:
         """Raise ``SESSION_CLOSED`` in a closed session."""
@@ -249,7 +251,9 @@ class Context:
     def viewer(self) -> str | None:
         """Return the name of the crypto user, or None for an admin, who sees all token keys and uses none."""
         user = self.actor()
-        return user.name if user.role is Role.CRYPTO_USER else None
+        if user.role is not Role.CRYPTO_USER:
+            return None
+        return user.name
 
     def key(self, handle: int, viewer: str | None) -> HsmObject:
         """Return a key of this session, or a token key that the viewer sees; raises ``OBJECT_HANDLE_INVALID``."""

@@ -154,7 +154,9 @@ class QuorumManagement(Part):
     def _required_approvals(self, token: Token) -> int:
         if token.service in KEY_SERVICES:
             obj = self._hsm.get(token.key)
-            return 0 if obj is None else required_for(obj.quorum, token.service)
+            if obj is None:
+                return 0
+            return required_for(obj.quorum, token.service)
         return self.quorum_values().get(token.service, OFF)
 
 

@@ -187,7 +187,9 @@ class State(Locking):
     def count(self, asymmetric: bool = False) -> int:
         """Return the number of token keys, or of asymmetric ones, with damaged ones; the limit for the fault "full"."""
         if self.membership.faults.full:
-            return self.profile.asymmetric_keys if asymmetric else self.profile.keys
+            if asymmetric:
+                return self.profile.asymmetric_keys
+            return self.profile.keys
         with self.lock:
             return self._keys.count(asymmetric)
 

@@ -86,7 +86,9 @@ class TokenKeys:
     def version(self, handle: int) -> int:
         """Return the version of a key; -1 if it is not here, or not intact."""
         stored = self._stored.get(handle)
-        return -1 if stored is None or not stored.is_intact else stored.version
+        if stored is None or not stored.is_intact:
+            return -1
+        return stored.version
 
     def apply(self, changes: Changes) -> None:
         """Apply changes."""

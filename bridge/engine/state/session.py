@@ -198,7 +198,9 @@ class SessionState(Locking):
         with self._lock:
             if self._piles.round != tally_round:
                 self._piles = Piles(tally_round)
-            return self._piles.add(handle, path) if handle in self._keys else None
+            if handle not in self._keys:
+                return None
+            return self._piles.add(handle, path)
 
     def abandon(self, handle: int) -> None:
         """Note that the program will not destroy a session key itself."""

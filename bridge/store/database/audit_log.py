@@ -103,7 +103,9 @@ def _authenticated_part(head: Head) -> bytes:
 def head_version(connection: Connection) -> dict[bytes, int | None]:
     """Return the head's entry for the ledger."""
     rows = connection.execute("SELECT generation FROM audit_head").fetchall()
-    return {AUDIT_NAME: rows[0][0]} if len(rows) == 1 else {}
+    if len(rows) != 1:
+        return {}
+    return {AUDIT_NAME: rows[0][0]}
 
 
 def encode_event(event: Event, reboots: int) -> bytes:

@@ -194,7 +194,9 @@ class Records:
 
     def _decode(self, row: Row, description: str) -> Any:
         name, _, readable, sealed = row
-        return None if sealed is None else record_format.decode(name, readable, self._open(row, description))
+        if sealed is None:
+            return None
+        return record_format.decode(name, readable, self._open(row, description))
 
     def _open(self, row: Row, description: str) -> bytes:
         try:
@@ -207,4 +209,6 @@ def _broken_keys_clause(changes: Changes) -> str:
     """Name the broken keys, whose handles may themselves be the change, at the end of a message."""
     handles = [handle for handle, key in changes.keys.items() if key is not None and not key.is_intact]
     names = ", ".join(f"0x{handle:016x}" for handle in handles)
-    return f", and the record of key {names} is not what was written" if handles else ""
+    if not handles:
+        return ""
+    return f", and the record of key {names} is not what was written"

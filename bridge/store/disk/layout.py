@@ -39,7 +39,9 @@ def option_for_home(home: Path) -> str:
 
     The user's shell may have another ``$HSMBRIDGE_HOME``, because ``--home`` sets it for one command only.
     """
-    return "" if home == platform_home() and not path_setting("HSMBRIDGE_HOME") else f" --home {for_shell(home)}"
+    if home == platform_home() and not path_setting("HSMBRIDGE_HOME"):
+        return ""
+    return f" --home {for_shell(home)}"
 
 
 def options_for_hsm(home: Path) -> str:
@@ -67,7 +69,9 @@ def home_strictness(home: Path) -> Strictness:
     """Return the strict mode that a home sets for all its clients."""
     with translate_errors(home):
         try:
-            return Strictness.LIMITS if b"limits" in (home / AS_AWS).read_bytes().lower() else Strictness.ON
+            if b"limits" in (home / AS_AWS).read_bytes().lower():
+                return Strictness.LIMITS
+            return Strictness.ON
         except FileNotFoundError:
             return Strictness.OFF
 
@@ -100,7 +104,9 @@ def home_around(file: Path) -> Path | None:
 
 def own_parts(home: Path) -> list[Path]:
     """Return the paths of a home that belong to hsmbridge: AWS's API also accepts a folder with other files."""
-    return [home] if has_hsm(home) or is_free(home) else [home / name for name in _WITHOUT_HSM]
+    if has_hsm(home) or is_free(home):
+        return [home]
+    return [home / name for name in _WITHOUT_HSM]
 
 
 def not_empty_error(home: Path) -> HsmError:

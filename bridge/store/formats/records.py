@@ -228,7 +228,9 @@ def _dump(content: dict[str, Any]) -> bytes:
 
 
 def _to_json(value: Value) -> object:
-    return {name.name: _to_json(inner) for name, inner in value} if isinstance(value, tuple) else value
+    if isinstance(value, tuple):
+        return {name.name: _to_json(inner) for name, inner in value}
+    return value
 
 
 def _parse_attributes(values: Mapping[str, Any]) -> dict[Attribute, Value]:

@@ -38,11 +38,15 @@ class ManagementTool:
 
     def prompt(self) -> str:
         """Return the prompt, which shows the mode."""
-        return "aws-cloudhsm>" if self.selected is None else f"server{self.selected.number}>"
+        if self.selected is None:
+            return "aws-cloudhsm>"
+        return f"server{self.selected.number}>"
 
     def targets(self) -> Sequence[Server]:
         """Return the HSMs that commands go to."""
-        return self.servers if self.selected is None else [self.selected]
+        if self.selected is None:
+            return self.servers
+        return [self.selected]
 
     def server(self, number: int) -> Server:
         """Return an HSM by its number."""
@@ -119,4 +123,6 @@ class ManagementTool:
 def error_text(error: HsmError) -> str:
     """Format a refusal as AWS's tool does, where its format is known."""
     refused = error.code in (ReturnCode.QUORUM_REQUIRED, ReturnCode.QUORUM_FAILED)
-    return "RET_MXN_AUTH_FAILED" if refused else f"HSM Error: {error.message}"
+    if refused:
+        return "RET_MXN_AUTH_FAILED"
+    return f"HSM Error: {error.message}"

@@ -87,7 +87,9 @@ def _digest(plan: Plan) -> str | None:
     values = [key.value for key in plan.keys if key.file and key.value]
     values += [key.given.value for key in plan.kms_keys if key.given]
     parts += [hashlib.sha256(encode(value)).hexdigest() for value in values]
-    return f"of content {hashlib.sha256(' '.join(sorted(parts)).encode()).hexdigest()[:12]}" if parts else None
+    if not parts:
+        return None
+    return f"of content {hashlib.sha256(' '.join(sorted(parts)).encode()).hexdigest()[:12]}"
 
 
 def _require_shape(home: Path, requested: Mapping[str, object], actual: Mapping[str, object]) -> None:

@@ -47,4 +47,6 @@ def folder_without_provider() -> Path | None:
         return None
     _, quote, folder = output.strip().rstrip('"').partition('"')
     modules = Path(os.environ.get("OPENSSL_MODULES") or folder)
-    return modules if quote and not any(modules.glob("pkcs11.*")) else None
+    if quote and not any(modules.glob("pkcs11.*")):
+        return modules
+    return None
