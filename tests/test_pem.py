@@ -40,13 +40,17 @@ FORMS = {
 @pytest.mark.parametrize("saved", FORMS.values(), ids=FORMS)
 def test_a_block_is_read_however_it_was_saved(saved):
     (block,) = pem.blocks(saved)
-    assert (block.kind, block.headers, block.content, block.text) == ("PRIVATE KEY", "", CONTENT, BLOCK)
+    assert block.kind == "PRIVATE KEY"
+    assert block.headers == ""
+    assert block.content == CONTENT
+    assert block.text == BLOCK
 
 
 def test_headers_stay_with_their_block():
     text = BLOCK.replace("-----\n", "-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\n", 1)
     (block,) = pem.blocks(text.replace("\n", "\r\n").encode())
-    assert (block.content, block.text) == (CONTENT, text)
+    assert block.content == CONTENT
+    assert block.text == text
 
 
 def test_damaged_base64_is_refused():

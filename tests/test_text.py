@@ -68,7 +68,8 @@ def test_a_line_of_a_pipe_does_not_wait_for_the_next():
 
 def test_binary_or_long_line_does_not_affect_the_others():
     _, odd, long, last = text.lines(io.BytesIO(b"a\n\xe4\n" + b"x" * (text.MAX_TEXT_BYTES + 5_000_000) + b"\nlast"))
-    assert (odd, last) == ("\ufffd", "last")
+    assert odd == "\ufffd"
+    assert last == "last"
     assert text.MAX_TEXT_BYTES < len(long) < text.MAX_TEXT_BYTES + 5_000_000
 
 
@@ -147,9 +148,12 @@ def test_invalid_json_is_refused_with_the_reason(saved, why):
 def test_a_setting_may_end_in_a_line_break(monkeypatch):
     monkeypatch.setenv("HOME", "/home/me")
     monkeypatch.setenv("SET", "~/a\r\n")
-    assert (text.setting("SET"), text.path_setting("SET")) == ("~/a", Path("/home/me/a"))
+    assert text.setting("SET") == "~/a"
+    assert text.path_setting("SET") == Path("/home/me/a")
     monkeypatch.setenv("SET", "\n")
-    assert (text.setting("SET"), text.path_setting("SET"), text.setting("ABSENT")) == ("", None, "")
+    assert text.setting("SET") == ""
+    assert text.path_setting("SET") is None
+    assert text.setting("ABSENT") == ""
 
 
 @pytest.mark.parametrize(

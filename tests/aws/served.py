@@ -50,7 +50,8 @@ class Served:
     def refused(self, *arguments: str | Path) -> str:
         """Run ``hsmbridge aws`` in this process and return its error message."""
         result = run(self.home, {}, "aws", *arguments)
-        assert (result.exit_code, result.stdout) == (1, "")
+        assert result.exit_code == 1
+        assert result.stdout == ""
         return result.stderr
 
     def environment(self) -> AbstractContextManager[object]:

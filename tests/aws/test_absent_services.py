@@ -37,7 +37,8 @@ def test_error_names_the_missing_service(served, service, operation, params, cod
     with pytest.raises(ClientError, match=f"does not have the service {service}: ") as refused:
         getattr(client(served, service), operation)(**params)
     answer = refused.value.response
-    assert (answer["Error"]["Code"], answer["ResponseMetadata"]["RetryAttempts"]) == (code, 0)
+    assert answer["Error"]["Code"] == code
+    assert answer["ResponseMetadata"]["RetryAttempts"] == 0
 
 
 def test_unsigned_call_of_a_missing_service_gets_the_error(served):

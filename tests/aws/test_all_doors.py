@@ -119,7 +119,8 @@ def test_every_door_refuses_the_same(doors, way):
 def test_client_without_a_certificate_does_not_learn_the_homes_path(doors):
     with closing(doors.place.connect()) as session:
         info = session._link.call("info")
-    assert (info["HOME"], info["MODE"]) == ("", "non-fips")
+    assert info["HOME"] == ""
+    assert info["MODE"] == "non-fips"
 
 
 def test_client_refuses_a_cluster_of_another_ca(doors, tmp_path):

@@ -33,7 +33,8 @@ def test_each_service_has_its_own_error_for_a_revoked_key(region, name, operatio
     for key in next(user["access-keys"] for user in region.identities.users() if user["user"] == "gone"):
         region.identities.revoke_key(key)
     error = error_of(getattr(client, operation))
-    assert (error["Code"], error["Status"]) == (code, status)
+    assert error["Code"] == code
+    assert error["Status"] == status
 
 
 @pytest.mark.parametrize("code", ["InvalidParameterValue", "InvalidParameterValueException"])
@@ -46,4 +47,5 @@ def test_query_compatible_service_names_errors_for_both_protocols(code):
         assert b"InvalidParameterValueException" in answer.body
     assert b"<Code>InvalidParameterValue</Code>" in Query().refuse(error, "1", model).body
     other = Json().refuse(error, "1", service_model("logs"))
-    assert (json.loads(other.body)["__type"], "x-amzn-query-error" in other.headers) == (code, False)
+    assert json.loads(other.body)["__type"] == code
+    assert "x-amzn-query-error" not in other.headers

@@ -66,7 +66,9 @@ def strict(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Container]:
 
 def test_first_cluster_is_active_at_once_with_the_requested_shape(strict, tmp_path):
     (cluster,) = strict.client("cloudhsmv2", region="us-east-1").describe_clusters()["Clusters"]
-    assert (cluster["State"], cluster["Mode"], cluster["HsmType"]) == ("ACTIVE", "FIPS", "hsm2m.medium")
+    assert cluster["State"] == "ACTIVE"
+    assert cluster["Mode"] == "FIPS"
+    assert cluster["HsmType"] == "hsm2m.medium"
     hsms = sorted((hsm["State"], hsm["AvailabilityZone"][-1]) for hsm in cluster["Hsms"])
     assert hsms == [("ACTIVE", "a"), ("ACTIVE", "b")]
     assert not read_uses(strict.home / "aws") + read_uses(strict.home / "clusters" / cluster["ClusterId"])
@@ -94,9 +96,11 @@ def test_clusters_are_as_strict_as_the_last_start(strict):
     assert strict.start("--as-aws")["AWS_ENDPOINT_URL_KMS"] == strict.url, "a stricter one will do"
     strict.run("--stop")
     strict.start()
-    assert (home_strictness(cluster), "strict" in strict.run("--status")) == (Strictness.OFF, False)
+    assert home_strictness(cluster) == Strictness.OFF
+    assert "strict" not in strict.run("--status")
     refused = process(strict.home, {}, "aws", "--as-aws")
-    assert (refused.returncode, refused.stdout) == (1, "")
+    assert refused.returncode == 1
+    assert refused.stdout == ""
     assert "A less strict server runs already" in refused.stderr
 
 
@@ -107,7 +111,8 @@ def test_limits_add_delays_except_for_the_first_cluster(tmp_path, as_aws, delays
         clusters.daemons, plan = None, plan_of(hsms=2)
         cluster = begin_cluster(clusters, 1, plan)
         finish_cluster(clusters, 1, cluster, Users(b"admin-password", "alice", b"alice-password"), plan)
-        assert (clusters.delays, len(clusters.homes.devices(cluster))) == (delays, 2)
+        assert clusters.delays == delays
+        assert len(clusters.homes.devices(cluster)) == 2
 
 
 def test_first_cluster_can_have_the_retired_type_and_exceed_the_hsm_quota(tmp_path):
@@ -133,13 +138,15 @@ def test_invalid_option_creates_nothing(tmp_path, monkeypatch, variables, option
     monkeypatch.chdir(tmp_path)
     Path("cut.json").write_text(json.dumps(KEYS)[:50])
     result = run(tmp_path / "home", variables, "aws", "--ready", *options)
-    assert (result.exit_code, message in result.stderr) == (1, True), result.stderr
+    assert result.exit_code == 1, result.stderr
+    assert message in result.stderr
     assert not (tmp_path / "home").exists()
 
 
 def test_shape_options_require_ready(tmp_path):
     result = run(tmp_path, {}, "aws", "--mode", "FIPS")
-    assert (result.exit_code, "require --ready" in result.stderr) == (2, True)
+    assert result.exit_code == 2
+    assert "require --ready" in result.stderr
     assert run(tmp_path, {"HSMBRIDGE_MODE": "FIPS"}, "aws", "--status").exit_code == 3
 
 
@@ -202,7 +209,9 @@ def test_killed_start_is_redone_with_the_next_options(tmp_path, owner, name):
     with closing(Cluster(first)) as cluster:
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, "payments", login["HSM_PASSWORD"].encode())
-        assert (len(cluster.all()), session.settings.mode, len(session.find({}))) == (1, "fips", 1)
+        assert len(cluster.all()) == 1
+        assert session.settings.mode == "fips"
+        assert len(session.find({})) == 1
 
 
 def test_facts_hold_in_strict_mode(tmp_path_factory):
@@ -213,4 +222,6 @@ def test_facts_hold_in_strict_mode(tmp_path_factory):
         printed = doors.aws(sys.executable, environment, "fact-").run([fact.name for fact in facts], 60)
     assert {fact.name: printed[fact.name] for fact in facts if not fact.holds(printed[fact.name], False)} == {}
     report = report_of(collect(served.home))
-    assert (report["refused"], report["may-be-refused"], report["notes"]) == ([], [], [])
+    assert report["refused"] == []
+    assert report["may-be-refused"] == []
+    assert report["notes"] == []

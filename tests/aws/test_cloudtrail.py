@@ -51,5 +51,6 @@ def test_event_has_cloudtrails_error_code(region, tmp_path, user, service, opera
     with closing(TrailFile(tmp_path / "trail")) as trail, patch.object(region.api, "trail", trail.record):
         error = error_of(getattr(client, operation), **params)
     event = json.loads((tmp_path / "trail").read_text())
-    assert (event["errorCode"], event["errorMessage"]) == (code, error["Message"])
+    assert event["errorCode"] == code
+    assert event["errorMessage"] == error["Message"]
     assert (event["requestParameters"] is None) is (code == "AccessDenied")

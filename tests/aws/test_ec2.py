@@ -55,7 +55,8 @@ def test_networks_are_created_and_deleted_as_terraform_does(customer):
         (subnets[1], "10.0.2.0/24", False),
     ]
     created = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
-    assert (created["VpcId"], sorted(created["SubnetMapping"].values())) == (vpc, sorted(subnets))
+    assert created["VpcId"] == vpc
+    assert sorted(created["SubnetMapping"].values()) == sorted(subnets)
     elsewhere = {"ClusterId": created["ClusterId"], "AvailabilityZone": f"{REGION}b", "IpAddress": "10.0.1.9"}
     assert code_of(customer.cloudhsm.create_hsm, **elsewhere) == "CloudHsmInvalidRequestException"
     hsm = customer.add_hsm(created["ClusterId"], "b")
@@ -102,9 +103,12 @@ def test_cluster_has_a_security_group_for_its_clients(customer):
     cluster = customer.described(customer.new_cluster())
     ec2 = customer.client("ec2")
     (group,) = ec2.describe_security_groups(GroupIds=[cluster["SecurityGroup"]])["SecurityGroups"]
-    assert (group["GroupName"], group["VpcId"]) == (f"cloudhsm-{cluster['ClusterId']}-sg", cluster["VpcId"])
+    assert group["GroupName"] == f"cloudhsm-{cluster['ClusterId']}-sg"
+    assert group["VpcId"] == cluster["VpcId"]
     (rule,) = group["IpPermissions"]
-    assert (rule["FromPort"], rule["ToPort"], rule["UserIdGroupPairs"][0]["GroupId"]) == (2223, 2225, group["GroupId"])
+    assert rule["FromPort"] == 2223
+    assert rule["ToPort"] == 2225
+    assert rule["UserIdGroupPairs"][0]["GroupId"] == group["GroupId"]
 
 
 @pytest.mark.parametrize(
@@ -143,7 +147,8 @@ def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer):
     named = ec2.describe_subnets(SubnetIds=names)["Subnets"]
     assert len({subnet["AvailabilityZone"] for subnet in named}) == 3
     here = ec2.describe_subnets()["Subnets"]
-    assert (named[2] in here, {subnet["VpcId"] for subnet in here}) == (True, {first["VpcId"]})
+    assert named[2] in here
+    assert {subnet["VpcId"] for subnet in here} == {first["VpcId"]}
     everywhere = here + elsewhere.describe_subnets()["Subnets"]
     assert len({subnet["CidrBlock"] for subnet in everywhere}) == len(everywhere) == 8
 

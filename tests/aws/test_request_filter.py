@@ -53,9 +53,11 @@ def test_cross_site_link_gets_an_intermediate_page():
     followed = {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "navigate"}
     for path, further in (("/", "/console/"), ("/console/login?code=x&y", "/console/login?code=x&amp;y")):
         answer = browser.get(path, headers=followed)
-        assert (answer.status_code, f'href="http://localhost{further}"' in answer.text) == (200, True)
+        assert answer.status_code == 200
+        assert f'href="http://localhost{further}"' in answer.text
     for other in (browser.post("/", headers=followed), browser.get("/", headers={"Sec-Fetch-Site": "cross-site"})):
-        assert (other.status_code, "other origins" in other.json()["message"]) == (403, True)
+        assert other.status_code == 403
+        assert "other origins" in other.json()["message"]
 
 
 @pytest.mark.parametrize(

@@ -214,7 +214,8 @@ def test_roles_are_added_and_removed(served, auditor):
     trust.write_text('{"Statement": {"Effect": "Allow", "Principal": {"AWS": "111122223333"}, "Action": "sts:*"}}')
     served.run("add-role", "ops/auditor", "--policy", auditor, "--trust", trust, "--max-session-duration", "7200")
     role = served.client("iam").get_role(RoleName="auditor")["Role"]
-    assert (role["Path"], role["MaxSessionDuration"]) == ("/ops/", 7200)
+    assert role["Path"] == "/ops/"
+    assert role["MaxSessionDuration"] == 7200
     params = {"RoleArn": role["Arn"], "RoleSessionName": "test", "DurationSeconds": 7200}
     assert served.client("sts").assume_role(**params)["Credentials"]["SessionToken"]
     assert "Principal" in served.refused("add-role", "other", "--policy", auditor, "--trust", auditor)
@@ -251,7 +252,8 @@ def test_each_call_is_logged(served):
     assert event["requestID"] == identity["ResponseMetadata"]["RequestId"]
     expected = {"eventSource": "sts.amazonaws.com", "eventName": "GetCallerIdentity", "readOnly": True}
     assert expected.items() <= event.items()
-    assert (event["userIdentity"]["userName"], event["userIdentity"]["principalId"]) == ("admin", identity["UserId"])
+    assert event["userIdentity"]["userName"] == "admin"
+    assert event["userIdentity"]["principalId"] == identity["UserId"]
     assert re.fullmatch("AIDA[A-Z2-7]{17}", identity["UserId"])
     assert event["sourceIPAddress"] == "127.0.0.1"
     assert event["userAgent"].startswith("Boto3/")

@@ -77,7 +77,8 @@ def test_keys_are_pkcs8_on_p256_and_fit_their_certificates(authority):
         key = stem.with_suffix(".key").read_bytes()
         assert key.startswith(b"-----BEGIN PRIVATE KEY-----\n")
         public = x509.load_pem_x509_certificate(stem.with_suffix(".crt").read_bytes()).public_key()
-        assert (public.curve.name, public) == ("secp256r1", load_pem_private_key(key, None).public_key())
+        assert public.curve.name == "secp256r1"
+        assert public == load_pem_private_key(key, None).public_key()
 
 
 def test_revocation_list_has_exactly_the_revoked_certificates_and_a_new_number(authority):
@@ -87,7 +88,8 @@ def test_revocation_list_has_exactly_the_revoked_certificates_and_a_new_number(a
 
     for name in ("alice", "bob"):
         (revoked,) = authority.revoke(name, NOW)
-        assert (revoked.name, revoked.revoked) == (name, NOW.replace(microsecond=0))
+        assert revoked.name == name
+        assert revoked.revoked == NOW.replace(microsecond=0)
 
     assert "certificate revoked" in verify(authority, alice / "client.crt", "sslclient")
     assert "certificate revoked" in verify(authority, bob / "client.crt", "sslclient")

@@ -79,5 +79,6 @@ class Cli:
 
     def usage_error(self, line: str, **variables: str) -> str:
         result = self.run(line, **variables)
-        assert (result.exit_code, result.stdout) == (2, ""), result.output
+        assert result.exit_code == 2, result.output
+        assert result.stdout == "", result.output
         return result.stderr

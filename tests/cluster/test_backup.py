@@ -251,7 +251,8 @@ def test_backup_of_the_first_version_is_restored(tmp_path):
     assert taken.created == "2026-12-21T15:00:00Z"
     with opened(restore_to(taken, tmp_path / "home")) as cluster:
         settings, users, keys, certificates, *_, files = shared_state(cluster)
-        assert (settings.audit_crypto, settings.timeouts.generated) == (True, 700)
+        assert settings.audit_crypto is True
+        assert settings.timeouts.generated == 700
         assert {user.name for user in users} == {"admin", "alice", "app_user", "bob"}
         assert sorted(key.label for key in keys) == ["signer", "signer", "wrapper"]
         assert [each.label for each in certificates.values()] == ["signer"]

@@ -77,7 +77,8 @@ def test_session_does_not_use_an_hsm_that_has_stopped(home, pristine_home, clust
     hsm_lifecycle.add(cluster)
     admin = log_in(cluster, "admin")
     alice = cluster.open_session()
-    assert (admin.settings, len(alice.hsms())) == (other.settings, 2)
+    assert admin.settings == other.settings
+    assert len(alice.hsms()) == 2
     hsm_lifecycle.stop(other, "0")
     assert admin.settings == other.settings
     hsm_lifecycle.start(other, "0")

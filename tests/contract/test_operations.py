@@ -76,7 +76,8 @@ def test_every_operation_is_forwarded_with_its_signature_and_docstring():
         if not name.startswith("_"):
             assert name in vars(ForwardingSession), f"add `{name} = forward(Session.{name})` to engine/forwarding.py"
             own, original = (getattr(each, "fget", each) for each in (vars(ForwardingSession)[name], member))
-            assert (inspect.signature(own), own.__doc__) == (inspect.signature(original), original.__doc__)
+            assert inspect.signature(own) == inspect.signature(original)
+            assert own.__doc__ == original.__doc__
             assert own.__name__ == name
             if marks_of(member).quick:
                 assert name in vars(ClusterSession), f"add `{name} = _fast_path(Session.{name})` to cluster/session.py"

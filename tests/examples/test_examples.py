@@ -90,7 +90,8 @@ ON_THE_NEWEST_JDK = ["AesWrapping", "MlDsaOperations", "RsaOperations", "TlsMutu
 def run(runner: Runner, classes: Path, *arguments: str) -> str:
     """Run a program that must succeed, and return its output."""
     ran = runner.bridge("java", *QUICK_START, "-cp", str(classes), *arguments)
-    assert (ran.returncode, ran.stderr) == (0, ""), ran
+    assert ran.returncode == 0, ran
+    assert ran.stderr == "", ran
     assert not any(password.decode() in ran.stdout for password in PASSWORDS.values())
     return ran.stdout
 

@@ -53,7 +53,8 @@ def run(libraries: str, served: Served, server_key: ServerKey, tmp_path: Path) -
 
 def test_it_signs_with_a_login_from_a_secret(run, server_key):
     ran = run(CONTAINER)
-    assert (ran.returncode, ran.stderr) == (0, ""), ran
+    assert ran.returncode == 0, ran
+    assert ran.stderr == "", ran
     certificate = x509.load_pem_x509_certificate(server_key.certificate.read_bytes())
     key = certificate.public_key()
     assert isinstance(key, ec.EllipticCurvePublicKey)
@@ -64,7 +65,8 @@ def test_it_signs_with_a_login_from_a_secret(run, server_key):
 def test_it_signs_where_only_the_temporary_folder_can_be_written(run):
     read_only = [*mount_namespace(), "sh", "-c", READ_ONLY, tempfile.gettempdir()]
     ran = run(CONTAINER, wrapper=[*read_only, "sh", "-c", 'touch /written 2>/dev/null || exec "$@"', "sh"])
-    assert (ran.returncode, ran.stderr) == (0, ""), ran
+    assert ran.returncode == 0, ran
+    assert ran.stderr == "", ran
     assert len(base64.b64decode(ran.stdout)) > 60
 
 
@@ -77,7 +79,8 @@ def test_a_wrong_secret_is_refused_and_not_printed(run):
 
 def test_it_measures_cold_starts(run, served):
     ran = run("com.example.lambda.ColdStart", "1")
-    assert (ran.returncode, ran.stderr) == (0, ""), ran
+    assert ran.returncode == 0, ran
+    assert ran.stderr == "", ran
     line = (
         r"cold start{}: median \d+ ms, \d+ to \d+ ms; warm call: median \d+ µs, 99 % below \d+ µs"
         r" \(1 containers, 1000 calls each\)\n"

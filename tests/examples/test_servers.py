@@ -118,6 +118,7 @@ def test_tomcat_serves_tls(version, settings, served, server_key, tmp_path):
     with running(command, tmp_path, environment, r'Starting ProtocolHandler \["https-\S+-(\d+)"\]') as ready:
         for tls in TLS12, TLS13:
             status, page = get(int(ready[1]), server_key.certificate, tls)
-            assert (status, page.splitlines()[-1]) == (200, "<p>served with a key in the HSM")
+            assert status == 200
+            assert page.splitlines()[-1] == "<p>served with a key in the HSM"
     assert KEYSTORE_PASSWORD not in (tmp_path / "server.log").read_text()
     assert objections(served.home) == {}

@@ -31,7 +31,8 @@ def test_wrong_command_line_gets_the_message_of_java(runner, arguments):
 
 def test_failed_jvm_start_reports_the_reason(runner):
     run = runner.bridge("java", "-Djava.system.class.loader=Mine", "-cp", "\N{GRINNING FACE}", "Ending")
-    assert (run.returncode, run.stdout) == (1, "")
+    assert run.returncode == 1
+    assert run.stdout == ""
     reason, *java_lines = run.stderr.splitlines()
     assert reason.startswith("hsmbridge: ")
     assert "non ascii characters in the classpath" in reason
@@ -43,7 +44,8 @@ def test_unsafe_memory_access_is_not_needed(runner, classes):
     denied = "--sun-misc-unsafe-memory-access=deny" if release(runner.jdk) >= 23 else "--limit-modules=java.se"
     strict = runner.with_variables(_JAVA_OPTIONS=denied)
     ran = strict.bridge("java", *QUICK_START, "-cp", str(classes), "Ending", "hook")
-    assert (ran.returncode, ran.stdout) == (0, "hook\n"), ran.stderr
+    assert ran.returncode == 0, ran.stderr
+    assert ran.stdout == "hook\n", ran.stderr
     assert strict.python("import bridge.jvm; print(bridge.jvm.start().getName())").stdout == "CloudHSM\n"
 
 
@@ -55,7 +57,8 @@ def test_refused_login_exits_cleanly_after_python_has_grown(runner):
         "bridge.cli.main()"
     )
     ran = run(["-c", program, "java", *QUICK_START, "Ending"], {**runner.environment, "HSM_PASSWORD": "a-wrong-one"})
-    assert (ran.returncode, ran.stdout) == (1, "")
+    assert ran.returncode == 1
+    assert ran.stdout == ""
     assert re.fullmatch("hsmbridge: Wrong password.*\n", ran.stderr)
 
 
@@ -69,7 +72,8 @@ def test_signal_runs_the_hooks_and_sets_the_exit_code(runner, classes, number, w
         assert output.readline() == "ready\n"
         time.sleep(0.1)
         process.send_signal(number)
-        assert (process.wait(30), output.read()) == (128 + number, "hook\n")
+        assert process.wait(30) == 128 + number
+        assert output.read() == "hook\n"
 
 
 def test_module_that_requires_the_provider_runs(runner, tmp_path):
@@ -79,4 +83,5 @@ def test_module_that_requires_the_provider_runs(runner, tmp_path):
     sources = {"module-info.java": "module app { requires com.amazonaws.cloudhsm.jce; }", "Main.java": main}
     runner.compile(tmp_path, sources, "-nowarn", "-p", str(jar_path()), "-d", "out")
     ran = runner.bridge("java", *QUICK_START, "-p", "out", "-m", "app/app.Main", cwd=tmp_path)
-    assert (ran.stdout, ran.returncode) == ("module com.amazonaws.cloudhsm.jce\nCloudHSM\n", 0), ran.stderr
+    assert ran.stdout == "module com.amazonaws.cloudhsm.jce\nCloudHSM\n", ran.stderr
+    assert ran.returncode == 0, ran.stderr

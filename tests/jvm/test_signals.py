@@ -132,13 +132,15 @@ def test_busy_threads_neither_crash_nor_delay_the_exit(runner):
     ready()
     time.sleep(60)"""
     code, lines = signal_program(runner, signal.SIGINT, body)
-    assert (code, lines[0]) == (128 + signal.SIGINT, "finally")
+    assert code == 128 + signal.SIGINT
+    assert lines[0] == "finally"
 
 
 def test_signal_ends_a_program_that_only_java_threads_keep_alive(runner):
     body = "Executors.newFixedThreadPool(1).submit(Thread()); ready()"
     code, lines = signal_program(runner, signal.SIGTERM, body)
-    assert (code, lines) == (128 + signal.SIGTERM, ["finally"])
+    assert code == 128 + signal.SIGTERM
+    assert lines == ["finally"]
 
 
 LATE = """
@@ -160,14 +162,18 @@ threading._register_atexit(signalled, "threads")
 def test_sigterm_lets_an_exiting_program_finish(runner):
     """This is how a process pool ends its workers."""
     run = run_python(runner, LATE.format(seconds=0.1, patience=50))
-    assert (run.returncode, run.stdout, run.stderr) == (0, "threads\nfirst\nbefore the JVM\nafter the JVM\n", "")
+    assert run.returncode == 0
+    assert run.stdout == "threads\nfirst\nbefore the JVM\nafter the JVM\n"
+    assert run.stderr == ""
 
 
 @pytest.mark.parametrize("hanging", ["first", "after the JVM"])
 def test_sigterm_ends_a_program_whose_clean_up_hangs(runner, hanging):
     program = LATE.format(seconds=50, patience=0.2).replace("os.kill", f"if name != {hanging!r}: return\n    os.kill")
     run = run_python(runner, program)
-    assert (run.returncode, run.stdout, run.stderr) == (128 + signal.SIGTERM, "", "")
+    assert run.returncode == 128 + signal.SIGTERM
+    assert run.stdout == ""
+    assert run.stderr == ""
 
 
 FORKS = """
@@ -215,7 +221,9 @@ def test_fork_is_refused_and_spawn_works(runner, tmp_path):
     (tmp_path / "forks.py").write_text(FORKS)
     run = runner.run([sys.executable, "-W", "ignore", str(tmp_path / "forks.py")], None)
     before, refused, old, spawned, last = run.stdout.splitlines()
-    assert (before, refused, spawned) == ("CloudHSM", "ACTION_PROHIBITED", "CloudHSM"), run.stderr
+    assert before == "CloudHSM", run.stderr
+    assert refused == "ACTION_PROHIBITED", run.stderr
+    assert spawned == "CloudHSM", run.stderr
     assert old.startswith("A JVM does not survive a fork")
     assert last == f"{-signal.SIGTERM} CloudHSM"
 
@@ -238,13 +246,16 @@ def test_forks_do_not_hang_while_java_is_busy(runner):
     os._exit(0)""",
     )
     run = run_python(runner, program)
-    assert (run.stdout.split(), run.returncode) == (["refused"], 0), run.stderr
+    assert run.stdout.split() == ["refused"], run.stderr
+    assert run.returncode == 0, run.stderr
 
 
 def test_program_exits_quietly_at_the_limit_of_open_files(runner):
     body = "while True: os.dup(0)\nexcept OSError: pass"
     run = run_python(runner, PROGRAM.format(before=MANY_FILES, body=body))
-    assert (run.returncode, run.stdout.split(), run.stderr) == (0, ["finally", "atexit"], "")
+    assert run.returncode == 0
+    assert run.stdout.split() == ["finally", "atexit"]
+    assert run.stderr == ""
 
 
 def test_start_after_a_shutdown_is_refused(runner):
@@ -255,7 +266,8 @@ def test_start_after_a_shutdown_is_refused(runner):
 except bridge.engine.HsmError as error:
     print(error.code.name, error)"""
     run = run_python(runner, PROGRAM.format(before="import bridge.jvm", body=body))
-    assert (run.returncode, run.stderr) == (0, "")
+    assert run.returncode == 0
+    assert run.stderr == ""
     assert "ACTION_PROHIBITED The JVM was shut down" in run.stdout
 
 
@@ -284,7 +296,8 @@ if __name__ == "__main__":
 def test_errors_get_from_a_worker_to_its_pool(runner, tmp_path):
     (tmp_path / "pool.py").write_text(POOL)
     run = runner.run([sys.executable, str(tmp_path / "pool.py")], None)
-    assert (run.returncode, run.stderr) == (0, "")
+    assert run.returncode == 0
+    assert run.stderr == ""
     refusal, exception = run.stdout.splitlines()
     assert refusal.startswith("PIN_INCORRECT ")
     assert " java.security.InvalidParameterException: A key size is" in exception

@@ -24,7 +24,8 @@ def start(**arguments):
 )
 def test_refused_start_names_the_cause(runner, program, expected):
     ran = runner.python(PRELUDE + program)
-    assert (ran.stdout[: len(expected)], ran.stderr) == (expected, "")
+    assert ran.stdout[: len(expected)] == expected
+    assert ran.stderr == ""
 
 
 def test_running_jvm_with_the_jar_gets_the_provider(runner):
@@ -64,4 +65,5 @@ print(start() is not None)
 start(user="alice"), start(home="elsewhere")"""
     ran = runner.python(PRELUDE + program)
     words = [line.split()[0] for line in ran.stdout.splitlines()]
-    assert (words, ran.stderr) == (["PIN_INCORRECT", "True", "True", "ACTION_PROHIBITED", "ACTION_PROHIBITED"], "")
+    assert words == ["PIN_INCORRECT", "True", "True", "ACTION_PROHIBITED", "ACTION_PROHIBITED"]
+    assert ran.stderr == ""

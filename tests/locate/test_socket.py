@@ -119,7 +119,8 @@ def test_hosted_jvm_uses_its_host_and_ignores_addresses(short_home, probe_classe
     ran = forking.run(["-m", "bridge.cli", *program], environment)
     assert ran.returncode == 0, ran.stderr
     made, found, refused, not_found = ran.stdout.splitlines()
-    assert (made, found) == ("blue AES", "AES")
+    assert made == "blue AES"
+    assert found == "AES"
     assert RULE in refused
     assert not_found.startswith("Key does not meet the availability requirements")
 

@@ -162,7 +162,8 @@ def test_an_hsm1_is_deprecated_and_slower(tmp_path):
     home = new_home(tmp_path / "home", hsm_type=HsmType.HSM1_MEDIUM)
     run_program(home)
     report = answer(run(home, {"HSMBRIDGE_RATE": "750"}, "report", "--json"))
-    assert ([each["row"] for each in report["deprecated"]], report["hsms"]) == (["hsm1"], 3)
+    assert [each["row"] for each in report["deprecated"]] == ["hsm1"]
+    assert report["hsms"] == 3
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,8 @@ def run_driver(driver: Path, home: Path, jdk: Path, seconds: float, *arguments: 
     """Run a driver, which must succeed, and return the JSON of its last line."""
     own = {VARIABLE: transport().value, "PYTHONPATH": str(Path(__file__).parents[1])}
     ran = run([str(driver), *map(str, arguments)], environment_of(home, jdk) | own, timeout=seconds)
-    assert (ran.returncode, ran.stderr) == (0, ""), ran.stdout + ran.stderr
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    assert ran.stderr == "", ran.stdout + ran.stderr
     return json.loads(ran.stdout.splitlines()[-1])
 
 

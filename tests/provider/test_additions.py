@@ -387,7 +387,9 @@ def test_open_operations_are_limited(jvm, providers):
     with recording(jvm.home) as uses:
         finished = [(each, each.doFinal(DATA)) for each in start_ciphers(limited, 1100)]
         dropped = sum(1 for _ in start_ciphers(limited, 1100))
-    assert (len(finished), dropped, uses) == (1100, 1100, [])
+    assert len(finished) == 1100
+    assert dropped == 1100
+    assert uses == []
     with recording(jvm.home) as uses, refused(f"{EXCEPTIONS}.InternalException", "open-operations") as caught:
         list(start_ciphers(limited, 1001))
     assert str(caught.value.getMessage()).startswith(ADDITIONS["open-operations"].text)

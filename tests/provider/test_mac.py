@@ -91,7 +91,8 @@ def test_data_may_come_in_any_form(keys, algorithm):
 @pytest.mark.parametrize("algorithm", LENGTHS)
 def test_mac_has_its_length_and_value(keys, algorithm):
     one = mac(algorithm, keys["HmacSHA1" if "Hmac" in algorithm else "AES"])
-    assert (one.getMacLength(), bytes(one.doFinal(DATA))) == (LENGTHS[algorithm], expected(algorithm, KEY, DATA))
+    assert one.getMacLength() == LENGTHS[algorithm]
+    assert bytes(one.doFinal(DATA)) == expected(algorithm, KEY, DATA)
 
 
 @both_kinds

@@ -107,7 +107,9 @@ def test_masked_objects_open(hsm, session, released):
     before = session.info(aes)
     session.destroy(aes)
     after = session.info(session.insert_masked(masked))
-    assert (after.owner, after.shared_with, after.attributes) == (before.owner, before.shared_with, before.attributes)
+    assert after.owner == before.owner
+    assert after.shared_with == before.shared_with
+    assert after.attributes == before.attributes
     assert hsm.masker.unmask((released / "bob.masked").read_bytes()).name == "bob"
 
 

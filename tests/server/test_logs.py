@@ -121,7 +121,8 @@ def test_a_process_logs_to_standard_error_or_to_a_file(path):
     assert silent.stdout + silent.stderr + shown.stdout == b""
     for content in (shown.stderr, path.read_bytes()):
         first, second = map(json.loads, content.splitlines())
-        assert (first["level"], first["message"]) == ("WARNING", "loud")
+        assert first["level"] == "WARNING"
+        assert first["message"] == "loud"
         assert "UserWarning: odd" in second["message"]
 
 

@@ -56,7 +56,8 @@ def test_each_duration_lands_in_its_bucket(path, counters):
         counters.count("find", False, nanoseconds, 1, 1)
     expected = Counter(bisect_right(BOUNDS, nanoseconds / 1e9) for nanoseconds in durations)
     assert read(path).requests["find"].buckets == tuple(expected[bucket] for bucket in range(BUCKETS))
-    assert (expected[0], expected[BUCKETS - 1]) == (3, 2)
+    assert expected[0] == 3
+    assert expected[BUCKETS - 1] == 2
 
 
 def test_a_quantile_is_exact_to_a_factor_of_two(path, counters):

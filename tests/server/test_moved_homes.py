@@ -44,7 +44,8 @@ def test_the_daemon_exits(pristine_home, trouble):
             daemon.assert_serves()
         else:
             ran = process(daemon.home, {}, "serve")
-            assert (ran.returncode, "There is no HSM in" in ran.stderr) == (1, True)
+            assert ran.returncode == 1
+            assert "There is no HSM in" in ran.stderr
 
 
 def test_the_log_stays_with_a_moved_home(tmp_path):

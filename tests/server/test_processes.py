@@ -90,7 +90,9 @@ def test_stopping_does_not_wait_for_stalled_peers(pristine_home):
 
 
 def assert_refused(ran: CompletedProcess[str], path: Path) -> None:
-    assert (ran.returncode, str(path) in ran.stderr, "Traceback" in ran.stderr) == (1, True, False), ran.stderr
+    assert ran.returncode == 1, ran.stderr
+    assert str(path) in ran.stderr
+    assert "Traceback" not in ran.stderr
 
 
 def test_one_home_has_one_daemon(daemon):
@@ -128,7 +130,8 @@ def test_a_start_waits_for_a_stopping_daemon(daemon):
         time.sleep(0.05)
         daemon.process.send_signal(signal.SIGTERM)
         ran = process(daemon.home, {}, "serve", "--on-demand")
-    assert (ran.returncode, ran.stderr) == (0, "")
+    assert ran.returncode == 0
+    assert ran.stderr == ""
     assert daemon.process.wait(1) == 0
     daemon.assert_serves()
     assert process(daemon.home, {}, "serve", "--stop").returncode == 0
@@ -142,7 +145,8 @@ def test_a_users_daemon_replaces_one_started_on_demand(pristine_home):
         first = daemon.facts()["pid"]
         with daemon.alice():
             ran = process(home, {}, "serve", "--listen", "0")
-            assert (ran.returncode, ran.stderr) == (0, "")
+            assert ran.returncode == 0
+            assert ran.stderr == ""
         facts = daemon.facts()
         assert facts["pid"] != first
         assert len(facts["workers"]) == len(facts["listen"]) == 1

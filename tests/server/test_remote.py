@@ -144,7 +144,8 @@ def test_every_call_has_the_same_outcome_locally_and_remotely(here, remote, user
         for session in (local, remote):
             session.login(role, user, PASSWORDS[user])
     for name, call in WRONG_CALLS.items():
-        assert (name, outcome(remote, call)) == (name, outcome(local, call))
+        assert name == name
+        assert outcome(remote, call) == outcome(local, call)
     local.close()
     remote.close()
     assert outcome(remote, lambda session: session.find({})) == outcome(local, lambda session: session.find({}))
@@ -170,5 +171,6 @@ def test_an_unwrapped_key_gets_its_users_and_quorum_values(remote):
     way = M.CLOUDHSM_AES_KEY_WRAP_NO_PAD
     token = {**UNWRAPPED, A.TOKEN: True}
     new = remote.unwrap(key, way, remote.wrap(key, way, key), token, shared_with=["bob"], quorum=KeyQuorum(2, 2))
-    assert (remote.info(new).shared_with, remote.info(new).quorum) == ({"bob"}, (2, 2))
+    assert remote.info(new).shared_with == {"bob"}
+    assert remote.info(new).quorum == (2, 2)
     remote.destroy(new)

@@ -53,7 +53,9 @@ def test_the_units_pass_systemds_checks(tmp_path, short, kind):
         text=True,
     )
     # It only warns about unknown settings.
-    assert (result.returncode, result.stdout, result.stderr) == (0, "", "")
+    assert result.returncode == 0
+    assert result.stdout == ""
+    assert result.stderr == ""
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=["system", "user"])

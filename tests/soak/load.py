@@ -121,7 +121,8 @@ def loading(
         process.stdout.close()
     if load.killed:
         return
-    assert (process.returncode, problems_in(errors)) == (0, [])
+    assert process.returncode == 0
+    assert problems_in(errors) == []
     assert load.report, "the load ended without a report"
 
 

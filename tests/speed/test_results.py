@@ -82,7 +82,9 @@ def test_options_select_the_cases_and_json_has_every_round(monkeypatch):
     (found,) = json.loads(run(f"p256-sign find-label {options}"))
     cases = [Case(name, size, n) for name in ("p256-sign", "find-label") for size in (3, 20) for n in (1, 2)]
     compare.assert_called_once_with(cases, TRANSPORTS, ("jdk", "openssl"), 3, Effort(6, 1.0), ANY)
-    assert (found["operation"], found["threads"], found["unable"]) == ("p256-sign", 1, ["openssl"])
+    assert found["operation"] == "p256-sign"
+    assert found["threads"] == 1
+    assert found["unable"] == ["openssl"]
     assert found["contenders"]["softhsm2"] == {"rate": 50.0, "spread": 15.0, "rates": [50.0, 50.0, 800.0]}
     assert found["time_ratios"] == {"in-process": {"softhsm2": 0.25}}
 
@@ -97,7 +99,8 @@ def test_the_table_shows_medians_spreads_and_ratios():
         "softhsm2 20.0 ms 50 ±750% 0.25",
         "openssl does not support this",
     ]
-    assert (lines[6].partition(":")[0], "640 MiB" in lines[8]) == ("aes256-ctr, 64 MiB, 2 threads", True)
+    assert lines[6].partition(":")[0] == "aes256-ctr, 64 MiB, 2 threads"
+    assert "640 MiB" in lines[8]
 
 
 def test_a_profile_shows_the_time_that_each_layer_adds(monkeypatch):
@@ -126,7 +129,9 @@ def test_every_limit_is_measured_with_its_contenders(monkeypatch):
         ours = RATES[limit.ours]
         theirs = RATES[limit.theirs]
         expected = theirs / ours if limit.of_time else ours / theirs
-        assert (row["value"], row["limit"], row["at_most"]) == (expected, limit.limit, limit.of_time)
+        assert row["value"] == expected
+        assert row["limit"] == limit.limit
+        assert row["at_most"] == limit.of_time
     assert [(row["value"], row["spread"], row["limit"], row["note"], row["met"]) for row in rows[-4:]] == [
         (1.0, 0.0, 1.5, "", True),
         (0.5, 3.5, 1.0, "100 MiB of memory", True),

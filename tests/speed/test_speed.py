@@ -54,9 +54,12 @@ def environment() -> Iterator[dict[str, str]]:
 def test_the_command_prints_five_rounds(environment):
     options = ["--size", "3", "--transport", "in-process", "--against", "cryptography", "--seconds", "0.05", "--json"]
     run = forking.run([*SPEED, "find-label", *options], environment)
-    assert (run.returncode, run.stderr) == (0, "")
+    assert run.returncode == 0
+    assert run.stderr == ""
     (found,) = json.loads(run.stdout)
-    assert (len(found["contenders"]["in-process"]["rates"]), found["size"], found["unable"]) == (5, 3, ["cryptography"])
+    assert len(found["contenders"]["in-process"]["rates"]) == 5
+    assert found["size"] == 3
+    assert found["unable"] == ["cryptography"]
 
 
 def test_every_operation_runs(contenders):
@@ -69,7 +72,8 @@ def test_every_operation_runs(contenders):
 
 def test_both_transports_and_their_peers_are_compared(contenders):
     (result,) = measure([Case("p256-sign", 32, 2)], list(contenders.values()), ONCE, Mock())
-    assert (list(result.rates), result.unable) == (["in-process", "socket", "jdk", "openssl"], ("cryptography",))
+    assert list(result.rates) == ["in-process", "socket", "jdk", "openssl"]
+    assert result.unable == ("cryptography",)
     cases = Case("p256-sign", 1000), Case("aes256-gcm", 1000), Case("find-label", 100)
     assert list(map(contenders["openssl"].supports, cases)) == [False, True, False]  # it signs only digests
     assert not contenders["jdk"].supports(cases[2])
@@ -89,12 +93,14 @@ def test_a_profile_has_all_layers(small_hsm, contenders, operation):
         profiles = profiling.profile_layers(case, session, [contenders[name] for name in TRANSPORTS], ONCE, Mock())
     for transport in TRANSPORTS:
         layers = profiling.as_json(case, profiles)["profile"][transport]
-        assert (list(layers), any(layers.values())) == (["OpenSSL", "engine", "border", "Java"], True)
+        assert list(layers) == ["OpenSSL", "engine", "border", "Java"]
+        assert any(layers.values())
 
 
 def test_a_profile_starts_its_own_contenders():
     (profile,) = comparison.profile(Case("aes256-gcm", 64), ["in-process"], 1, ONCE, Mock())
-    assert (profile.transport, len(profile.microseconds)) == ("in-process", 4)
+    assert profile.transport == "in-process"
+    assert len(profile.microseconds) == 4
 
 
 def test_a_jvm_that_runs_out_of_memory_reports_it(contenders):
@@ -105,7 +111,9 @@ def test_a_jvm_that_runs_out_of_memory_reports_it(contenders):
 def test_a_daemon_that_does_not_start_reports_why(environment):
     (deep := Path(environment["TMPDIR"], "d" * 100)).mkdir()
     run = forking.run([*SPEED, "--profile", "p256-sign", "--transport", "socket"], environment | {"TMPDIR": str(deep)})
-    assert (run.returncode, "engine.sock" in run.stderr, "serve.log" in run.stderr) == (1, True, False)
+    assert run.returncode == 1
+    assert "engine.sock" in run.stderr
+    assert "serve.log" not in run.stderr
 
 
 def contents(pattern: str) -> bytes:
@@ -156,7 +164,9 @@ def test_opening_a_home_reports_keys_and_the_memory_of_the_child():
     ballast = bytearray(b"m") * (150 * MIB)
     with measured_hsm(keys=3) as hsm:
         (opened,) = time_opening(hsm, 1)
-        assert (opened.keys, 0 < opened.seconds < 60, 10 < opened.memory < len(ballast) / MIB) == (5, True, True)
+        assert opened.keys == 5
+        assert 0 < opened.seconds < 60
+        assert 10 < opened.memory < len(ballast) / MIB
         with pytest.raises(HsmError, match="Wrong password"):
             time_opening(hsm._replace(environment={**hsm.environment, "HSM_USER": "nobody"}), 1)
 
@@ -165,4 +175,5 @@ def test_jars_are_signed_by_both_jarsigners(small_hsm):
     with measured_hsm() as hsm:
         quick = {**hsm.environment, "JAVA_TOOL_OPTIONS": small_hsm.environment["JAVA_TOOL_OPTIONS"]}
         ours, stock = time_jarsigner(hsm._replace(environment=quick), [2], 1, Mock())
-    assert (len(ours[2]), len(stock)) == (1, 1)
+    assert len(ours[2]) == 1
+    assert len(stock) == 1

@@ -50,7 +50,8 @@ def labels(home: Path) -> set[str]:
 def test_writes_of_a_fork_survive_when_another_process_closes_the_home(home):
     """The last process to close a database copies its log into it and removes the log."""
     program = Process("-c", _LOGGED_IN + _FORKER, str(home))
-    assert (program.output.readline(), program.process.wait(60)) == (b"ready\n", 0)
+    assert program.output.readline() == b"ready\n"
+    assert program.process.wait(60) == 0
     expected = {"before", "first"}
     for label in ("second", "third"):
         assert labels(home) == expected

@@ -19,7 +19,8 @@ def test_change_is_visible_to_the_next_operation_of_another_process(home):
             assert reader("sign", private)
             assert reader("find", label) == [public, private]
             writer("relabel", private, "renamed")
-            assert (reader("find", label), reader("find", "renamed")) == ([public], [private])
+            assert reader("find", label) == [public]
+            assert reader("find", "renamed") == [private]
             writer("destroy", private)
             with refused(ReturnCode.OBJECT_HANDLE_INVALID, f"0x{private:016x}"):
                 reader("sign", private)

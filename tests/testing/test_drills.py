@@ -45,11 +45,15 @@ def addresses(hsm: TemporaryHsm) -> set[str]:
 def test_a_program_with_one_hsm_fails_until_it_is_back(one, name):
     before = addresses(one)
     outcome = one.drill(name, signer(one))
-    assert (outcome.calls, outcome.succeeded, outcome.recovered, outcome.survived) == (3, 0, True, False)
+    assert outcome.calls == 3
+    assert outcome.succeeded == 0
+    assert outcome.recovered is True
+    assert outcome.survived is False
     assert [error.code for error in outcome.errors] == [ReturnCode.DEVICE_REMOVED] * 3
     assert ", 0 of 3 calls succeeded; afterwards the program worked (" in str(outcome)
     assert "The first exception: No HSM of the cluster" in str(outcome)
-    assert (len(addresses(one)), addresses(one) == before) == (1, name == "lose-hsm")
+    assert len(addresses(one)) == 1
+    assert (addresses(one) == before) == (name == "lose-hsm")
     assert signer(one)()
 
 
@@ -57,14 +61,19 @@ def test_a_program_with_one_hsm_fails_until_it_is_back(one, name):
 def test_a_program_with_two_hsms_survives(two, name):
     before = addresses(two)
     outcome = two.drill(name, signer(two))
-    assert (outcome.calls, outcome.succeeded, outcome.recovered, outcome.survived) == (6, 6, True, True)
+    assert outcome.calls == 6
+    assert outcome.succeeded == 6
+    assert outcome.recovered is True
+    assert outcome.survived is True
     assert outcome.seconds > 0
-    assert (len(addresses(two)), addresses(two) & before) == (2, before if name == "lose-hsm" else set())
+    assert len(addresses(two)) == 2
+    assert addresses(two) & before == (before if name == "lose-hsm" else set())
 
 
 def test_a_session_key_is_lost_with_its_hsm(two):
     outcome = two.drill("lose-hsm", signer(two, token=False))
-    assert (outcome.survived, outcome.recovered) == (False, False)
+    assert outcome.survived is False
+    assert outcome.recovered is False
     assert {error.code for error in outcome.errors} == {ReturnCode.OBJECT_HANDLE_INVALID}
     assert "afterwards the program did not work again" in str(outcome)
 
@@ -79,7 +88,8 @@ def test_only_a_program_that_retries_survives_throttling(two):
         return sign()
 
     outcome = two.drill("throttle", sign)
-    assert ([error.code for error in outcome.errors], outcome.recovered) == ([ReturnCode.DEVICE_BUSY] * 3, True)
+    assert [error.code for error in outcome.errors] == [ReturnCode.DEVICE_BUSY] * 3
+    assert outcome.recovered is True
     assert two.drill("throttle", patient).survived
 
 
@@ -97,7 +107,8 @@ def test_logins_are_counted_and_a_cached_refusal_prevents_recovery(two, attempts
         raise refusals[-1]
 
     outcome = two.drill("refuse-login", log_in)
-    assert (outcome.logins, outcome.recovered) == (1 if remembers else 3 * attempts, not remembers)
+    assert outcome.logins == (1 if remembers else 3 * attempts)
+    assert outcome.recovered == (not remembers)
     assert outcome.errors[0].code is ReturnCode.PIN_INCORRECT
 
 

@@ -21,7 +21,8 @@ def test_only_a_random_password_is_hashed_quickly(monkeypatch):
     monkeypatch.setattr("bridge.engine.model.passwords._MEMORY_KIB", 32)
     chosen = new_user(Role.CRYPTO_USER, "alice", b"chosen-password")
     random = new_user(Role.CRYPTO_USER, "alice", b"random-password", random=True)
-    assert (chosen.password.memory_kib, random.password.memory_kib) == (32, 8)
+    assert chosen.password.memory_kib == 32
+    assert random.password.memory_kib == 8
     assert random.password.matches(b"random-password")
 
 
@@ -46,7 +47,8 @@ def test_faults_apply_to_the_session():
 )
 def test_a_strict_cluster_has_two_hsms_by_default(shape, hsms, strictness):
     with TemporaryHsm(**shape) as hsm:
-        assert (len(hsm.session.hsms()), hsm.session.strictness) == (hsms, strictness)
+        assert len(hsm.session.hsms()) == hsms
+        assert hsm.session.strictness == strictness
 
 
 def test_it_is_removed_while_a_neighbour_looks_for_clones(tmp_path, monkeypatch):
@@ -61,13 +63,15 @@ def test_it_is_removed_while_a_neighbour_looks_for_clones(tmp_path, monkeypatch)
 
     with TemporaryHsm(tmp_path):
         monkeypatch.setattr(os, "rmdir", after_a_new_file)
-    assert (late, [*tmp_path.iterdir()]) == ([], [])
+    assert late == []
+    assert [*tmp_path.iterdir()] == []
 
 
 def test_the_variable_overrides_as_aws_false(monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
     with TemporaryHsm(as_aws=False) as hsm:
-        assert (len(hsm.session.hsms()), hsm.session.strictness) == (2, "true")
+        assert len(hsm.session.hsms()) == 2
+        assert hsm.session.strictness == "true"
 
 
 def test_the_report_leaves_out_the_creation_of_the_hsm():
@@ -107,7 +111,8 @@ def test_the_command_accepts_options_as_arguments_and_in_requests(machine):
     for answer, text in zip(wrong, ("requires", "--help", "quotation mark", "'x'", "no HSM 'nobody'"), strict=True):
         assert text in answer["error"]
     ran = forking.run(["-m", "bridge.cli", *command[1:], "--hsms", "29"], machine.environment)
-    assert (ran.returncode > 0, "1 to 28 HSMs" in ran.stderr) == (True, True)
+    assert ran.returncode > 0
+    assert "1 to 28 HSMs" in ran.stderr
 
 
 def test_a_new_hsm_removes_only_the_folders_of_killed_programs(tmp_path):

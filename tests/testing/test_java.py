@@ -191,7 +191,9 @@ def test_junit_4_reports_an_addition_and_strict_testng_fails_for_it(machine, cla
     found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]
     # These two are about the machine that runs this.
     (only,) = (each for each in found if each["row"] not in ("other-system", "other-jdk"))
-    assert (only["row"], len(only["places"]), report["hsms"]) == ("ecdsa-p1363", 1, 3)
+    assert only["row"] == "ecdsa-p1363"
+    assert len(only["places"]) == 1
+    assert report["hsms"] == 3
 
     machine.environment["HSMBRIDGE_AS_AWS"] = "true"
     options = ("-d", str(tmp_path / "testng"), "-verbose", "2", "-testclass", "ReceiptsTest")

@@ -27,7 +27,8 @@ def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path, monkeyp
         list(pool.map(lambda n: RunReport().publish([*SIGNED, ("hkdf", "", f"{n}", 1)]), range(8)))
     report = json.loads(file.read_text())
     assert report["may-be-refused"][0]["places"] == list("01234567")
-    assert (report["operations"][0]["count"], report["hsms"]) == (16, 3)
+    assert report["operations"][0]["count"] == 16
+    assert report["hsms"] == 3
     publish(SIGNED, str(file))
     assert json.loads(file.read_text())["verdict"] == "passes"
 

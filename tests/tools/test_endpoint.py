@@ -57,7 +57,8 @@ def test_keytool_and_jarsigner_work_over_tls(laptop, door):
     )
     tools.keytool(*PAIR, "-alias", "signer", *STORE)
     (key,) = keys_of(door, "signer")
-    assert (key[Attribute.LOCAL], key[Attribute.NEVER_EXTRACTABLE]) == (True, True)
+    assert key[Attribute.LOCAL] is True
+    assert key[Attribute.NEVER_EXTRACTABLE] is True
     assert "jar signed." in tools.jarsigner(*STORE, tools.make_jar(), "signer")
     assert not Path(tools.environment["HSMBRIDGE_HOME"]).exists()
 
@@ -104,7 +105,8 @@ def test_program_survives_a_restart_of_the_daemon(laptop, pristine_home, classes
             daemon.stop()
             daemon.start()
             os.close(writer)
-            assert (lines.read(), program.wait(60)) == ("0\n", 0)
+            assert lines.read() == "0\n"
+            assert program.wait(60) == 0
 
 
 def test_unreachable_endpoint_is_named(laptop):

@@ -26,8 +26,11 @@ def test_entries_are_created_renamed_and_listed(tools, authority):
     tools.keytool("-genkeypair", "-alias", "pair", *p384, "-keypass", STOREPASS, *STORE)
     tools.keytool("-genseckey", "-alias", "secret", "-keyalg", "AES", "-keysize", "192", "-keypass", STOREPASS, *STORE)
     secret = tools.keys()["secret"]
-    assert (secret[Attribute.VALUE_LEN], secret[Attribute.LOCAL], secret[Attribute.TOKEN]) == (24, True, True)
-    assert (secret[Attribute.EXTRACTABLE], secret[Attribute.NEVER_EXTRACTABLE]) == (False, True)
+    assert secret[Attribute.VALUE_LEN] == 24
+    assert secret[Attribute.LOCAL] is True
+    assert secret[Attribute.TOKEN] is True
+    assert secret[Attribute.EXTRACTABLE] is False
+    assert secret[Attribute.NEVER_EXTRACTABLE] is True
 
     tools.keytool("-changealias", "-alias", "root", "-destalias", "ca", *STORE)
     listed = tools.keytool("-list", "-rfc", *STORE)

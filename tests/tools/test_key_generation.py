@@ -18,8 +18,10 @@ EXTRACTABLE = "-J-Dhsmbridge.keytool.extractable=true"
 def test_hmac_key_is_generated_in_the_hsm(tools):
     tools.keytool("-genseckey", "-alias", "new", "-keyalg", "HmacSHA256", "-keysize", "256", *STORE)
     key = tools.keys()["new"]
-    assert (key[Attribute.KEY_TYPE], key[Attribute.VALUE_LEN]) == (KeyType.GENERIC_SECRET, 32)
-    assert (key[Attribute.LOCAL], key[Attribute.TOKEN]) == (True, True)
+    assert key[Attribute.KEY_TYPE] == KeyType.GENERIC_SECRET
+    assert key[Attribute.VALUE_LEN] == 32
+    assert key[Attribute.LOCAL] is True
+    assert key[Attribute.TOKEN] is True
 
 
 def certificate_in(tools: Tools) -> x509.Certificate:
@@ -32,7 +34,9 @@ def certificate_in(tools: Tools) -> x509.Certificate:
 def test_ed25519_pair_is_generated_in_the_hsm(tools):
     tools.keytool("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "Ed25519", *STORE)
     key = tools.keys()["new"]
-    assert (key[Attribute.KEY_TYPE], key[Attribute.LOCAL], key[Attribute.TOKEN]) == (KeyType.EC_EDWARDS, True, True)
+    assert key[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS
+    assert key[Attribute.LOCAL] is True
+    assert key[Attribute.TOKEN] is True
     certificate = certificate_in(tools)
     assert isinstance(certificate.public_key(), ed25519.Ed25519PublicKey)
     certificate.verify_directly_issued_by(certificate)
@@ -43,8 +47,10 @@ def test_secp256k1_pair_is_generated_in_the_hsm(any_tools):
     any_tools.keytool(*EC_PAIR, "-groupname", "secp256k1", "-sigalg", "SHA256withECDSA", EXTRACTABLE, *STORE)
     key = any_tools.keys()["new"]
     certificate = certificate_in(any_tools)
-    assert (key[Attribute.EC_PARAMS], key[Attribute.LOCAL]) == (curve_named("secp256k1").params, True)
-    assert (key[Attribute.EXTRACTABLE], key[Attribute.NEVER_EXTRACTABLE]) == (True, False)
+    assert key[Attribute.EC_PARAMS] == curve_named("secp256k1").params
+    assert key[Attribute.LOCAL] is True
+    assert key[Attribute.EXTRACTABLE] is True
+    assert key[Attribute.NEVER_EXTRACTABLE] is False
     assert certificate.public_key().curve.name == "secp256k1"
     certificate.verify_directly_issued_by(certificate)
 
@@ -56,7 +62,8 @@ def test_ml_dsa_pair_is_generated_in_the_hsm(any_tools):
     tools = any_tools
     tools.keytool("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "ML-DSA-44", *STORE)
     key = tools.keys()["new"]
-    assert (key[Attribute.KEY_TYPE], key[Attribute.LOCAL]) == (KeyType.ML_DSA, True)
+    assert key[Attribute.KEY_TYPE] == KeyType.ML_DSA
+    assert key[Attribute.LOCAL] is True
     assert certificate_in(tools).signature_algorithm_oid.dotted_string == "2.16.840.1.101.3.4.3.17"
 
 
@@ -72,7 +79,8 @@ def test_unsupported_key_is_not_generated_in_software(tools, command, expected):
     output = tools.keytool(*command.split(), "-alias", "new", "-keypass", STOREPASS, *STORE, code=1)
     assert expected in output.partition("keytool error: ")[2]
     assert "imported into the HSM" not in output
-    assert (tools.keys(), list(tools.folder.iterdir())) == ({}, [])
+    assert tools.keys() == {}
+    assert list(tools.folder.iterdir()) == []
 
 
 def test_alias_in_use_is_refused_even_if_the_file_is_lost(tools, authority):
@@ -87,4 +95,5 @@ def test_alias_in_use_is_refused_even_if_the_file_is_lost(tools, authority):
 def test_missing_login_names_the_variables(tools):
     output = tools.changed(HSM_USER=None, HSM_PASSWORD=None).keytool(*EC_PAIR, *STORE, code=1)
     assert "Log in first: set HSM_USER and HSM_PASSWORD" in output
-    assert (tools.keys(), list(tools.folder.iterdir())) == ({}, [])
+    assert tools.keys() == {}
+    assert list(tools.folder.iterdir()) == []

@@ -45,7 +45,9 @@ def test_documented_way_to_a_signed_jar_works_in_strict_mode(desk, authority):
     output = desk.keytool("-genkeypair", "-alias", "my_key", *RSA, "-dname", "CN=my_key")
     assert IN_SOFTWARE.format("my_key") in output
     key = desk.tools.keys()["my_key"]
-    assert (key[Attribute.TOKEN], key[Attribute.EXTRACTABLE], key[Attribute.LOCAL]) == (True, True, False)
+    assert key[Attribute.TOKEN] is True
+    assert key[Attribute.EXTRACTABLE] is True
+    assert key[Attribute.LOCAL] is False
 
     desk.keytool("-certreq", "-alias", "my_key", "-file", "my_csr.csr")
     authority.sign(desk.folder / "my_csr.csr", desk.folder / "my_certificate.crt")
@@ -93,7 +95,9 @@ def test_jarsigner_finds_the_provider_in_every_way(desk, authority):
 def test_provider_name_generates_pairs_but_not_secret_keys_in_the_hsm(desk):
     assert "Warning: the key" not in desk.keytool(*EC_PAIR, "-alias", "inside", "-providerName", "CloudHSM")
     key = desk.tools.keys()["inside"]
-    assert (key[Attribute.LOCAL], key[Attribute.TOKEN], key[Attribute.ALWAYS_SENSITIVE]) == (True, True, True)
+    assert key[Attribute.LOCAL] is True
+    assert key[Attribute.TOKEN] is True
+    assert key[Attribute.ALWAYS_SENSITIVE] is True
     assert key[Attribute.EXTRACTABLE] is True
     # keytool asks the first provider for a secret key, and ignores -providerName.
     output = desk.keytool("-genseckey", "-alias", "outside", *AES, "-providerName", "CloudHSM")

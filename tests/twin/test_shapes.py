@@ -40,7 +40,8 @@ def test_a_new_hsm1_is_recorded(tmp_path):
 @pytest.mark.parametrize("command", ["init --as-aws", "--as-aws cluster create"])
 def test_strict_mode_refuses_a_new_hsm1_before_asking_for_passwords(tmp_path, command):
     refused = run(tmp_path / "home", {"HSMBRIDGE_AS_AWS": ""}, *command.split(), "--hsm-type", "hsm1.medium")
-    assert (refused.exit_code, "Provided HsmType is not supported" in refused.output) == (1, True)
+    assert refused.exit_code == 1
+    assert "Provided HsmType is not supported" in refused.output
     assert list(tmp_path.iterdir()) == []
 
 
@@ -48,4 +49,5 @@ def test_a_strict_twin_may_be_an_hsm1_and_has_two_hsms(tmp_path):
     (tmp_path / "cluster.json").write_text('{"Clusters": [{"HsmType": "hsm1.medium"}]}')
     made = run(tmp_path / "home", {**ADMIN, **ALICE, "HSMBRIDGE_AS_AWS": ""}, "init", "--as-aws", "--twin", tmp_path)
     assert made.stdout.startswith("Created 2 HSMs in FIPS mode")
-    assert (home_strictness(tmp_path / "home"), read_uses(tmp_path / "home")) == (Strictness.ON, {})
+    assert home_strictness(tmp_path / "home") == Strictness.ON
+    assert read_uses(tmp_path / "home") == {}

@@ -89,7 +89,8 @@ def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path):
     (folder / "bob.json").write_text(last.stdout + first.stdout)
 
     made = run(twin, ENVIRONMENT, "init", "--twin", folder, "--hsms", "2")
-    assert (made.exit_code, made.stderr) == (0, "")
+    assert made.exit_code == 0
+    assert made.stderr == ""
     assert "Created 2 HSMs" in made.stdout
     assert "the crypto user 'bob'" in made.stdout
     assert "twin with 13 new keys" in made.stdout
@@ -125,7 +126,8 @@ def test_missing_attributes_get_defaults(tmp_path):
     named = {each["attributes"]["label"]: each["attributes"] for each in found}
     assert all(named["data"][name] for name in ("token", "encrypt", "decrypt", "local", "extractable"))
     assert (named["signer"]["sign"], named["signer"]["derive"], named["signer:Public"]["verify"]) == (True,) * 3
-    assert (named["old"]["local"], named["old"]["always-sensitive"]) == (False, False)
+    assert named["old"]["local"] is False
+    assert named["old"]["always-sensitive"] is False
     assert without_values(found)[1] == [["ed", "ed"], ["signer", "signer:Public"]]
 
 
@@ -135,10 +137,15 @@ def test_file_sets_type_mode_and_size_and_options_override_it(tmp_path):
     files = save_files(tmp_path, {"Clusters": [{"State": "DELETED"}, cluster]})
     plan = plan_of(files)
     other = plan_of(files, hsm_type="hsm1.medium", hsms=1)
-    assert (plan.hsm_type, plan.mode, plan.hsms) == (HsmType.HSM2M_MEDIUM, Mode.FIPS, 3)
-    assert (other.hsm_type, other.mode, other.hsms) == (HsmType.HSM1_MEDIUM, Mode.FIPS, 1)
+    assert plan.hsm_type == HsmType.HSM2M_MEDIUM
+    assert plan.mode == Mode.FIPS
+    assert plan.hsms == 3
+    assert other.hsm_type == HsmType.HSM1_MEDIUM
+    assert other.mode == Mode.FIPS
+    assert other.hsms == 1
     made = answer(run(tmp_path / "home", {}, "cluster", "create", "--unactivated", "--twin", files[0]))
-    assert (made["mode"], len(made["hsms"])) == ("fips", 3)
+    assert made["mode"] == "fips"
+    assert len(made["hsms"]) == 3
 
 
 def test_default_user_is_not_kmsuser(tmp_path):
@@ -155,7 +162,8 @@ def test_unactivated_twin_cannot_have_users(tmp_path):
         "--twin",
         *save_files(tmp_path, {"users": [{"username": "bob"}]}),
     )
-    assert (refused.exit_code, "no users and keys" in refused.stderr) == (2, True)
+    assert refused.exit_code == 2
+    assert "no users and keys" in refused.stderr
 
 
 def press_ctrl_c(_what: str, done: int, _total: int) -> None:

@@ -83,7 +83,8 @@ def test_all_vectors_pass(tmp_path):
         for what in ("passed", "not applicable")
     )
     assert done.lines[-1] == f"{len(lines)} files: passed {passed}, failed 0, not applicable {left_out}"
-    assert (done.code, done.errors) == (0, "")
+    assert done.code == 0
+    assert done.errors == ""
 
 
 def corrupt(name: str, change: Any) -> dict[str, Any]:

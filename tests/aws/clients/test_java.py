@@ -141,7 +141,8 @@ def test_the_encryption_sdks_of_java_and_python_interoperate(served, java, key):
         provider = StrictAwsKmsMasterKeyProvider(key_ids=[key])
         opened, header = client.decrypt(source=java.seal("encryption-sdk", key), key_provider=provider)
         sealed, _ = client.encrypt(source=DATA, key_provider=provider)
-    assert (opened, header.encryption_context["Purpose"]) == (DATA, "test")
+    assert opened == DATA
+    assert header.encryption_context["Purpose"] == "test"
     assert java.open("encryption-sdk", key, sealed) == DATA
 
 

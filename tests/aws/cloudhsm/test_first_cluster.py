@@ -37,7 +37,8 @@ def test_shell_on_another_machine_signs_and_finds_the_cluster(container, tmp_pat
     describe = 'aws cloudhsmv2 describe-clusters --query "Clusters[].[State,Hsms[0].EniIp]" --output text'
     script = f'echo "$AWS_ACCESS_KEY_ID"; {describe} --endpoint-url "$AWS_ENDPOINT_URL_CLOUDHSM_V2"; hsmbridge key list'
     printed = container.elsewhere(script)
-    assert (printed.split()[:3], '"signer"' in printed) == (["test", "ACTIVE", "127.0.0.1"], True)
+    assert printed.split()[:3] == ["test", "ACTIVE", "127.0.0.1"]
+    assert '"signer"' in printed
 
 
 def test_random_password_is_only_in_the_private_login_file(container):
@@ -87,7 +88,8 @@ def test_cluster_is_configured_and_activated_with_clients_alone(served, tmp_path
     served.variables = served.start()
     until(lambda: is_served(home), "the cluster is reached again")
     client.delete_hsm(ClusterId=cluster, EniIp="10.0.1.5")
-    assert (describe(client, cluster)["Hsms"], home.exists()) == ([], False)
+    assert describe(client, cluster)["Hsms"] == []
+    assert not home.exists()
 
 
 def test_configure_writes_the_port_of_each_cluster(container, tmp_path):
@@ -135,7 +137,8 @@ def test_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path):
     assert {ready_cluster(customer), ready_cluster(customer)} == {clusters()[5000], clusters()[5001]}
     customer.hsm.homes.drop(clusters()[5000])
     third = ready_cluster(customer)
-    assert (clusters().keys(), clusters()[5002]) == ({5001, 5002}, third)
+    assert clusters().keys() == {5001, 5002}
+    assert clusters()[5002] == third
 
 
 def test_passwords_come_from_variables_and_secret_files(tmp_path_factory):
@@ -145,7 +148,8 @@ def test_passwords_come_from_variables_and_secret_files(tmp_path_factory):
     params = {"HSM_USER": "app", "HSM_PASSWORD_FILE": str(secret), "HSMBRIDGE_ADMIN_PASSWORD": "from-a-variable"}
     with Container(folder / "home", **params) as server:
         remote = login_variables(server, **params)
-        assert (remote["HSM_USER"], remote["HSM_PASSWORD"]) == ("app", "from a file")
+        assert remote["HSM_USER"] == "app"
+        assert remote["HSM_PASSWORD"] == "from a file"
         sign(folder / "elsewhere", remote)
         assert [read_login(file) for file in server.home.rglob("env.sh")] == [{"HSM_USER": "app"}]
         assert "signer" in server.run_here("key", "list")
@@ -195,7 +199,8 @@ def test_home_with_a_cluster_is_left_unchanged(home):
 
 def test_hsm_ports_require_listen(tmp_path):
     result = run(tmp_path, {}, "aws", "--hsm-ports", "2223")
-    assert (result.exit_code, "requires --listen" in result.stderr) == (2, True)
+    assert result.exit_code == 2
+    assert "requires --listen" in result.stderr
 
 
 def test_outdated_saved_password_locks_nobody_out(tmp_path):

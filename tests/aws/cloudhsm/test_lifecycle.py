@@ -50,11 +50,15 @@ def test_cluster_goes_through_its_states(customer):
     client = customer.cloudhsm
     created = client.create_cluster(HsmType="hsm2m.medium", SubnetIds=["subnet-11111111"], Mode="FIPS")["Cluster"]
     cluster = created["ClusterId"]
-    assert (created["State"], created["Hsms"], created["Certificates"]) == ("CREATE_IN_PROGRESS", [], {})
-    assert (created["BackupRetentionPolicy"], created["NetworkType"]) == ({"Type": "DAYS", "Value": "90"}, "IPV4")
+    assert created["State"] == "CREATE_IN_PROGRESS"
+    assert created["Hsms"] == []
+    assert created["Certificates"] == {}
+    assert created["BackupRetentionPolicy"] == {"Type": "DAYS", "Value": "90"}
+    assert created["NetworkType"] == "IPV4"
     assert customer.described(cluster)["State"] == "UNINITIALIZED"
     hsm = client.create_hsm(ClusterId=cluster, AvailabilityZone="eu-central-1a")["Hsm"]
-    assert (hsm["State"], "EniIp" in hsm) == ("CREATE_IN_PROGRESS", False)
+    assert hsm["State"] == "CREATE_IN_PROGRESS"
+    assert "EniIp" not in hsm
     described = customer.described(cluster)
     assert [(each["HsmId"], each["State"]) for each in described["Hsms"]] == [(hsm["HsmId"], "ACTIVE")]
     request = described["Certificates"]["ClusterCsr"]
@@ -67,7 +71,8 @@ def test_cluster_goes_through_its_states(customer):
     answer = client.initialize_cluster(ClusterId=cluster, SignedCert=signed, TrustAnchor=anchor)
     assert answer["State"] == "INITIALIZE_IN_PROGRESS"
     described = customer.described(cluster)
-    assert (described["State"], described["Certificates"]) == ("INITIALIZED", {"ClusterCertificate": signed})
+    assert described["State"] == "INITIALIZED"
+    assert described["Certificates"] == {"ClusterCertificate": signed}
     assert customer.backups() == []
     with pytest.raises(ClientError, match="already contains an HSM but has not yet been fully activated"):
         customer.add_hsm(cluster)
@@ -78,7 +83,8 @@ def test_cluster_goes_through_its_states(customer):
     assert customer.described(cluster)["Hsms"] == []
     assert not customer.home(cluster).exists()
     gone = client.delete_cluster(ClusterId=cluster)["Cluster"]
-    assert (gone["State"], gone["StateMessage"]) == ("DELETE_IN_PROGRESS", "The cluster is being deleted.")
+    assert gone["State"] == "DELETE_IN_PROGRESS"
+    assert gone["StateMessage"] == "The cluster is being deleted."
     assert customer.described(cluster)["State"] == "DELETED"
     assert client.describe_clusters()["Clusters"] == []
     customer.clock.move(2 * DAY)
@@ -113,7 +119,8 @@ def test_clone_in_another_region_has_the_keys(customer):
     answer = customer.cloudhsm.copy_backup_to_region(DestinationRegion="us-east-1", BackupId=newest["BackupId"])
     assert answer["DestinationBackup"]["SourceCluster"] == cluster
     (copy,) = other.describe_backups(Filters={"sourceBackupIds": [newest["BackupId"]]})["Backups"]
-    assert (copy["BackupState"], copy["SourceRegion"]) == ("READY", "eu-central-1")
+    assert copy["BackupState"] == "READY"
+    assert copy["SourceRegion"] == "eu-central-1"
     created = other.create_cluster(**NEW, SourceBackupId=copy["BackupId"])["Cluster"]
     clone = created["ClusterId"]
     assert created["Certificates"] == customer.described(cluster)["Certificates"]
@@ -133,7 +140,8 @@ def test_cluster_outlives_its_last_hsm(customer):
     customer.cloudhsm.delete_hsm(ClusterId=cluster, EniIp=hsm["EniIp"])
     assert customer.described(cluster)["State"] == "ACTIVE"
     again = customer.add_hsm(cluster, IpAddress=hsm["EniIp"])
-    assert (again["EniIp"], again["HsmId"] != hsm["HsmId"]) == (hsm["EniIp"], True)
+    assert again["EniIp"] == hsm["EniIp"]
+    assert again["HsmId"] != hsm["HsmId"]
     require_alices_key(customer.home(cluster), signature)
 
 
@@ -176,7 +184,8 @@ def test_hsms_changed_outside_the_api_are_described(customer):
             customer.cloudhsm.describe_clusters(Filters={"states": [state]})["Clusters"]
             for state in ("DEGRADED", "ACTIVE")
         )
-        assert (degraded, active) == ([described], [])
+        assert degraded == [described]
+        assert active == []
         hsm_lifecycle.start(opened, added.identifier)
         assert customer.described(cluster)["State"] == "ACTIVE"
         fault_settings.order(opened, added.identifier, unreachable=True)
@@ -209,7 +218,9 @@ def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
 def test_home_of_init_is_a_cluster_that_keeps_its_last_hsm(home):
     customer = Customer(home, delays=AT_ONCE._replace(delete_hsm=120))
     (cluster,) = customer.cloudhsm.describe_clusters()["Clusters"]
-    assert (cluster["State"], cluster["Mode"], len(cluster["Hsms"])) == ("ACTIVE", "NON_FIPS", 1)
+    assert cluster["State"] == "ACTIVE"
+    assert cluster["Mode"] == "NON_FIPS"
+    assert len(cluster["Hsms"]) == 1
     name = cluster["ClusterId"]
     customer.cloudhsm.delete_hsm(ClusterId=name, HsmId=customer.add_hsm(name)["HsmId"])
     for hsms in (2, 1):  # while the other HSM is being deleted, and afterwards
@@ -225,7 +236,8 @@ def test_realistic_states_last_as_long_as_with_aws(tmp_path):
     for seconds, state in ((59, "CREATE_IN_PROGRESS"), (1, "UNINITIALIZED")):
         customer.clock.move(seconds)
         assert customer.described(cluster)["State"] == state
-    assert (customer.add_hsm(cluster)["State"], customer.home(cluster).exists()) == ("CREATE_IN_PROGRESS", False)
+    assert customer.add_hsm(cluster)["State"] == "CREATE_IN_PROGRESS"
+    assert not customer.home(cluster).exists()
     customer.clock.move(342)
     assert [hsm["State"] for hsm in customer.described(cluster)["Hsms"]] == ["ACTIVE"]
 
@@ -287,7 +299,8 @@ def test_type_change_can_be_rolled_back_for_a_day(customer):
     cluster = customer.active_cluster()
     customer.make_old(cluster)
     moved = client.modify_cluster(ClusterId=cluster, HsmType="hsm2m.medium")["Cluster"]
-    assert (moved["State"], "HsmTypeRollbackExpiration" in moved) == ("MODIFY_IN_PROGRESS", True)
+    assert moved["State"] == "MODIFY_IN_PROGRESS"
+    assert "HsmTypeRollbackExpiration" in moved
     assert customer.described(cluster)["State"] == "ACTIVE"
     assert customer.hsm.homes.devices(cluster)[0].settings.hsm_type is HsmType.HSM2M_MEDIUM
     with recording(customer) as rows:
@@ -329,11 +342,15 @@ def test_second_terraform_plan_finds_no_change(customer):
     planned = customer.described(created["ClusterId"])
     assert planned["State"] == "UNINITIALIZED"
     assert sorted(planned["SubnetMapping"].values()) == subnets
-    assert (planned["TagList"], planned["Mode"], planned["HsmType"]) == (tags, "FIPS", "hsm2m.medium")
+    assert planned["TagList"] == tags
+    assert planned["Mode"] == "FIPS"
+    assert planned["HsmType"] == "hsm2m.medium"
     assert planned["SecurityGroup"].startswith("sg-")
     zone = next(zone for zone, subnet in planned["SubnetMapping"].items() if subnet == subnets[1])
     hsm = customer.add_hsm(created["ClusterId"], zone[-1])
-    assert (hsm["SubnetId"], hsm["AvailabilityZone"], hsm["State"]) == (subnets[1], zone, "ACTIVE")
+    assert hsm["SubnetId"] == subnets[1]
+    assert hsm["AvailabilityZone"] == zone
+    assert hsm["State"] == "ACTIVE"
     again = customer.described(created["ClusterId"])
     assert again == planned | {"Hsms": [hsm], "Certificates": again["Certificates"]}
     assert customer.described(created["ClusterId"]) == again

@@ -85,7 +85,8 @@ def test_samples_are_taken_each_minute_and_grouped_by_period(account):
     expected = [(moment(account, at), 2) for at in range(-4, 1)]
     assert [(point["at"], point["SampleCount"]) for point in points] == expected
     first, second = statistics(account, "HsmUsersAvailable", 4, 180, Statistics=["Average"], ExtendedStatistics=["p50"])
-    assert (first["at"], second["at"]) == (begin, moment(account, -1))
+    assert first["at"] == begin
+    assert second["at"] == moment(account, -1)
     assert first["Average"] == first["ExtendedStatistics"]["p50"] == 1024 - 4
     metric = {"Namespace": "AWS/CloudHSM", "MetricName": "HsmUnhealthy"}
     metric["Dimensions"] = [{"Name": "ClusterId", "Value": account.cluster}]

@@ -29,7 +29,8 @@ def test_link_opens_the_console_once(customer, visitor):
     assert "Clusters" in text(visitor.http.get(link))
     assert "Clusters" in text(visitor.http.get(link))  # the browser is logged in
     again = Visitor(customer).http.get(link)
-    assert (again.status_code, "This link was used" in text(again)) == (403, True)
+    assert again.status_code == 403
+    assert "This link was used" in text(again)
 
 
 def test_expired_link_is_refused(customer, visitor, monkeypatch):
@@ -51,7 +52,8 @@ def test_pages_redirect_to_the_login(customer, visitor):
 def test_wrong_secret_is_refused(customer, visitor, secret):
     key = customer.identities.add_user("grace")
     answer = visitor.http.post("/console/login", data={"key": key, "secret": secret})
-    assert (answer.status_code, "secret is wrong" in text(answer)) == (403, True)
+    assert answer.status_code == 403
+    assert "secret is wrong" in text(answer)
 
 
 def test_login_ends_with_logout_and_with_its_access_key(customer, visitor):
@@ -90,7 +92,8 @@ def test_cookie_and_headers_keep_other_origins_out(customer, visitor):
     headers = visitor.http.get("/console/").headers
     assert headers["content-security-policy"].startswith("default-src 'none'; ")
     assert "unsafe" not in headers["content-security-policy"]
-    assert (headers["cache-control"], headers["x-content-type-options"]) == ("no-store", "nosniff")
+    assert headers["cache-control"] == "no-store"
+    assert headers["x-content-type-options"] == "nosniff"
 
 
 def test_idle_login_expires_and_a_cluster_login_sooner(home):
@@ -115,11 +118,13 @@ def test_idle_login_expires_and_a_cluster_login_sooner(home):
 
 def test_oversized_upload_is_refused_with_a_page(visitor):
     answer = visitor.http.post("/console/create", files={"signed": "x" * MAX_BODY_BYTES})
-    assert (answer.status_code, "at most" in text(answer)) == (413, True)
+    assert answer.status_code == 413
+    assert "at most" in text(answer)
 
 
 @pytest.mark.parametrize("body", [b"\xff=1", b"&".join([b"a=1"] * 300)])
 def test_malformed_form_is_refused(visitor, body):
     headers = {"content-type": "application/x-www-form-urlencoded"}
     answer = visitor.http.post("/console/login", content=body, headers=headers)
-    assert (answer.status_code, "cannot be read" in text(answer)) == (400, True)
+    assert answer.status_code == 400
+    assert "cannot be read" in text(answer)

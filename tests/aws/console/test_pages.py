@@ -38,7 +38,8 @@ def test_cluster_is_created_and_initialized_with_forms(customer, visitor):
     files = {"signed": customer.authority.sign(request.text), "anchor": customer.authority.certificate}
     assert "Next: activate the cluster" in text(visitor.submit(page, "initialize", files))
     described = customer.described(cluster)
-    assert (described["State"], described["Hsms"][0]["AvailabilityZone"]) == ("INITIALIZED", f"{REGION}b")
+    assert described["State"] == "INITIALIZED"
+    assert described["Hsms"][0]["AvailabilityZone"] == f"{REGION}b"
     assert described["BackupRetentionPolicy"]["Value"] == "30"
 
 
@@ -82,7 +83,8 @@ def test_hsms_and_clusters_are_deleted(customer, visitor):
     hsm = customer.add_hsm(cluster)["HsmId"]
     page = f"/clusters/{cluster}"
     refused = visitor.submit(page, "delete")
-    assert (refused.status_code, "still contains HSMs" in text(refused)) == (400, True)
+    assert refused.status_code == 400
+    assert "still contains HSMs" in text(refused)
     visitor.submit(page, "delete-hsm", hsm=hsm)
     assert "has no HSM" in visitor.read(page)
     visitor.submit(page, "delete")
@@ -149,7 +151,8 @@ def test_tags_are_added_and_removed(customer, visitor):
 @pytest.mark.parametrize(("path", "missing"), [("clusters/cluster-aaaaaaaaaaa", "cluster"), ("keys", "such page")])
 def test_missing_resource_or_page_is_a_404(visitor, path, missing):
     answer = visitor.http.get(f"/console/{path}")
-    assert (answer.status_code, f"There is no {missing}" in text(answer)) == (404, True)
+    assert answer.status_code == 404
+    assert f"There is no {missing}" in text(answer)
 
 
 def test_backups_are_kept_copied_deleted_and_restored(customer, visitor):
@@ -184,7 +187,8 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
     first = visitor.submit(f"/clusters/{cluster}", "activate", password="first-password", again="first-password")
     assert re.findall(r"<option[^>]*>([a-z-]+)</option>", first.text.partition("<main")[2]) == ["admin"]
     wrong = visitor.submit(page, "log-in", role="admin", name="admin", password="wrong-password")
-    assert (wrong.status_code, "first-password" in wrong.text) == (400, False)
+    assert wrong.status_code == 400
+    assert "first-password" not in wrong.text
     content = text(visitor.submit(page, "log-in", role="admin", name="admin", password="first-password"))
     assert "logged in as admin admin" in content
     assert "No keys yet. Crypto users create keys" in content
@@ -266,7 +270,8 @@ def test_audit_log_is_searched(customer, visitor):
     assert "CN_LOGIN" in visitor.read(f"{page}?after={'9' * 5000}")
     assert "No matches" in visitor.read(f"{page}?search=mallory+-CN_LOGIN")
     refused = visitor.http.get(f"/console{page}?search=%7B")
-    assert (refused.status_code, "Invalid filter pattern" in text(refused)) == (400, True)
+    assert refused.status_code == 400
+    assert "Invalid filter pattern" in text(refused)
 
 
 def test_audit_log_starts_with_the_newest_events(customer, visitor):

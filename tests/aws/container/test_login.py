@@ -40,7 +40,8 @@ def test_login_and_console_use_the_published_host(container, variable, url, host
     own = container.url.rpartition(":")[2]
     url = url.format(port=own)
     variables = login_variables(container, "--hsm-port", "3223", HSMBRIDGE_HOST=variable)
-    assert (variables["AWS_ENDPOINT_URL_KMS"], variables["HSMBRIDGE_ENDPOINT"]) == (url, f"{host}:3223")
+    assert variables["AWS_ENDPOINT_URL_KMS"] == url
+    assert variables["HSMBRIDGE_ENDPOINT"] == f"{host}:3223"
     # A name without a port is for other containers, and not for the browser.
     link = run(container.home, {"HSMBRIDGE_HOST": variable}, "aws", "console").stdout
     assert link.startswith(f"{container.url if url.endswith(own) else url}/console/login?")
@@ -52,7 +53,9 @@ def test_login_and_console_use_the_published_host(container, variable, url, host
 def test_invalid_published_address_is_refused(container, tmp_path, variable):
     for home, arguments in ((container.home, ["login"]), (tmp_path, ["--foreground"])):
         result = run(home, {"HSMBRIDGE_HOST": variable}, "aws", *arguments)
-        assert (result.exit_code, result.stdout, "HSMBRIDGE_HOST is not an address" in result.stderr) == (1, "", True)
+        assert result.exit_code == 1
+        assert result.stdout == ""
+        assert "HSMBRIDGE_HOST is not an address" in result.stderr
 
 
 def test_variable_names_match_the_service_models():
@@ -66,7 +69,9 @@ def test_services_option_leaves_other_endpoints_alone(container):
     printed = run(container.home, earlier, "aws", "--services", "kms").stdout
     assert re.findall(r"(\w+) AWS_ENDPOINT_URL_(\w+)", printed) == [("unset", "IAM"), ("export", "KMS")]
     result = run(container.home, {}, "aws", "--services", "kms,s3")
-    assert (result.exit_code, result.stdout, "choose from cloudhsmv2,kms," in result.stderr) == (2, "", True)
+    assert result.exit_code == 2
+    assert result.stdout == ""
+    assert "choose from cloudhsmv2,kms," in result.stderr
     assert run(container.home, {}, "aws", "--services", "kms", "login").exit_code == 2
     again = container.run_here("aws", "login", "--services", "kms")
     left = container.elsewhere(f"export AWS_ENDPOINT_URL_EC2=http://127.0.0.1:9\n{again}\nenv")
@@ -97,7 +102,9 @@ def test_powershell_lines_stand_alone_and_quote_their_values(container):
 
 def test_login_gives_up_without_a_server(tmp_path):
     result = run(tmp_path, {}, "aws", "login", "--timeout", "0.1")
-    assert (result.exit_code, result.stdout, "No server runs" in result.stderr) == (1, "", True)
+    assert result.exit_code == 1
+    assert result.stdout == ""
+    assert "No server runs" in result.stderr
 
 
 def test_stale_server_info_is_deleted_at_the_start(tmp_path):
@@ -112,7 +119,8 @@ def test_owner_of_the_volume_needs_no_login(container):
     answer(run(home, {}, "user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret"))
     answer(run(home, {"HSM_USER": "bob", "HSM_PASSWORD": "bobs-secret"}, "key", "list"))
     other = run(home, {"HSM_USER": "bob"}, "key", "list")
-    assert (other.exit_code, "HSM_PASSWORD is not set" in other.stderr) == (2, True), "its password is not bob's"
+    assert other.exit_code == 2, "its password is not bob's"
+    assert "HSM_PASSWORD is not set" in other.stderr, "its password is not bob's"
     assert "came from HSM_PASSWORD" in refusal(run(home, {"HSM_PASSWORD": "not the one"}, "key", "list"))
 
 
@@ -126,7 +134,8 @@ def test_jar_comes_from_the_server_and_from_a_command(container, tmp_path):
     with pytest.raises(HTTPError) as missing:
         urlopen(f"{container.url}/maven/io/hsmbridge/hsmbridge/maven-metadata.xml")  # noqa: S310
     with missing.value as page:
-        assert (page.status, b"Only the container" in page.read()) == (404, True)
+        assert page.status == 404
+        assert b"Only the container" in page.read()
 
 
 def test_maven_repository_serves_no_other_files(tmp_path, monkeypatch):

@@ -21,13 +21,15 @@ def records(tmp_path: Path) -> Iterator[Records]:
 
 
 def test_refresh_shows_changes_of_another_process(records, tmp_path):
-    assert (records.get("key", PLACE, "one"), records.get("key", PLACE, "two")) == ({"state": "old"}, None)
+    assert records.get("key", PLACE, "one") == {"state": "old"}
+    assert records.get("key", PLACE, "two") is None
     assert not list(records.due("key", 10))
     with closing(Records(tmp_path / "records.db")) as others:
         others.put("key", PLACE, "one", {"state": "new"})
         others.put("key", PLACE, "two", {"_due": 5})
     records.refresh()
-    assert (records.get("key", PLACE, "one"), records.get("key", PLACE, "two")) == ({"state": "new"}, {"_due": 5})
+    assert records.get("key", PLACE, "one") == {"state": "new"}
+    assert records.get("key", PLACE, "two") == {"_due": 5}
     assert [name for _, name, _ in records.due("key", 10)] == ["two"]
 
 

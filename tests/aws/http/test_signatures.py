@@ -43,7 +43,8 @@ def test_disk_error_reveals_no_path(customer, signed, tmp_path):
     customer.users._cache.clear()
     customer.users.close()
     answer = customer.api.answer(signed)
-    assert (answer.status, str(tmp_path) in answer.body.decode()) == (500, False)
+    assert answer.status == 500
+    assert str(tmp_path) not in answer.body.decode()
 
 
 def test_changed_request_or_unsigned_amz_header_is_refused(customer, signed):

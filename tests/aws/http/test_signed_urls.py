@@ -52,7 +52,8 @@ def test_kubernetes_token_proves_its_maker_and_cluster(served):
     assert answer["ResponseMetadata"]["RequestId"]
     for other in ({"x-k8s-aws-id": "green"}, {}):
         refused = send(url, headers=other | JSON)
-        assert (refused.status_code, refused.json()["Error"]["Code"]) == (403, "SignatureDoesNotMatch")
+        assert refused.status_code == 403
+        assert refused.json()["Error"]["Code"] == "SignatureDoesNotMatch"
 
 
 @pytest.mark.parametrize("method", ["GET", "POST"])

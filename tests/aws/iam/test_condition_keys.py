@@ -147,4 +147,5 @@ def test_user_with_an_outdated_policy_can_get_a_new_key(tmp_path):
         Profiles(records, tmp_path / "credentials").add("old")
         (user,) = Identities(records).users()
         known = Identities(records).all("user", "111122223333")["old"]
-    assert (known["policies"], len(user["access-keys"])) == (old, 1)
+    assert known["policies"] == old
+    assert len(user["access-keys"]) == 1

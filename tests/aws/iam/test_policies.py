@@ -228,7 +228,8 @@ def test_star_matches_across_arn_parts_only_in_a_resource(value, pattern, in_con
 
     for name in ("ArnLike", "ArnEquals", "ArnNotLike", "ArnNotEquals"):
         assert allows(Condition={name: {"aws:SourceArn": pattern}}) is (in_condition != ("Not" in name))
-    assert (allows(Resource=pattern), allows(NotResource=pattern)) == (as_resource, not as_resource)
+    assert allows(Resource=pattern) == as_resource
+    assert allows(NotResource=pattern) == (not as_resource)
 
 
 def test_variable_can_be_a_whole_arn():

@@ -98,7 +98,8 @@ def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch):
         for principal in (GONE, f"{IAM}:user/test"):
             new_key(endpoint.client("kms"), Policy=policy_naming(principal))
         endpoint.reset()
-    assert ("role/gone" in str(endpoint.uses), "user/test" in str(endpoint.uses)) == (True, False)
+    assert "role/gone" in str(endpoint.uses)
+    assert "user/test" not in str(endpoint.uses)
 
 
 def test_role_is_added_to_the_endpoint_of_a_test_suite(tmp_path):
@@ -133,7 +134,8 @@ def test_any_principal_applies_to_trust_policies_too(tmp_path):
 
 def test_running_server_without_any_principal_is_not_reused(served):
     ran = run(served.home, SWITCH, "aws")
-    assert (ran.exit_code, "A server without --any-principal runs already" in ran.stderr) == (1, True)
+    assert ran.exit_code == 1
+    assert "A server without --any-principal runs already" in ran.stderr
 
 
 def test_oversized_policy_is_recorded_and_refused_in_strict_mode(tmp_path):

@@ -29,7 +29,9 @@ def iam(account: Account) -> Any:
 
 def test_users_are_described(account, iam):
     user = iam.get_user()["User"]
-    assert (user["UserName"], user["Arn"], user["Path"]) == ("admin", f"arn:aws:iam::{ACCOUNT}:user/admin", "/")
+    assert user["UserName"] == "admin"
+    assert user["Arn"] == f"arn:aws:iam::{ACCOUNT}:user/admin"
+    assert user["Path"] == "/"
     assert user["CreateDate"].timestamp() == account.clock()
     assert user["UserId"] == account.client("sts", user="admin").get_caller_identity()["UserId"]
     assert user in iam.list_users()["Users"]
@@ -41,7 +43,8 @@ def test_users_are_described(account, iam):
 
 def test_roles_are_described(iam):
     role = iam.get_role(RoleName="build")["Role"]
-    assert (role["Path"], role["Arn"]) == ("/team/", f"arn:aws:iam::{ACCOUNT}:role/team/build")
+    assert role["Path"] == "/team/"
+    assert role["Arn"] == f"arn:aws:iam::{ACCOUNT}:role/team/build"
     assert role["AssumeRolePolicyDocument"]["Statement"][0]["Principal"] == {"AWS": f"arn:aws:iam::{ACCOUNT}:root"}
     assert [each["RoleName"] for each in iam.list_roles()["Roles"]] == ["app", "build"]
     assert iam.list_roles(PathPrefix="/team/")["Roles"] == [role]

@@ -269,7 +269,8 @@ def test_log_names_the_role_and_has_no_secret(region, role, tmp_path):
     text = (tmp_path / "trail").read_text()
     first, second = map(json.loads, text.splitlines())
     assert first["responseElements"]["credentials"]["accessKeyId"] == params["AccessKeyId"]
-    assert (second["userIdentity"]["type"], "userName" in second["userIdentity"]) == ("AssumedRole", False)
+    assert second["userIdentity"]["type"] == "AssumedRole"
+    assert "userName" not in second["userIdentity"]
     assert second["userIdentity"]["sessionContext"]["sessionIssuer"]["arn"] == ROLE
     assert params["SecretAccessKey"] not in text
     assert params["SessionToken"] not in text

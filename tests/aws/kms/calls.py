@@ -17,7 +17,8 @@ def refused(code: str, message: str | None = "") -> Iterator[None]:
     error = refusal.value.response["Error"]
     assert error["Code"] == code, error
     if message is None:
-        assert (error["Message"], "message" in refusal.value.response) == ("", False)
+        assert error["Message"] == ""
+        assert "message" not in refusal.value.response
     else:
         assert message in error["Message"]
 

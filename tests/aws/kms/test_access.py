@@ -95,7 +95,8 @@ def test_a_grant_allows_use_until_it_is_retired(kms, guest):
         with refused("AccessDeniedException"):
             guest.create_grant(**passed, **more)
     (shown,) = kms.list_retirable_grants(RetiringPrincipal=user("guest")["AWS"])["Grants"]
-    assert (shown["GrantId"], shown["Constraints"]) == (grant["GrantId"], given["Constraints"])
+    assert shown["GrantId"] == grant["GrantId"]
+    assert shown["Constraints"] == given["Constraints"]
     guest.retire_grant(GrantToken=grant["GrantToken"])
     with refused("AccessDeniedException"):
         encrypt(guest, key, EncryptionContext={"team": "blue"})

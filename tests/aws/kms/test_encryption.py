@@ -21,7 +21,8 @@ def test_decryption_requires_the_same_context(kms):
     assert made["KeyId"].endswith(f":key/{key}")
     assert base64.b64encode(made["CiphertextBlob"]).startswith(b"AQICAH")
     opened = kms.decrypt(CiphertextBlob=made["CiphertextBlob"], EncryptionContext=dict(reversed(CONTEXT.items())))
-    assert (opened["Plaintext"], opened["KeyId"]) == (b"secret", made["KeyId"])
+    assert opened["Plaintext"] == b"secret"
+    assert opened["KeyId"] == made["KeyId"]
     for wrong in ({"purpose": "test"}, CONTEXT | {"purpose": "tes"}, CONTEXT | {"more": "x"}):
         with refused("InvalidCiphertextException"):
             kms.decrypt(CiphertextBlob=made["CiphertextBlob"], EncryptionContext=wrong)
@@ -64,7 +65,8 @@ def test_reencryption_changes_key_and_context(kms):
     other = new_key(kms)
     source = {"CiphertextBlob": encrypt(kms, key, EncryptionContext=CONTEXT), "SourceEncryptionContext": CONTEXT}
     made = kms.re_encrypt(**source, DestinationKeyId=other, DestinationEncryptionContext={"b": "2"})
-    assert (made["SourceKeyId"][-36:], made["KeyId"][-36:]) == (key, other)
+    assert made["SourceKeyId"][-36:] == key
+    assert made["KeyId"][-36:] == other
     assert decrypt(kms, made["CiphertextBlob"], KeyId=other, EncryptionContext={"b": "2"}) == b"x"
     with refused("IncorrectKeyException"):
         kms.re_encrypt(**source, SourceKeyId=other, DestinationKeyId=key)
@@ -103,7 +105,8 @@ def test_rsa_keys_decrypt_their_own_and_foreign_ciphertexts(kms, algorithm, dige
     inside = encrypt(kms, key, EncryptionAlgorithm=algorithm)
     for blob in (outside, inside):
         opened = kms.decrypt(KeyId=key, CiphertextBlob=blob, EncryptionAlgorithm=algorithm)
-        assert (opened["Plaintext"], opened["EncryptionAlgorithm"]) == (b"x", algorithm)
+        assert opened["Plaintext"] == b"x"
+        assert opened["EncryptionAlgorithm"] == algorithm
     with refused("InvalidCiphertextException"):
         kms.decrypt(KeyId=key, CiphertextBlob=bytes(256), EncryptionAlgorithm=algorithm)
     most = {"RSAES_OAEP_SHA_1": 214, "RSAES_OAEP_SHA_256": 190}[algorithm]

@@ -50,7 +50,8 @@ def store(kms: Any, given: dict[str, Any]) -> str:
 @pytest.fixture(scope="module")
 def key(kms: Any, store: str) -> str:
     made = kms.create_key(Origin="EXTERNAL_KEY_STORE", CustomKeyStoreId=store, XksKeyId="orders")["KeyMetadata"]
-    assert (made["Origin"], made["XksKeyConfiguration"]) == ("EXTERNAL_KEY_STORE", {"Id": "orders"})
+    assert made["Origin"] == "EXTERNAL_KEY_STORE"
+    assert made["XksKeyConfiguration"] == {"Id": "orders"}
     assert "CurrentKeyMaterialId" not in made
     return str(made["KeyId"])
 
@@ -74,7 +75,8 @@ def test_the_proxy_checks_the_context_and_logs_the_caller(kms, key, proxy):
     logged = [json.loads(line) for line in (proxy.home / "xks/serve.log").read_text().splitlines()]
     request = made["ResponseMetadata"]["RequestId"]
     (line,) = (each for each in logged if each.get("kmsRequestId") == request)
-    assert (line["kmsOperation"], line["kmsKeyArn"]) == ("GenerateDataKey", made["KeyId"])
+    assert line["kmsOperation"] == "GenerateDataKey"
+    assert line["kmsKeyArn"] == made["KeyId"]
     assert line["awsPrincipalArn"].startswith("arn:aws:iam::")
 
 

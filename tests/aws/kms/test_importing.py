@@ -55,11 +55,15 @@ def test_a_key_works_once_it_is_imported_and_again_after_it_was_deleted(kms):
     key = new_key(kms, Origin="EXTERNAL")
     material = os.urandom(32)
     shown = metadata(kms, key)
-    assert (shown["KeyState"], shown["Enabled"], "ExpirationModel" in shown) == ("PendingImport", False, False)
+    assert shown["KeyState"] == "PendingImport"
+    assert shown["Enabled"] is False
+    assert "ExpirationModel" not in shown
     given = import_parameters(kms, key)
     identifier = import_material(kms, given, material)
     shown = metadata(kms, key)
-    assert (shown["KeyState"], shown["Enabled"], shown["CurrentKeyMaterialId"]) == ("Enabled", True, identifier)
+    assert shown["KeyState"] == "Enabled"
+    assert shown["Enabled"] is True
+    assert shown["CurrentKeyMaterialId"] == identifier
     blob = encrypt(kms, key)
     assert kms.delete_imported_key_material(KeyId=key)["KeyMaterialId"] == identifier
     assert state(kms, key) == "PendingImport"
@@ -109,11 +113,14 @@ def test_imported_material_is_rotated(region, kms):
     assert material_states(kms, key) == {old: ("CURRENT", "IMPORTED"), new: ("PENDING_ROTATION", "IMPORTED")}
     kms.rotate_key_on_demand(KeyId=key)
     shown = metadata(kms, key)
-    assert (shown["CurrentKeyMaterialId"], shown["ValidTo"]) == (new, until)
+    assert shown["CurrentKeyMaterialId"] == new
+    assert shown["ValidTo"] == until
     (rotation,) = kms.list_key_rotations(KeyId=key)["Rotations"]
-    assert (rotation["RotationType"], rotation["KeyMaterialDescription"]) == ("ON_DEMAND", "spring")
+    assert rotation["RotationType"] == "ON_DEMAND"
+    assert rotation["KeyMaterialDescription"] == "spring"
     opened = kms.decrypt(CiphertextBlob=blob)
-    assert (opened["Plaintext"], opened["KeyMaterialId"]) == (b"old", old)
+    assert opened["Plaintext"] == b"old"
+    assert opened["KeyMaterialId"] == old
     region.clock.move(DAY)
     assert state(kms, key) == "PendingImport"
     assert material_states(kms, key) == {old: ("NON_CURRENT", "IMPORTED"), new: ("CURRENT", "PENDING_IMPORT")}
@@ -134,7 +141,8 @@ def test_material_that_waits_for_a_rotation_can_be_deleted(kms):
     old = import_random(kms, key)
     new = import_random(kms, key, ImportType="NEW_KEY_MATERIAL")
     kms.delete_imported_key_material(KeyId=key, KeyMaterialId=new)
-    assert (state(kms, key), material_states(kms, key)) == ("Enabled", {old: ("CURRENT", "IMPORTED")})
+    assert state(kms, key) == "Enabled"
+    assert material_states(kms, key) == {old: ("CURRENT", "IMPORTED")}
     with refused("NotFoundException", f"has no key material {new}"):
         kms.delete_imported_key_material(KeyId=key, KeyMaterialId=new)
 
@@ -168,7 +176,8 @@ def test_one_of_two_first_imports_fails(region, kms, monkeypatch):
     monkeypatch.setattr(region.service, "_read_token", late)
     with refused("IncorrectKeyMaterialException"):
         import_random(kms, key)
-    assert (len(material_states(kms, key)), hsm_key_count(region, key)) == (1, 1)
+    assert len(material_states(kms, key)) == 1
+    assert hsm_key_count(region, key) == 1
 
 
 def test_one_of_two_concurrent_rotations_fails(region, kms, monkeypatch):

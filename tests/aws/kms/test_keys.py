@@ -18,9 +18,13 @@ from bridge.aws.kms.key_specs import SPECS
 def test_a_new_key_is_described_as_requested(kms):
     made = kms.create_key(Description="for tests", Tags=[{"TagKey": "team", "TagValue": "blue"}])["KeyMetadata"]
     assert made["Arn"] == f"arn:aws:kms:eu-central-1:111122223333:key/{made['KeyId']}"
-    assert (made["KeyState"], made["Enabled"], made["Origin"]) == ("Enabled", True, "AWS_KMS")
-    assert (made["Description"], made["EncryptionAlgorithms"]) == ("for tests", ["SYMMETRIC_DEFAULT"])
-    assert (made["MultiRegion"], "MultiRegionConfiguration" in made) == (False, False)
+    assert made["KeyState"] == "Enabled"
+    assert made["Enabled"] is True
+    assert made["Origin"] == "AWS_KMS"
+    assert made["Description"] == "for tests"
+    assert made["EncryptionAlgorithms"] == ["SYMMETRIC_DEFAULT"]
+    assert made["MultiRegion"] is False
+    assert "MultiRegionConfiguration" not in made
     assert metadata(kms, made["Arn"]) == made
     kms.update_key_description(KeyId=made["KeyId"], Description="other")
     assert kms.describe_key(KeyId=made["KeyId"])["KeyMetadata"]["Description"] == "other"
@@ -33,7 +37,8 @@ def test_a_key_is_deleted_after_its_waiting_period(region, kms):
     planned = kms.schedule_key_deletion(KeyId=key, PendingWindowInDays=7)
     shown = metadata(kms, key)
     assert planned["DeletionDate"] - shown["CreationDate"] == timedelta(days=7)
-    assert (planned["KeyState"], shown["DeletionDate"]) == ("PendingDeletion", planned["DeletionDate"])
+    assert planned["KeyState"] == "PendingDeletion"
+    assert shown["DeletionDate"] == planned["DeletionDate"]
     kms.put_key_policy(KeyId=key, Policy=kms.get_key_policy(KeyId=key)["Policy"])
     kms.cancel_key_deletion(KeyId=key)
     assert state(kms, key) == "Disabled"
@@ -47,7 +52,8 @@ def test_a_key_is_deleted_after_its_waiting_period(region, kms):
     with refused("AccessDeniedException", "with this ciphertext because the resource does not exist"):
         kms.decrypt(CiphertextBlob=blob)
     name, facts = region.service_events()[-1]
-    assert (name, facts["responseElements"]["keyId"]) == ("DeleteKey", shown["Arn"])
+    assert name == "DeleteKey"
+    assert facts["responseElements"]["keyId"] == shown["Arn"]
 
 
 def test_keys_are_deleted_even_if_the_log_fails(region, kms, monkeypatch):
@@ -68,18 +74,21 @@ def test_rotation_adds_material_and_old_ciphertexts_still_decrypt(region, kms):
     assert kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"] is False
     kms.enable_key_rotation(KeyId=key, RotationPeriodInDays=90)
     status = kms.get_key_rotation_status(KeyId=key)
-    assert (status["KeyRotationEnabled"], status["RotationPeriodInDays"]) == (True, 90)
+    assert status["KeyRotationEnabled"] is True
+    assert status["RotationPeriodInDays"] == 90
     region.clock.move(90 * DAY)
     opened = kms.decrypt(CiphertextBlob=blob)
     current = metadata(kms, key)["CurrentKeyMaterialId"]
-    assert (opened["Plaintext"], opened["KeyMaterialId"] != current) == (b"old", True)
+    assert opened["Plaintext"] == b"old"
+    assert opened["KeyMaterialId"] != current
     kms.rotate_key_on_demand(KeyId=key)
     newest = kms.decrypt(CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"new")["CiphertextBlob"])
     rotations = kms.list_key_rotations(KeyId=key)["Rotations"]
     assert [each["RotationType"] for each in rotations] == ["AUTOMATIC", "ON_DEMAND"]
     assert [each["KeyMaterialId"] for each in rotations] == [current, newest["KeyMaterialId"]]
     whole = kms.list_key_rotations(KeyId=key, IncludeKeyMaterial="ALL_KEY_MATERIAL", Limit=1)
-    assert (whole["Rotations"][0]["KeyMaterialId"], whole["Truncated"]) == (opened["KeyMaterialId"], True)
+    assert whole["Rotations"][0]["KeyMaterialId"] == opened["KeyMaterialId"]
+    assert whole["Truncated"] is True
     kms.disable_key_rotation(KeyId=key)
     region.clock.move(90 * DAY)
     assert len(kms.list_key_rotations(KeyId=key)["Rotations"]) == 2
@@ -100,7 +109,8 @@ def test_a_disabled_key_is_rotated_when_it_is_enabled_again(region, kms):
 def test_a_key_pair_has_a_rotation_status(kms):
     pair = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY")
     status = kms.get_key_rotation_status(KeyId=pair)  # Terraform asks for it
-    assert (status["KeyRotationEnabled"], "RotationPeriodInDays" in status) == (False, False)
+    assert status["KeyRotationEnabled"] is False
+    assert "RotationPeriodInDays" not in status
 
 
 def test_on_demand_rotations_are_limited(kms):
@@ -169,10 +179,12 @@ def test_only_its_service_can_use_an_aws_managed_key(region):
     with refused("NotFoundException", f"{name} is not found."):
         encrypt(there, name)
     made = there.describe_key(KeyId=before[name]["AliasArn"])["KeyMetadata"]
-    assert (made["KeyManager"], made["KeyState"]) == ("AWS", "Enabled")
+    assert made["KeyManager"] == "AWS"
+    assert made["KeyState"] == "Enabled"
     assert metadata(there, name) == made
     (alias,) = there.list_aliases(KeyId=made["KeyId"])["Aliases"]
-    assert (alias["AliasName"], alias["TargetKeyId"]) == (name, made["KeyId"])
+    assert alias["AliasName"] == name
+    assert alias["TargetKeyId"] == made["KeyId"]
     assert there.get_key_rotation_status(KeyId=made["KeyId"])["KeyRotationEnabled"] is True
     use = partial(there.encrypt, Plaintext=b"x")
     for change in (use, there.schedule_key_deletion, there.disable_key, there.disable_key_rotation):
@@ -188,7 +200,8 @@ def test_the_deprecated_spec_parameter_works_and_a_policy_is_returned_unchanged(
     """Terraform sends this parameter, and compares the policy's text."""
     policy = kms.get_key_policy(KeyId=new_key(kms))["Policy"]
     key = kms.create_key(CustomerMasterKeySpec="ECC_NIST_P256", KeyUsage="SIGN_VERIFY", Policy=policy)["KeyMetadata"]
-    assert (key["KeySpec"], kms.get_key_policy(KeyId=key["KeyId"])["Policy"]) == ("ECC_NIST_P256", policy)
+    assert key["KeySpec"] == "ECC_NIST_P256"
+    assert kms.get_key_policy(KeyId=key["KeyId"])["Policy"] == policy
 
 
 def test_tags_are_added_replaced_and_removed(kms):

@@ -39,15 +39,20 @@ def test_a_replica_is_described_with_its_related_keys(kms, west):
     tags = [{"TagKey": "team", "TagValue": "blue"}]
     made = kms.create_key(MultiRegion=True, Description="here", Tags=tags)["KeyMetadata"]
     key = made["KeyId"]
-    assert (len(key), made["MultiRegion"]) == (36, True)
+    assert len(key) == 36
+    assert made["MultiRegion"] is True
     answer = kms.replicate_key(KeyId=key, ReplicaRegion=THERE)
     replica = answer["ReplicaKeyMetadata"]
-    assert (replica["KeyState"], replica["Enabled"], replica["Description"]) == ("Creating", False, "")
-    assert (json.loads(answer["ReplicaPolicy"])["Id"], "ReplicaTags" in answer) == ("key-default-1", False)
+    assert replica["KeyState"] == "Creating"
+    assert replica["Enabled"] is False
+    assert replica["Description"] == ""
+    assert json.loads(answer["ReplicaPolicy"])["Id"] == "key-default-1"
+    assert "ReplicaTags" not in answer
     assert replica["Arn"] == made["Arn"].replace(HERE, THERE)
     assert regions_of(kms, key) == ("PRIMARY", HERE, [THERE])
     assert regions_of(west, key) == ("REPLICA", HERE, [THERE])
-    assert (state(west, key), west.list_resource_tags(KeyId=key)["Tags"]) == ("Enabled", [])
+    assert state(west, key) == "Enabled"
+    assert west.list_resource_tags(KeyId=key)["Tags"] == []
     for region in (THERE, HERE):
         with refused("AlreadyExistsException", "only one replica of each primary key in each AWS Region."):
             kms.replicate_key(KeyId=key, ReplicaRegion=region)
@@ -71,7 +76,8 @@ def test_each_region_decrypts_for_the_other_also_after_a_rotation(region, kms, w
     for client, place in ((kms, HERE), (west, THERE)):
         for blob in blobs:
             opened = client.decrypt(CiphertextBlob=blob)
-            assert (opened["Plaintext"], opened["KeyId"].split(":")[3]) == (b"x", place)
+            assert opened["Plaintext"] == b"x"
+            assert opened["KeyId"].split(":")[3] == place
     for rotate in (west.rotate_key_on_demand, west.enable_key_rotation, west.disable_key_rotation):
         with refused("UnsupportedOperationException", "is a multi-region replica key which is not valid for"):
             rotate(KeyId=key)
@@ -88,7 +94,8 @@ def test_each_key_has_its_own_state_policy_and_aliases(kms, west):
     west.disable_key(KeyId=key)
     west.create_alias(AliasName="alias/west", TargetKeyId=key)
     kms.update_key_description(KeyId=key, Description="east")
-    assert (state(kms, key), state(west, key)) == ("Enabled", "Disabled")
+    assert state(kms, key) == "Enabled"
+    assert state(west, key) == "Disabled"
     assert metadata(west, "alias/west")["Description"] == ""
     assert kms.list_aliases(KeyId=key)["Aliases"] == []
 
@@ -112,7 +119,8 @@ def test_a_primary_key_outlives_its_replicas(region, kms, west):
     key = new_replicated_key(kms)
     blob = encrypt(west, key)
     planned = kms.schedule_key_deletion(KeyId=key, PendingWindowInDays=7)
-    assert (planned["KeyState"], "DeletionDate" in planned) == ("PendingReplicaDeletion", False)
+    assert planned["KeyState"] == "PendingReplicaDeletion"
+    assert "DeletionDate" not in planned
     assert metadata(kms, key)["PendingDeletionWindowInDays"] == 7
     with refused("KMSInvalidStateException", "is pending replica deletion."):
         kms.decrypt(CiphertextBlob=blob)
@@ -121,7 +129,8 @@ def test_a_primary_key_outlives_its_replicas(region, kms, west):
     with refused("NotFoundException"):
         west.describe_key(KeyId=key)
     shown = metadata(kms, key)
-    assert (shown["KeyState"], shown["DeletionDate"] - last) == ("PendingDeletion", timedelta(days=7))
+    assert shown["KeyState"] == "PendingDeletion"
+    assert shown["DeletionDate"] - last == timedelta(days=7)
     kms.cancel_key_deletion(KeyId=key)
     kms.enable_key(KeyId=key)
     assert decrypt(kms, blob) == b"x"
@@ -139,7 +148,8 @@ def test_imported_material_is_imported_in_each_region(region, kms, west):
     there = import_parameters(west, key)
     with refused("KMSInvalidStateException", f"{there['KeyId']} is pending import."):
         kms.update_primary_region(KeyId=key, PrimaryRegion=THERE)
-    assert (state(kms, key), state(west, key)) == ("Enabled", "PendingImport")
+    assert state(kms, key) == "Enabled"
+    assert state(west, key) == "PendingImport"
     with refused("IncorrectKeyMaterialException"):
         import_material(west, there, second)
     assert import_material(west, there, first) == old
@@ -159,7 +169,8 @@ def test_imported_material_is_imported_in_each_region(region, kms, west):
     kms.rotate_key_on_demand(KeyId=key)
     made = west.encrypt(KeyId=key, Plaintext=b"y")["CiphertextBlob"]
     opened = kms.decrypt(CiphertextBlob=made)
-    assert (opened["Plaintext"], opened["KeyMaterialId"]) == (b"y", new)
+    assert opened["Plaintext"] == b"y"
+    assert opened["KeyMaterialId"] == new
     west.delete_imported_key_material(KeyId=key, KeyMaterialId=old)
     kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
     new_region = region.client("kms", "eu-west-1")

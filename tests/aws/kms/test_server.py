@@ -26,7 +26,8 @@ def test_the_log_names_the_backing_key_and_no_secret(served):
     assert event["additionalEventData"] == {"keyMaterialId": key["CurrentKeyMaterialId"]}
     assert event["resources"][0]["ARN"] == key["Arn"]
     assert event["requestParameters"]["encryptionContext"] == {"Team": "blue"}
-    assert (event["readOnly"], event["responseElements"]) == (True, None)
+    assert event["readOnly"] is True
+    assert event["responseElements"] is None
     assert events(served, "CreateCustomKeyStore")[-1]["requestParameters"] == {"customKeyStoreName": "x"}
     logged = (
         b"".join(path.read_bytes() for path in (served.home / "aws").glob("*.*log*"))
@@ -44,7 +45,8 @@ def test_the_log_has_encapsulations_without_their_secrets(served):
     secret = decapsulate(kms, key, blob)
     for event in (events(served, name)[-1] for name in ("Encapsulate", "Decapsulate")):
         assert event["requestParameters"] == {"keyId": key, "encapsulationAlgorithm": "ML_KEM"}
-        assert (event["readOnly"], event["responseElements"]) == (True, None)
+        assert event["readOnly"] is True
+        assert event["responseElements"] is None
         assert base64.b64encode(secret).decode() not in str(event)
     assert kms.get_key_last_usage(KeyId=key)["KeyLastUsage"]["Operation"] == "Decapsulate"
 
@@ -53,18 +55,21 @@ def test_the_last_usage_of_a_key_comes_from_the_log(served):
     kms = served.client("kms")
     first, second = (kms.create_key()["KeyMetadata"]["Arn"] for _ in range(2))
     before = kms.get_key_last_usage(KeyId=first)
-    assert (before["KeyLastUsage"], before["TrackingStartDate"]) == ({}, before["KeyCreationDate"])
+    assert before["KeyLastUsage"] == {}
+    assert before["TrackingStartDate"] == before["KeyCreationDate"]
     blob = encrypt(kms, first)
     kms.describe_key(KeyId=first)
     with refused("InvalidCiphertextException"):
         kms.decrypt(KeyId=first, CiphertextBlob=b"x")
     used = kms.get_key_last_usage(KeyId=first)["KeyLastUsage"]
     event = events(served, "Encrypt")[-1]
-    assert (used["Operation"], used["CloudTrailEventId"]) == ("Encrypt", event["eventID"])
+    assert used["Operation"] == "Encrypt"
+    assert used["CloudTrailEventId"] == event["eventID"]
     request = kms.re_encrypt(CiphertextBlob=blob, DestinationKeyId=second)["ResponseMetadata"]["RequestId"]
     for key in (first, second):
         used = kms.get_key_last_usage(KeyId=key)["KeyLastUsage"]
-        assert (used["Operation"], used["KmsRequestId"]) == ("ReEncrypt", request)
+        assert used["Operation"] == "ReEncrypt"
+        assert used["KmsRequestId"] == request
 
 
 def test_a_policy_can_protect_a_recently_created_or_used_key(served):

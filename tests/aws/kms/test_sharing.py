@@ -66,7 +66,8 @@ def test_shared_keys_are_listed_on_request_after_the_own_ones(region, kms):
     consumer = region.client("kms", account=account)
     own = sorted(new_arn(consumer) for _ in range(3))
     new_arn(kms, OWNERS, {"Principal": user("root", account), "Action": "kms:*"})
-    assert (pages(consumer, ResourceOwners=SHARED), pages(consumer, ResourceOwners=BOTH)) == ([[]], [own])
+    assert pages(consumer, ResourceOwners=SHARED) == [[]]
+    assert pages(consumer, ResourceOwners=BOTH) == [own]
     shared = sorted(new_arn(kms) for _ in range(3))
     for arn in (*shared, new_arn(region.client("kms", "us-west-2", user="west"))):
         share(region, arn, account)

@@ -88,7 +88,8 @@ def test_both_sides_derive_the_same_secret(kms, spec, curve):
     assert isinstance(mine, ec.EllipticCurvePublicKey)
     derived = kms.derive_shared_secret(KeyId=key, KeyAgreementAlgorithm="ECDH", PublicKey=encode(other.public_key()))
     assert derived["SharedSecret"] == other.exchange(ec.ECDH(), mine)
-    assert (derived["KeyId"][-36:], derived["KeyOrigin"]) == (key, "AWS_KMS")
+    assert derived["KeyId"][-36:] == key
+    assert derived["KeyOrigin"] == "AWS_KMS"
 
 
 def test_key_agreement_needs_the_same_curve_and_a_key_for_it(kms):

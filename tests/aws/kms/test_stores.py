@@ -51,8 +51,10 @@ def test_the_key_is_in_the_cluster_and_decrypts_data_keys_there(store):
     with as_kmsuser(store) as session:
         (handle,) = session.find({Attribute.LABEL: arn})
         found = session.info(handle)
-        assert (found.owner, found.attributes[Attribute.VALUE_LEN]) == ("kmsuser", 32)
-        assert (found.attributes[Attribute.EXTRACTABLE], found.attributes[Attribute.SENSITIVE]) == (False, True)
+        assert found.owner == "kmsuser"
+        assert found.attributes[Attribute.VALUE_LEN] == 32
+        assert found.attributes[Attribute.EXTRACTABLE] is False
+        assert found.attributes[Attribute.SENSITIVE] is True
         sealed = decode_ciphertext(data_key["CiphertextBlob"])
         assert found.attributes[Attribute.ID] == bytes.fromhex(sealed.material)
         parameter = Gcm(b"", context_aad({"a": "b"}))
@@ -64,7 +66,8 @@ def test_keys_in_the_store_encrypt_like_other_keys(store):
     client = store.client
     key = store.new_key()
     shown = metadata(client, key)
-    assert (shown["Origin"], shown["CustomKeyStoreId"]) == ("AWS_CLOUDHSM", store.identifier)
+    assert shown["Origin"] == "AWS_CLOUDHSM"
+    assert shown["CustomKeyStoreId"] == store.identifier
     assert shown["CloudHsmClusterId"] == store.cluster
     blob = encrypt(client, key, EncryptionContext={"a": "b"})
     with refused("InvalidCiphertextException"):
@@ -124,7 +127,8 @@ def test_keys_of_a_disconnected_store_are_unavailable(store):
     blob = encrypt(client, key)
     client.schedule_key_deletion(KeyId=doomed)
     store.disconnect()
-    assert (state(client, key), state(client, doomed)) == ("Unavailable", "PendingDeletion")
+    assert state(client, key) == "Unavailable"
+    assert state(client, doomed) == "PendingDeletion"
     with refused("KMSInvalidStateException", "is unavailable."):
         client.decrypt(CiphertextBlob=blob)
     with refused("CustomKeyStoreInvalidStateException", "DISCONNECTED"):
@@ -226,7 +230,8 @@ def test_deleted_keys_leave_the_cluster(store):
     (deleted,) = (facts for _, facts in store.customer.service_events() if key in facts["responseElements"]["keyId"])
     more = deleted["additionalEventData"]
     (status,) = json.loads(more["backingKeysDeletionStatus"])
-    assert (status["deletionStatus"], more["clusterId"]) == ("SUCCESS", store.cluster)
+    assert status["deletionStatus"] == "SUCCESS"
+    assert more["clusterId"] == store.cluster
 
 
 def test_a_store_needs_a_cluster_of_its_own(store):

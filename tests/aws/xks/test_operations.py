@@ -79,7 +79,8 @@ def test_the_examples_of_the_specification_encrypt_and_decrypt(ask):
     assert status == 200
     names = "ciphertext", "initializationVector", "authenticationTag", "ciphertextMetadata"
     parts = [b64decode(sealed[name]) for name in names]
-    assert (list(map(len, parts)), len(sealed)) == ([12, 12, 16, 3], 5)
+    assert list(map(len, parts)) == [12, 12, 16, 3]
+    assert len(sealed) == 5
     assert b64decode(sealed["ciphertextDataIntegrityValue"]) == Sealed(*parts).integrity_value(b64decode(AAD))
     assert ask("keys/orders/decrypt", to_decrypt(sealed)) == (200, {"plaintext": PLAINTEXT})
 
@@ -90,7 +91,8 @@ def test_a_key_is_described(ask, session):
     uses = ["ENCRYPT", "DECRYPT", "WRAP", "UNWRAP", "SIGN", "VERIFY"]
     assert ask("keys/orders/metadata", creating)[1] == {"keySpec": "AES_256", "keyUsage": uses, "keyStatus": "ENABLED"}
     weak = ask("keys/weak/metadata", creating)[1]
-    assert (weak["keySpec"], weak["keyUsage"]) == ("AES_128", ["ENCRYPT", "WRAP", "UNWRAP", "VERIFY"])
+    assert weak["keySpec"] == "AES_128"
+    assert weak["keyUsage"] == ["ENCRYPT", "WRAP", "UNWRAP", "VERIFY"]
     assert refused(ask("keys/weak/encrypt")) == (400, "InvalidKeyUsageException")
 
 
@@ -229,4 +231,5 @@ def test_the_log_has_the_caller_and_no_plaintext(ask, caplog):
 def test_an_unreadable_access_key_leaks_no_path(session):
     fail = Mock(side_effect=HsmError(ReturnCode.TOKEN_NOT_PRESENT, "/home/alice/key.json has mode 0644"))
     answer = Proxy(ExternalKeys(session), dict, fail).answer(signed(KMS, f"{URL}health", METADATA))
-    assert (answer.status, b"alice" in answer.body) == (500, False)
+    assert answer.status == 500
+    assert b"alice" not in answer.body

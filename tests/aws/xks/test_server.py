@@ -93,7 +93,8 @@ def test_only_the_named_client_certificate_may_connect(start, home):
 
 def test_a_failed_start_reports_the_reason(home, tmp_path):
     wrong = run(home, {**ALICE, "HSM_PASSWORD": "wrong-password"}, "xks", "--listen", "0")
-    assert (wrong.exit_code, wrong.stdout) == (1, "")
+    assert wrong.exit_code == 1
+    assert wrong.stdout == ""
     assert "Wrong password" in wrong.stderr
     (tmp_path / "key.pem").touch(0o600)
     files = ("--certificate", tmp_path / "none.pem", "--key", tmp_path / "key.pem")

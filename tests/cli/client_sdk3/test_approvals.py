@@ -89,5 +89,7 @@ def test_a_second_factor_is_set_and_asked_for(pair, tmp_path, manage):
         *[("aws-cloudhsm>", log_in), ("same file): ", sign), ("aws-cloudhsm>", "quit")],
     ]
     code, shown = converse(pair, {}, ["cloudhsm_mgmt_util"], answers)
-    assert (code, shown.count("loginHSM failed on"), shown.count("loginHSM success")) == (0, 2, 4), shown
+    assert code == 0, shown
+    assert shown.count("loginHSM failed on") == 2, shown
+    assert shown.count("loginHSM success") == 4, shown
     assert "is not the file that the tool wrote" in manage(log_in, str(tmp_path / "admin.key"))

@@ -296,7 +296,8 @@ def test_invalid_configuration_file_is_refused(pair, tmp_path, content, reason):
     if content is not None:
         config.write_text(content, encoding="utf-8")
     result = run(pair, {}, "cloudhsm_mgmt_util", config)
-    assert (result.exit_code, reason in result.stderr) == (1, True)
+    assert result.exit_code == 1
+    assert reason in result.stderr
 
 
 def test_default_configuration_file_need_not_exist(manage):
@@ -306,5 +307,6 @@ def test_default_configuration_file_need_not_exist(manage):
 def test_daemon_endpoint_is_refused(pair):
     environment = {"HSMBRIDGE_ENDPOINT": "unix:/run/hsm"}
     result = run(pair, environment, "cloudhsm_mgmt_util")
-    assert (result.exit_code, "in a folder on this machine" in result.stderr) == (2, True)
+    assert result.exit_code == 2
+    assert "in a folder on this machine" in result.stderr
     assert run(pair, environment, "cloudhsm_mgmt_util", "--cluster-id", cluster_identifier(pair) or "").exit_code == 0

@@ -99,7 +99,8 @@ def test_singlecmd_stops_at_a_refusal_with_exit_code_one(pair):
     assert singlecmd(pair, "findKey", "-l", "sign").exit_code == 0
     assert "Show which HSMs have a key." in singlecmd(pair, "help", "findSingleKey").stdout
     refused = singlecmd(pair, "deleteKey", "-k", "5", "findKey")
-    assert (refused.exit_code, "Cfm3FindKey" in refused.stdout) == (1, False)
+    assert refused.exit_code == 1
+    assert "Cfm3FindKey" not in refused.stdout
     assert "There is no key 0x0000000000000005" in refused.stderr
     assert singlecmd(pair, "deleteKey", "-x").exit_code == 2
     assert run(pair, {}, "key_mgmt_util", "findKey").exit_code == 2
@@ -157,7 +158,8 @@ def test_key_without_header_gets_its_attributes_from_options(script, tmp_path):
     iv = tmp_path / "iv"
     gcm = f"-m 10 -noheader -iv_file {iv}"
     script(f"wrapKey -k {key} -w {wrapper} {gcm} -out {file}")
-    assert (file.stat().st_size, iv.stat().st_size) == (32, 12)
+    assert file.stat().st_size == 32
+    assert iv.stat().st_size == 12
     unwrap = f"unWrapKey -f {file} -w {wrapper} {gcm} -kc 4 -kt 31"
     assert "needs -l" in script(unwrap)
     copy = script.key(f"{unwrap} -l copy -u 4")

@@ -122,7 +122,8 @@ def compare(actual: object, expected: object, where: str = "the answer") -> None
         assert type(actual) is int, where
         assert actual in expected, f"{where}: {actual} is not in {expected}"
     else:
-        assert (type(actual), actual) == (type(expected), expected), where
+        assert type(actual) == type(expected), where
+        assert actual == expected, where
 
 
 class Tutorial:

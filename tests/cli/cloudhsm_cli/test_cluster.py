@@ -33,7 +33,8 @@ def hsms(home: Path) -> list[dict[str, Any]]:
 
 def test_create_makes_several_hsms(tmp_path):
     made = answer(run(tmp_path / "home", {**ALICE, **ADMIN}, "cluster", "create", "--hsms", "3", "--mode", "fips"))
-    assert (made["home"], made["mode"]) == (str(tmp_path / "home"), "fips")
+    assert made["home"] == str(tmp_path / "home")
+    assert made["mode"] == "fips"
     assert [hsm["address"] for hsm in made["hsms"]] == ["127.0.1.1", "127.0.1.2", "127.0.1.3"]
     assert {(hsm["power"], hsm["keys"], hsm["users"]) for hsm in made["hsms"]} == {("on", 0, 3)}
     assert len({hsm["serial-number"] for hsm in made["hsms"]}) == 3
@@ -55,7 +56,8 @@ def test_an_unactivated_cluster_is_activated_everywhere(tmp_path):
     answer(run(tmp_path, {}, "cluster", "create", "--home", str(tmp_path / "home"), "--unactivated"))
     answer(run(tmp_path / "home", {"HSMBRIDGE_NEW_PASSWORD": "admins-password"}, "cluster", "activate"))
     (admin, _) = answer(run(tmp_path / "home", {}, "user", "list"))["users"]
-    assert (admin["role"], admin["cluster-coverage"]) == ("admin", "full")
+    assert admin["role"] == "admin"
+    assert admin["cluster-coverage"] == "full"
 
 
 def test_a_home_becomes_a_cluster_while_a_program_uses_it(home, program):

@@ -45,7 +45,8 @@ def test_one_session_serves_all_commands_of_a_script(home, session):
         LOGIN,
         "key list",
     )
-    assert (result.exit_code, result.stderr) == (0, "")
+    assert result.exit_code == 0
+    assert result.stderr == ""
     made = envelopes(result.stdout)
 
     assert [envelope["error_code"] for envelope in made] == [0, 0, 0, 0, 1, 0, 0]
@@ -71,7 +72,8 @@ def test_script_may_have_a_bom_or_utf16(home):
 @pytest.mark.parametrize("end", ["quit", "exit"])
 def test_quit_ends_the_session(home, end):
     result = script(home, LOGIN, end, "key list")
-    assert (result.exit_code, len(envelopes(result.stdout))) == (0, 1)
+    assert result.exit_code == 0
+    assert len(envelopes(result.stdout)) == 1
 
 
 def test_mistakes_do_not_end_the_session(home):

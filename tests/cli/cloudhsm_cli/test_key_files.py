@@ -23,7 +23,8 @@ def in_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_imported_public_key_is_exported_unchanged(cli, stock, name, kind, key_type):
     openssl("pkey", "-in", stock / f"{name}.key", "-pubout", "-out", "peer.pem")
     key = cli.ok(f"key import pem --path peer.pem --label peer --key-type-class {kind}-public")["key"]
-    assert (key["attributes"]["class"], key["attributes"]["key-type"]) == ("public-key", key_type)
+    assert key["attributes"]["class"] == "public-key"
+    assert key["attributes"]["key-type"] == key_type
     cli.ok(WRITE.format("pem", "again.pem", "peer"))
     assert Path("again.pem").read_bytes() == Path("peer.pem").read_bytes()
 
@@ -63,7 +64,8 @@ def test_ksp_references_are_written_for_all_private_keys(cli):
     cli.ok("key generate-file --encoding ksp-key-reference --path . --all")
     for reference in references:
         value = json.loads(Path(reference).read_text())
-        assert (value["key-reference"], value["label"]) == (reference, "priv")
+        assert value["key-reference"] == reference
+        assert value["label"] == "priv"
 
 
 def test_masked_object_copies_a_key_to_a_clone(cli, clone_home):

@@ -10,7 +10,9 @@ NEW_PAIR = "key generate-asymmetric-pair {} --public-label pub --private-label p
 
 def test_attributes_override_the_defaults(cli):
     attributes = cli.ok(f"{NEW_AES} --attributes extractable=false sign=false")["key"]["attributes"]
-    assert (attributes["extractable"], attributes["never-extractable"], attributes["sign"]) == (False, True, False)
+    assert attributes["extractable"] is False
+    assert attributes["never-extractable"] is True
+    assert attributes["sign"] is False
 
 
 @pytest.mark.parametrize(
@@ -39,7 +41,9 @@ def test_pair_shows_its_type_and_lengths(cli, option, key_type, size, lengths):
     for key, length in zip(pair.values(), lengths, strict=True):
         attributes = key["attributes"]
         assert list(attributes) == names
-        assert (attributes["key-type"], attributes[name], attributes["key-length-bytes"]) == (key_type, size, length)
+        assert attributes["key-type"] == key_type
+        assert attributes[name] == size
+        assert attributes["key-length-bytes"] == length
     assert cli.run("keys").stdout.count(f" {size} ") == 2
 
 

@@ -23,7 +23,8 @@ def twelve(session: Session) -> list[int]:
 def test_page_has_ten_keys_by_default(cli, twelve):
     page = cli.ok("key list")
     assert page["matched_keys"][0] == {"key-reference": f"0x{twelve[0]:016x}", "attributes": {"label": "k0"}}
-    assert (page["total_key_count"], page["returned_key_count"]) == (12, 10)
+    assert page["total_key_count"] == 12
+    assert page["returned_key_count"] == 10
     assert labels(cli, f"--starting-token {page['next_token']}") == ["k10", "k11"]
     assert "next_token" not in cli.ok("key list --max-items 12")
     assert "next_token" in cli.ok("key list --max-items 11")
@@ -106,8 +107,10 @@ def test_keys_escapes_control_characters(cli, session):
 def test_keys_reports_a_refusal_as_text_or_json(cli):
     text, envelope = (cli.run(line, HSM_PASSWORD="not-the-password") for line in ("keys", "keys --json"))
 
-    assert (text.exit_code, text.stdout) == (1, "")
+    assert text.exit_code == 1
+    assert text.stdout == ""
     assert text.stderr.startswith("hsmbridge: Wrong password, or no crypto-user 'alice'")
-    assert (envelope.exit_code, envelope.stderr) == (1, "")
+    assert envelope.exit_code == 1
+    assert envelope.stderr == ""
     assert json.loads(envelope.stdout) == {"error_code": 1, "data": text.stderr.strip().removeprefix("hsmbridge: ")}
     assert "not-the-password" not in text.output

@@ -86,7 +86,8 @@ def test_trust_anchor_missing_on_one_hsm_is_repaired(cli, stock):
 def test_mtls_commands_print_what_cloudhsm_cli_prints(cli, stock):
     anchor = cli.ok(f"cluster mtls register-trust-anchor --path {stock}/ca.pem")["trust_anchor"]
     assert list(anchor) == ["certificate-reference", "certificate", "cluster-coverage"]
-    assert (anchor["certificate-reference"], anchor["certificate"][:27]) == ("0x01", "-----BEGIN CERTIFICATE-----")
+    assert anchor["certificate-reference"] == "0x01"
+    assert anchor["certificate"][:27] == "-----BEGIN CERTIFICATE-----"
     assert Cli(cli.home, {}).ok("cluster mtls list-trust-anchors") == {"trust_anchors": [anchor]}
     assert Cli(cli.home, {}).ok("cluster mtls get-enforcement") == {"mtls-enforcement-level": "none"}
 

@@ -86,7 +86,9 @@ def test_destination_may_have_its_own_password(cli):
 def test_terminal_asks_once_for_both_logins(home, both):
     answers = [("Crypto user:", "alice"), ("Password of crypto user alice:", ALICE["HSM_PASSWORD"])]
     code, shown = converse(home, both, KEY.split(), answers)
-    assert (code, "Successfully replicated key" in shown, ALICE["HSM_PASSWORD"] in shown) == (0, True, False)
+    assert code == 0
+    assert "Successfully replicated key" in shown
+    assert ALICE["HSM_PASSWORD"] not in shown
 
 
 def test_approval_goes_to_the_destination(cli, clone_home, both, tmp_path):

@@ -83,7 +83,11 @@ def check_record(token: Path, service: int, name: str, handle: int = 0) -> None:
     file = json.loads(token.read_text())
     data = base64.b64decode(file["approval_data"])
     version, kind, _, key_handle, random, user_name, made, zero = RECORD.unpack(data)
-    assert (version, kind, key_handle, user_name, zero) == (1, service, handle, name.encode().ljust(32, b"\x00"), 0)
+    assert version == 1
+    assert kind == service
+    assert key_handle == handle
+    assert user_name == name.encode().ljust(32, b"\x00")
+    assert zero == 0
     assert any(random)
     assert 0 <= time.time() - made < 600
     assert base64.b64decode(file["token"]) == hashlib.sha256(data).digest()

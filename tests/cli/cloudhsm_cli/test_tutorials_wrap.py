@@ -105,4 +105,5 @@ def test_secret_key_survives_every_mechanism(alice, wrapping, tmp_path):
             {"key": key(AES, "back", back)},
         )
     (secret,) = found
-    assert (len(secret), check_value(secret)) == (32, check)
+    assert len(secret) == 32
+    assert check_value(secret) == check

@@ -173,4 +173,5 @@ def test_second_factor_on_only_one_hsm_is_repaired(cli):
     assert listed(cli, "alice")[0]["mfa"] == [{"strategy": "token-sign", "status": "inconsistent"}]
     cli.ok(f"user change-mfa token-sign {ALICE} --disable")
     (user,) = listed(cli, "alice")
-    assert (user["mfa"], user["quorum"]) == ([], [])
+    assert user["mfa"] == []
+    assert user["quorum"] == []

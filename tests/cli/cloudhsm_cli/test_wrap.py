@@ -41,7 +41,9 @@ def test_unwrapped_key_gets_the_named_type(cli, wrapped, kind):
     attributes = cli.ok(f"{UNWRAP.format('aes-zero-pad')} --data {wrapped} --key-type-class {kind}")["key"][
         "attributes"
     ]
-    assert (attributes["key-type"], attributes["key-length-bytes"], attributes["sign"]) == (kind, 24, kind != "des3")
+    assert attributes["key-type"] == kind
+    assert attributes["key-length-bytes"] == 24
+    assert attributes["sign"] == (kind != "des3")
 
 
 def test_invalid_options_are_refused(cli, session, wrapped):

@@ -44,7 +44,8 @@ class Importer:
         """Check that an import is refused in one line, shows no password and changes nothing; return the line."""
         before = self._state()
         result = self.run(f"import --keystore keys.p12 {arguments}", **variables)
-        assert (result.exit_code, result.stdout) == (code, ""), result.output
+        assert result.exit_code == code, result.output
+        assert result.stdout == "", result.output
         for reason in reasons:
             assert reason in result.stderr
         if code == 1:

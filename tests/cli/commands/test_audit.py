@@ -164,7 +164,9 @@ def test_verify_names_the_first_record_that_is_wrong(home, hsm):
     log_in(hsm, "alice")
     execute(home, "UPDATE audit SET content = replace(content, '0', '1') WHERE sequence IN (2, 3)")
     result = run(home, {}, "audit", "verify")
-    assert (result.exit_code, "record 2 (0x2)" in result.stderr, result.stderr.count("\n")) == (1, True, 1)
+    assert result.exit_code == 1
+    assert "record 2 (0x2)" in result.stderr
+    assert result.stderr.count("\n") == 1
     assert "record 2 (0x2)" in refusal(run(home, {}, "audit", "verify", "--json"))
 
 
@@ -197,4 +199,5 @@ def test_follow_prints_new_records_until_ctrl_c(home, hsm, tmp_path):
             log_in(hsm, "alice")
             assert json.loads(output.readline())["sequence-number"] == number
         follower.send_signal(signal.SIGINT)
-        assert (follower.wait(20), (tmp_path / "errors").read_text()) == (0, "")
+        assert follower.wait(20) == 0
+        assert (tmp_path / "errors").read_text() == ""

@@ -56,7 +56,8 @@ def test_request_and_certificate_work_for_every_key_type(home, session, tmp_path
     assert request.subject.rfc4514_string() == "CN=signer"
 
     made = run(home, ALICE, "certificate", "self-signed", "--label", "signer", "--days", "9", "--out", tmp_path / "crt")
-    assert (made.exit_code, made.output) == (0, "")
+    assert made.exit_code == 0
+    assert made.output == ""
     certificate = x509.load_pem_x509_certificate((tmp_path / "crt").read_bytes())
     certificate.verify_directly_issued_by(certificate)
     assert spki(certificate) == public
@@ -106,7 +107,8 @@ def test_subject_is_parsed_as_keytool_does(home, session, typed, name):
     make_pair(session, "signer", ec("secp256r1"))
     result = run(home, ALICE, "certificate", "request", "--label", "signer", "--subject", typed)
     if name is None:
-        assert (result.exit_code, result.stdout) == (1, "")
+        assert result.exit_code == 1
+        assert result.stdout == ""
         assert f"A certificate cannot have the subject {typed!r}" in result.stderr
         assert '--subject "CN=signer, O=Example, C=DE"' in result.stderr
     else:

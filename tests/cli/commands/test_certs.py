@@ -17,7 +17,8 @@ def test_clients_are_issued_listed_and_revoked(cli, tmp_path, monkeypatch):
     alice = cli.ok("certs client alice")
     bob = cli.ok("certs client bob --out here")
     for client, folder in ((alice, cli.home / "certs/clients/alice"), (bob, tmp_path / "here")):
-        assert (client.pop("folder"), client["revoked"]) == (str(folder), None)
+        assert client.pop("folder") == str(folder)
+        assert client["revoked"] is None
         assert list(client) == ["name", "serial", "sha256", "expires", "revoked"]
         assert sorted(os.listdir(folder)) == ["ca.crt", "client.crt", "client.key"]
         assert (folder / "client.key").stat().st_mode & 0o777 == 0o600

@@ -41,7 +41,8 @@ def test_switch_requires_the_admins_password(home, option):
     assert "Wrong password" in refusal(wrong)
     assert "not-the-password" not in wrong.output
     missing = run(home, ALICE, "configure", option)
-    assert (missing.exit_code, "HSMBRIDGE_ADMIN_PASSWORD is not set" in missing.stderr) == (2, True)
+    assert missing.exit_code == 2
+    assert "HSMBRIDGE_ADMIN_PASSWORD is not set" in missing.stderr
     assert answer(run(home, {}, "configure")) == defaults(home)  # and no file was written
 
 
@@ -84,7 +85,8 @@ def test_init_sets_mode_and_type(tmp_path, options, mode, hsm_type):
 )
 def test_init_refuses_other_modes_and_types(tmp_path, options, code, message):
     result = run(tmp_path / "home", NEW, "init", *options.split())
-    assert (result.exit_code, list(tmp_path.iterdir())) == (code, [])
+    assert result.exit_code == code
+    assert list(tmp_path.iterdir()) == []
     assert message in result.stderr
 
 

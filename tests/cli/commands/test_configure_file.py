@@ -225,7 +225,8 @@ def test_settings_are_shown_only_if_there_is_an_hsm(home, empty):
 def test_clear_extraction_is_also_written_to_an_existing_file(home):
     option = "--enable-clear-key-extraction-in-software"
     shown = answer(run(home, ADMIN, "configure", option))
-    assert (shown["clear-key-extraction-in-software"], shown["config"]) == (True, None)
+    assert shown["clear-key-extraction-in-software"] is True
+    assert shown["config"] is None
     answer(run(home, {}, "configure", "-a", "one"))
     answer(run(home, ADMIN, "configure", option.replace("enable", "disable")))
     assert content(home)["clusters"][0]["cluster"]["options"] == {"enable_clear_key_extraction_in_software": False}

@@ -70,7 +70,8 @@ def test_unsupported_entries_are_skipped_on_request(importer):
 
     output = importer.imports("all --skip-unsupported")
     assert not [reason for reason in reasons if f"Left out: {reason}" not in output]
-    assert (importer.keys().keys(), chains().keys()) == ({"all", "all-3"}, {"all-3"})
+    assert importer.keys().keys() == {"all", "all-3"}
+    assert chains().keys() == {"all-3"}
     _, self_signed, request = advice(output.partition("Key 'all' has no certificate from this file")[2])
     assert importer.run(request).stdout.startswith("-----BEGIN CERTIFICATE REQUEST-----")
     assert importer.run(self_signed).exit_code == 0

@@ -185,7 +185,8 @@ def test_secret_key_of_another_algorithm_is_refused(importer, kind, algorithm, n
 def test_library_warning_about_an_old_key_is_not_shown(home, tmp_path):
     shell("openssl dsaparam -genkey -noout -out old.pem 1024", tmp_path)
     result = process(home, ENVIRONMENT, "import", tmp_path / "old.pem")
-    assert (result.returncode, result.stderr.count("\n")) == (1, 1)
+    assert result.returncode == 1
+    assert result.stderr.count("\n") == 1
     assert result.stderr.startswith("hsmbridge: Key 'old' is refused")
 
 

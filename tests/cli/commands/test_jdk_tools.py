@@ -24,7 +24,10 @@ LISTING = ["keytool", "-list", "-keystore", "NONE", "-storetype", "CloudHSM", "-
 @pytest.mark.parametrize("arguments", UNTOUCHED, ids=" ".join)
 def test_arguments_reach_the_tool(tmp_path, monkeypatch, tool, arguments):
     def check(given: Sequence[str], passphrase: Callable, login: Callable, home: Path) -> NoReturn:
-        assert (list(given), passphrase(), login(), home) == (arguments, "a passphrase", None, tmp_path)
+        assert list(given) == arguments
+        assert passphrase() == "a passphrase"
+        assert login() is None
+        assert home == tmp_path
         raise SystemExit(7)
 
     monkeypatch.setattr(bridge.jvm, f"run_{tool}", check)

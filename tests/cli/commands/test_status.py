@@ -89,7 +89,9 @@ def test_text_has_the_daemon_and_its_counters(daemon):
 def test_json_has_the_daemon_and_its_counters(daemon):
     status = status_json(daemon.home, RUNNING)
     facts = daemon.facts()
-    assert (status["state"], status["home"], status["mode"]) == ("running", str(daemon.home), "non-fips")
+    assert status["state"] == "running"
+    assert status["home"] == str(daemon.home)
+    assert status["mode"] == "non-fips"
     assert {name: status[name] for name in facts} == facts
     assert 0 < status["answered-after-seconds"] < 5
     assert status["requests"]["random"]["succeeded"] == 20

@@ -96,7 +96,8 @@ def test_strict_mode_makes_additions_usage_errors(home, tmp_path, line, row, tex
     (new := tmp_path / "new").mkdir()
     words = [*line.format(new=new).split(), *((*KEY, "--path", new / "file") if row == "key-files" else ())]
     refused = run(home, PIN | LAX, "--as-aws", *words)
-    assert (refused.exit_code, refused.stdout) == (2, "")
+    assert refused.exit_code == 2
+    assert refused.stdout == ""
     assert f"Error: {text}" in refused.stderr
     assert f"({row}, documented)" in refused.stderr
     assert not any(new.iterdir())
@@ -109,7 +110,8 @@ def test_strict_mode_refuses_importing_a_masked_object(home, tmp_path):
     answer(run(home, PIN, "key", "generate-file", "--encoding", "masked-object", *KEY, *path))
     answer(run(home, PIN, "key", "delete", *KEY))
     refused = run(home, PIN | LAX, "key", "import", "masked-object", *path, "--aws-limits")
-    assert (refused.exit_code, "unrecognized subcommand 'masked-object'" in refused.stderr) == (2, True)
+    assert refused.exit_code == 2
+    assert "unrecognized subcommand 'masked-object'" in refused.stderr
     answer(run(home, PIN | LAX, "key", "import", "masked-object", *path))
     assert ("key-files", "key import masked-object") in recorded_uses(home)
 

@@ -87,7 +87,8 @@ def test_answers_over_tls_are_those_of_the_home(door, client):
     ):
         remote = run(NOWHERE, environment, *command.split(), *over_tls(door, *files(client)))
         local = run(door.daemon.home, environment, *command.split())
-        assert (remote.exit_code, remote.stdout) == (local.exit_code, local.stdout)
+        assert remote.exit_code == local.exit_code
+        assert remote.stdout == local.stdout
         assert remote.exit_code == bool(environment)
 
 

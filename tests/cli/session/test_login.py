@@ -66,7 +66,8 @@ def test_crypto_user_can_change_only_the_own_password(home):
 )
 def test_missing_or_malformed_variable_is_a_usage_error(home, environment, why):
     result = run(home, environment, *LIST)
-    assert (result.exit_code, result.stdout) == (2, "")
+    assert result.exit_code == 2
+    assert result.stdout == ""
     assert why in result.stderr
     assert "secret-password" not in result.output
 

@@ -89,10 +89,13 @@ def test_full_non_blocking_pipe_is_reported_in_one_line(home):
 def test_characters_that_the_terminal_lacks_are_escaped(cli):
     cli.ok("key generate-symmetric aes --label k\u20acy --key-length-bytes 32")
     code, output, errors = run_interpreter(cli.home, "keys", PYTHONIOENCODING="latin-1")
-    assert (code, errors, r"k\u20acy" in output) == (0, "", True)
+    assert code == 0
+    assert errors == ""
+    assert r"k\u20acy" in output
 
 
 def test_other_os_error_is_not_taken_for_an_output_error(home):
     code = "import bridge.cli as c\ndef broken(**_): raise OSError(28, 'No space')\nc.cli.main = broken\nc.main()"
     result = forking.run(["-c", code], clean_environment(home, {}))
-    assert (result.returncode, "Traceback" in result.stderr) == (1, True)
+    assert result.returncode == 1
+    assert "Traceback" in result.stderr

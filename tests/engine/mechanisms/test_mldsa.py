@@ -16,7 +16,8 @@ EXTERNAL_MU = MechanismType.ML_DSA_EXTERNAL_MU
 def test_generated_pair_signs_and_verifies_only_its_own_signatures(session, number, length):
     public, private = session.generate_key_pair(GENERATE, {Attribute.PARAMETER_SET: number}, {})
     for attributes in (session.attributes(public), session.attributes(private)):
-        assert (attributes[Attribute.KEY_TYPE], attributes[Attribute.PARAMETER_SET]) == (KeyType.ML_DSA, number)
+        assert attributes[Attribute.KEY_TYPE] == KeyType.ML_DSA
+        assert attributes[Attribute.PARAMETER_SET] == number
     message = bytes(70_000)
     load_der_public_key(session.export(public)).verify(session.sign(private, ML_DSA, message), message)
     for mechanism in (ML_DSA, EXTERNAL_MU):

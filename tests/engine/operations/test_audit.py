@@ -261,7 +261,8 @@ def test_every_refusal_is_recorded_once(hsm, session, log, who):
             if code is not None:
                 refusals += 1
                 ((event_code, response, handles),) = [(e.opcode, e.response, {e.key, e.by}) for e in events]
-                assert (event_code, response) == (opcode, code)
+                assert event_code == opcode
+                assert response == code
                 assert handle in handles or opcode not in operations_on_key(stranger, handle)
     assert refusals >= (11 if who in PASSWORDS else 21)
 

@@ -109,7 +109,8 @@ def test_a_session_key_becomes_persistent_if_there_is_room(small):
     with refused(ReturnCode.DEVICE_MEMORY):
         small.set_attributes(private, {Attribute.TOKEN: True, Attribute.LABEL: "kept"})
     attributes = small.attributes(private)
-    assert (attributes[Attribute.TOKEN], attributes[Attribute.LABEL]) == (False, "")
+    assert attributes[Attribute.TOKEN] is False
+    assert attributes[Attribute.LABEL] == ""
     small.destroy(small.find({Attribute.TOKEN: True})[0])
     small.set_attributes(private, {Attribute.TOKEN: True})
     assert small.attributes(private)[Attribute.TOKEN]

@@ -39,7 +39,9 @@ def test_logged_in_user_cannot_be_changed(hsm, open_hsm, admin, home, opcode):
         with refused(ReturnCode.USER_ALREADY_LOGGED_IN, "'alice' is logged in to another session", "log out there"):
             CHANGES[opcode](admin)
         *_, last = (record.event for record in read_audit(home))
-        assert (last.opcode, last.actor, last.user) == (opcode, Actor(ADMIN, "admin"), Actor(CRYPTO_USER, "alice"))
+        assert last.opcode == opcode
+        assert last.actor == Actor(ADMIN, "admin")
+        assert last.user == Actor(CRYPTO_USER, "alice")
         assert last.response is ReturnCode.USER_ALREADY_LOGGED_IN
         assert admin.users() == before
         assert session.find({}) == []

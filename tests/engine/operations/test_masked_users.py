@@ -41,7 +41,8 @@ def test_wrong_passwords_are_counted_by_each_hsm(hsm, clone, admin):
         with refused(ReturnCode.PIN_INCORRECT):
             hsm.open_session().login(CRYPTO_USER, "carol", b"wrong-password")
     made = log_in(clone, "admin").insert_masked_user(admin.extract_masked_user(CRYPTO_USER, "carol"))
-    assert (made.locked, made.failures) == (False, 0)
+    assert made.locked is False
+    assert made.failures == 0
     clone.open_session().login(CRYPTO_USER, "carol", CAROL)
 
 

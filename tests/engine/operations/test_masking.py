@@ -58,7 +58,9 @@ def test_shares_and_quorum_values_are_replicated(hsm, clone, session, there):
         there.insert_masked(blob)
     copy = log_in(clone, "admin").insert_masked(blob)
     info = there.info(copy)
-    assert (info.owner, info.shared_with, info.quorum) == ("alice", frozenset({"bob"}), KeyQuorum(2, 2))
+    assert info.owner == "alice"
+    assert info.shared_with == frozenset({"bob"})
+    assert info.quorum == KeyQuorum(2, 2)
     with refused(ReturnCode.QUORUM_REQUIRED):
         there.sign(copy, MechanismType.SHA256_HMAC, b"data")
     given = approved(there, Service.KEY_USAGE, "alice", "bob", key=copy)

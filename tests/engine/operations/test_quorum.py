@@ -149,7 +149,11 @@ def test_approval_data_has_the_layout_of_aws(hsm, officers):
     version, service, number, key, nonce, name, created, zero = struct.unpack(
         ">HHIQ16s32sQQ", officers["officer1"].generate_token(Service.USER)
     )
-    assert (version, service, key, name.rstrip(b"\0"), zero) == (1, 3, 0, b"officer1", 0)
+    assert version == 1
+    assert service == 3
+    assert key == 0
+    assert name.rstrip(b"\0") == b"officer1"
+    assert zero == 0
     assert abs(created - hsm.now_ms() // 1000) <= 2
     assert number != 0
     assert nonce != bytes(16)
@@ -329,7 +333,10 @@ def test_token_returns_only_the_callers_token(two, officers):
         other.token(Service.USER)
     other.generate_token(Service.USER)
     token = other.token(Service.USER)
-    assert (token.name, token.service, token.key, token.required) == ("officer1", Service.USER, None, 2)
+    assert token.name == "officer1"
+    assert token.service == Service.USER
+    assert token.key is None
+    assert token.required == 2
 
 
 def test_approvals_from_doors_are_parsed_or_refused():

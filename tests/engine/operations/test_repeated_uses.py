@@ -69,7 +69,8 @@ def test_cache_does_not_keep_destroyed_keys_in_memory(hsm, session, use):
     session.destroy(use.key)
     session.logout()
     gc.collect()
-    assert (token_key(), session_key()) == (None, None)
+    assert token_key() is None
+    assert session_key() is None
 
 
 def test_change_of_a_session_key_invalidates_the_cache(session):

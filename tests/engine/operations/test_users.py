@@ -32,7 +32,8 @@ def test_users_are_listed_without_login(hsm):
 def test_new_users_can_log_in_at_once(hsm, admin, open_hsm):
     other = open_hsm()
     made = admin.create_user(CRYPTO_USER, "Carol_1", NEW)
-    assert (made.role, made.name) == (CRYPTO_USER, "carol_1")
+    assert made.role == CRYPTO_USER
+    assert made.name == "carol_1"
     assert admin.create_user(ADMIN, "carol_1", b"another-password").number == made.number + 1
     for each in (hsm, other):
         log_in_as(each, "CAROL_1", NEW)
@@ -172,7 +173,8 @@ def test_a_second_factor_is_removed_by_its_user_or_an_admin(hsm, admin, session)
         if remover is admin:
             session.logout()
         changed = remover.deregister_mfa(CRYPTO_USER, "alice")
-        assert (changed.mfa, changed.quorum) == (False, False)
+        assert changed.mfa is False
+        assert changed.quorum is False
         log_in_as(hsm, "alice", NEW).logout()
         assert remover.deregister_mfa(CRYPTO_USER, "alice") == changed
 

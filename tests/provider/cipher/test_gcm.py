@@ -31,7 +31,8 @@ def test_iv_is_zeros_until_the_encryption_ends(spec):
     parameters = one.getParameters()
     assert parameters.getAlgorithm() == "GCM"
     specification = parameters.getParameterSpec(java("javax.crypto.spec.GCMParameterSpec").class_)
-    assert (specification.getTLen(), bytes(specification.getIV())) == (128, bytes(one.getIV()))
+    assert specification.getTLen() == 128
+    assert bytes(specification.getIV()) == bytes(one.getIV())
     assert decrypt(GCM, secret(KEY), encrypted, parameters) == b"data"
     one.init(ENCRYPT, secret(KEY))
     assert bytes(one.getIV()) == bytes(12)

@@ -84,7 +84,8 @@ def test_get_parameters_returns_those_in_effect(software):
     assert actual.getMGFParameters().getDigestAlgorithm() == "SHA-512"
     assert bytes(actual.getPSource().getValue()) == b"label"
     actual = cipher(OAEP[3], ENCRYPT, software[0]).getParameters().getParameterSpec(kind)
-    assert (actual.getDigestAlgorithm(), actual.getMGFParameters().getDigestAlgorithm()) == ("SHA-384", "SHA-384")
+    assert actual.getDigestAlgorithm() == "SHA-384"
+    assert actual.getMGFParameters().getDigestAlgorithm() == "SHA-384"
     for transformation in ("RSA/ECB/PKCS1Padding", "RSA/ECB/NoPadding"):
         assert cipher(transformation, ENCRYPT, software[0]).getParameters() is None
 

@@ -52,7 +52,8 @@ def wrapping_pair(jvm: object) -> tuple[rsa.RSAPrivateKey, Any, Any]:
 )
 def test_secret_key_is_unwrapped_under_each_algorithm_name(algorithm, length):
     key = import_by_unwrap(noise(length), algorithm)
-    assert (key.getAlgorithm(), export_by_wrap(key)) == (algorithm, noise(length))
+    assert key.getAlgorithm() == algorithm
+    assert export_by_wrap(key) == noise(length)
 
 
 def test_private_key_is_unwrapped_under_each_algorithm_name():
@@ -72,7 +73,10 @@ def test_unwrapped_key_is_a_session_key_unless_attributes_are_given(account):
     (handle,) = account.token_keys()
     found = {name.name: value for name, value in account.session.attributes(handle).items()}
     assert found["LABEL"] == "kept"
-    assert (found["EXTRACTABLE"], found["SIGN"], found["ENCRYPT"], found["LOCAL"]) == (False, False, True, False)
+    assert found["EXTRACTABLE"] is False
+    assert found["SIGN"] is False
+    assert found["ENCRYPT"] is True
+    assert found["LOCAL"] is False
     with refused(INVALID_KEY, "kept", "EXTRACTABLE") as caught:
         export_by_wrap(key, account.provider)
     assert caught.value.getCause().getClass().getName() == USAGE

@@ -94,7 +94,8 @@ def test_identifiers_name_homes_in_the_environment(home, tmp_path):
     clusters = os.pathsep.join([f"first={home}", f"second={tmp_path / 'sealed'}"])
     variables = {"HSMBRIDGE_CLUSTERS": clusters, "HSMBRIDGE_PASSPHRASE": "open sesame"}
     first, second, third = run(home, ["first", "second", "third"], **variables)
-    assert (first, second) == ("first, key of first", "second, key of second")
+    assert first == "first, key of first"
+    assert second == "second, key of second"
     assert third.startswith(
         "ProviderInitializationException There is no cluster 'third'; the known ones are first, sec"
     )

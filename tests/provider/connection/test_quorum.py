@@ -159,7 +159,8 @@ def test_failed_approval_refuses_the_signature(quorum_key, failure):
         quorum_key.sign()
     assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
     cause = caught.value.getCause().getCause()
-    assert (cause.code(), cause.getClass().getSimpleName()) == (0x80000102, "HsmException")
+    assert cause.code() == 0x80000102
+    assert cause.getClass().getSimpleName() == "HsmException"
     assert (failure == "throws") is isinstance(cause.getCause(), java(ILLEGAL_STATE))
     quorum_key.set_handler(lambda request: approval_by(request, *NAMES))
     quorum_key.check(quorum_key.sign())
@@ -314,7 +315,8 @@ def test_printed_command_signs_and_too_few_approvals_fail_when_the_token_expires
         admin.set_timeouts(generated=600)
         line = await_output(capfd, "base64 -A\n", signing)
         assert f'"{LABEL}" ({token["key_reference"]}) needs 2 approvals within ' in line
-        assert (str(file) in line, file.stat().st_mode & 0o777) == (True, 0o600)
+        assert str(file) in line
+        assert file.stat().st_mode & 0o777 == 0o600
         command = line.partition("what this prints: ")[2].replace("NAME", NAMES[0])
         signature = subprocess.check_output(["sh", "-c", command], cwd=tmp_path, text=True)
         assert base64.b64decode(signature) == signed(key_of(NAMES[0]), base64.b64decode(token["token"]))

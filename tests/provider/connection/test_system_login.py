@@ -20,7 +20,8 @@ FAILED = (
 def run(runner: Runner, classes: Path, *arguments: str) -> list[str]:
     """Run a program that must end well, and return its lines."""
     ran = runner.program("-cp", str(classes), *arguments)
-    assert (ran.returncode, ran.stderr) == (0, ""), ran
+    assert ran.returncode == 0, ran
+    assert ran.stderr == "", ran
     assert not any(password.decode() in ran.stdout for password in PASSWORDS.values())
     return ran.stdout.splitlines()
 

@@ -89,7 +89,8 @@ def test_plain_ecdh_returns_the_shared_secret(jvm, curve):
         assert bytes(one.generateSecret()) == shared
         one.doPhase(peer_key(theirs), True)
         premaster = one.generateSecret("TlsPremasterSecret")
-        assert (premaster.getAlgorithm(), value_of(premaster)) == ("TlsPremasterSecret", shared)
+        assert premaster.getAlgorithm() == "TlsPremasterSecret"
+        assert value_of(premaster) == shared
         one.doPhase(peer_key(theirs), True)
         room = jbytes(bytes(len(shared) + 2))
         with refused("javax.crypto.ShortBufferException", str(len(shared))):

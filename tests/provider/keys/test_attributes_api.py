@@ -95,14 +95,16 @@ def test_put_all_overwrites_and_tolerates_null():
     made = attributes(LABEL="old", SIZE=128)
     made.putAll(attributes(LABEL="new"))
     made.putAll(None)
-    assert (made.get(attribute("LABEL")), made.get(attribute("SIZE"))) == ("new", 128)
+    assert made.get(attribute("LABEL")) == "new"
+    assert made.get(attribute("SIZE")) == 128
 
 
 def test_builders_make_independent_maps():
     builder = java(f"{ATTRIBUTES}.KeyAttributesMapBuilder")()
     first = builder.put(attribute("LABEL"), "one").putAll(attributes(SIZE=256)).putAll(None).build()
     second = builder.put(attribute("LABEL"), "two").build()
-    assert (first.get(attribute("LABEL")), first.get(attribute("SIZE"))) == ("one", 256)
+    assert first.get(attribute("LABEL")) == "one"
+    assert first.get(attribute("SIZE")) == 256
     assert second.get(attribute("LABEL")) == "two"
     with refused(ADD_ATTRIBUTE, "LABEL"):
         builder.put(attribute("LABEL"), 1)
@@ -144,7 +146,8 @@ def test_pair_sets_and_gets_single_attributes():
     pair.putPublic(label, "public")
     assert pair.getPrivate(label) is None
     pair.putPrivate(label, "private")
-    assert (pair.getPublic(label), pair.getPrivate(label)) == ("public", "private")
+    assert pair.getPublic(label) == "public"
+    assert pair.getPrivate(label) == "private"
     assert pair.getPrivate().equals(attributes(LABEL="private"))
     for put in (pair.putPublic, pair.putPrivate):
         with refused(ADD_ATTRIBUTE, "TOKEN"):
@@ -201,7 +204,9 @@ def test_derivation_specs_copy_their_arguments():
 
     fixed = java("com.amazonaws.cloudhsm.jce.provider.AesCmacKdfFixedInputData")
     data = fixed(8, None, array(3))
-    assert (data.getCounterWidth(), list(data.getPrefix()), list(data.getSuffix())) == (8, [], [3])
+    assert data.getCounterWidth() == 8
+    assert list(data.getPrefix()) == []
+    assert list(data.getSuffix()) == [3]
     parameters = java("com.amazonaws.cloudhsm.jce.provider.AesCmacKdfParameterSpec")
     key = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES")
     assert parameters(None, data, key).getBaseKey().equals(key)
@@ -217,16 +222,21 @@ def test_hmac_kdf_spec_copies_its_arguments():
     context = array(3)
     data = java(f"{package}.HmacKdfFixedInputData")(16, label, context, 64)
     label[0] = context[0] = 9
-    assert (list(data.getLabel()), list(data.getContext())) == ([1, 2], [3])
-    assert (data.getCounterWidth(), data.getLengthWidth()) == (16, 64)
+    assert list(data.getLabel()) == [1, 2]
+    assert list(data.getContext()) == [3]
+    assert data.getCounterWidth() == 16
+    assert data.getLengthWidth() == 64
     empty = java(f"{package}.HmacKdfFixedInputData")(None, None)
-    assert (list(empty.getLabel()), list(empty.getContext())) == ([], [])
+    assert list(empty.getLabel()) == []
+    assert list(empty.getContext()) == []
     key = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "HmacSHA256")
     given = attributes(LABEL="derived")
     spec = java(f"{package}.HmacKdfParameterSpec")(given, "SHA-256", data, key)
     given.put(attribute("LABEL"), "changed")
     assert spec.getKeyAttributes().get(attribute("LABEL")) == "derived"
-    assert (spec.getHash(), spec.getFixedInputData(), spec.getBaseKey()) == ("SHA-256", data, key)
+    assert spec.getHash() == "SHA-256"
+    assert spec.getFixedInputData() == data
+    assert spec.getBaseKey() == key
 
 
 @pytest.mark.parametrize("name", [*SECRETS, "MODULUS", "EC_POINT"])

@@ -72,10 +72,12 @@ def test_ed25519_key_is_returned_as_pkcs8_and_bytes(account):
 @pytest.mark.parametrize("refusing", [{"EXTRACTABLE": False}, {"WRAP_WITH_TRUSTED": True}], ids=str)
 def test_attributes_keep_a_key_inside(account, refusing):
     key = new_secret("AES", account.provider, **refusing)
-    assert (key.getEncoded(), key.getFormat()) == (None, None)
+    assert key.getEncoded() is None
+    assert key.getFormat() is None
     private = new_ec_pair(account.provider, **refusing).getPrivate()
     assert private.getS() is None
-    assert (private.getEncoded(), private.getFormat()) == (None, None)
+    assert private.getEncoded() is None
+    assert private.getFormat() is None
 
 
 def test_switch_applies_to_each_call(jvm, account):
@@ -93,7 +95,8 @@ def test_destroyed_key_has_no_encoding(account):
     twin = open_store(account.provider).getKey(attributes(LABEL="twin"))
     key.destroy()
     for gone in (key, twin):
-        assert (gone.getEncoded(), gone.getFormat()) == (None, None)
+        assert gone.getEncoded() is None
+        assert gone.getFormat() is None
 
 
 @pytest.mark.usefixtures("extraction")
@@ -119,7 +122,8 @@ def test_key_has_no_encoding_after_logout(account):
     key = new_secret("AES", account.provider, TOKEN=True)
     assert key.getEncoded() is not None
     account.provider.logout()
-    assert (key.getEncoded(), key.getFormat()) == (None, None)
+    assert key.getEncoded() is None
+    assert key.getFormat() is None
     account.provider.login(None, pin(f"{account.name}:{PASSWORD}"))
     assert key.getEncoded() is not None
 

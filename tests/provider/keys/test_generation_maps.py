@@ -45,7 +45,8 @@ def test_secret_key_gets_its_size_algorithm_and_attributes(jvm, account):
         assert one.generateKey().getAlgorithm() == algorithm
         made = attributes_of(account, label)
         flags = [Attribute.EXTRACTABLE, Attribute.SIGN, Attribute.DERIVE, Attribute.NEVER_EXTRACTABLE]
-        assert (made[Attribute.VALUE_LEN], [made[flag] for flag in flags]) == (size // 8, [False, False, True, True])
+        assert made[Attribute.VALUE_LEN] == size // 8
+        assert [made[flag] for flag in flags] == [False, False, True, True]
 
 
 @pytest.mark.parametrize(

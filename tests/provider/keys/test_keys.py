@@ -147,10 +147,13 @@ def test_to_string_has_only_kind_label_and_handle(keys):
 
 def test_destroy_removes_only_that_key_from_the_hsm(account):
     pair = new_ec_pair(account.provider, TOKEN=True)
-    assert (len(account.token_keys()), pair.getPrivate().isDestroyed()) == (1, False)
+    assert len(account.token_keys()) == 1
+    assert not pair.getPrivate().isDestroyed()
     signed = sign("SHA256withECDSA", pair.getPrivate(), provider=account.provider)
     pair.getPrivate().destroy()
-    assert (account.token_keys(), pair.getPrivate().isDestroyed(), pair.getPublic().isDestroyed()) == ([], True, False)
+    assert account.token_keys() == []
+    assert pair.getPrivate().isDestroyed()
+    assert not pair.getPublic().isDestroyed()
     assert verifies("SHA256withECDSA", pair.getPublic(), DATA, signed, account.provider)
 
 

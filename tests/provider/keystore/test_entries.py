@@ -43,11 +43,13 @@ def aliases(store: Any) -> set[str]:
 
 def test_empty_keystore_shows_the_keys_of_the_hsm(account):
     store = account.store()
-    assert (aliases(store), store.size()) == (set(), 0)
+    assert aliases(store) == set()
+    assert store.size() == 0
     new_aes(account.session, LABEL="secret", TOKEN=True)
     new_pair(account.session, LABEL="pair", TOKEN=True)
     new_aes(account.session, TOKEN=True)
-    assert (aliases(store), store.size()) == ({"secret", "pair"}, 2)
+    assert aliases(store) == {"secret", "pair"}
+    assert store.size() == 2
     assert store.isKeyEntry("secret")
     assert store.isKeyEntry("pair")
     assert store.containsAlias("pair")
@@ -332,8 +334,14 @@ def test_changes_by_others_are_visible_at_once(account):
     store = account.store()
     key = new_aes(account.session, LABEL="first", TOKEN=True)
     for _ in range(2):
-        assert (aliases(store), store.containsAlias("first"), store.containsAlias("second")) == ({"first"}, True, False)
+        assert aliases(store) == {"first"}
+        assert store.containsAlias("first")
+        assert not store.containsAlias("second")
     account.session.set_attributes(key, {Attribute.LABEL: "second"})
-    assert (aliases(store), store.containsAlias("first"), store.containsAlias("second")) == ({"second"}, False, True)
+    assert aliases(store) == {"second"}
+    assert not store.containsAlias("first")
+    assert store.containsAlias("second")
     account.session.destroy(key)
-    assert (store.size(), store.containsAlias("second"), store.getKey("second", None)) == (0, False, None)
+    assert store.size() == 0
+    assert not store.containsAlias("second")
+    assert store.getKey("second", None) is None

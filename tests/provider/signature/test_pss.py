@@ -56,7 +56,8 @@ def test_named_algorithms_need_no_parameters(pairs, algorithm):
     set_by_name = (
         signature(algorithm, HSM).getParameters().getParameterSpec(java("java.security.spec.PSSParameterSpec"))
     )
-    assert (str(set_by_name.getDigestAlgorithm()), set_by_name.getSaltLength()) == (hash_, size)
+    assert str(set_by_name.getDigestAlgorithm()) == hash_
+    assert set_by_name.getSaltLength() == size
 
 
 @settings(max_examples=8)

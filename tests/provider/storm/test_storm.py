@@ -20,7 +20,8 @@ def storm(home: Path, jdk: Path, classes: Path, seconds: int) -> None:
     assert report["problems"] == [], f"HSMBRIDGE_SEED={SEED}\n" + "\n".join(report["problems"])
     assert report["actions"] > 20 * seconds, report
     assert report["abandoned"] > 0, report
-    assert (report["keys"], report["leaks"]) == ([0, 0], {}), f"HSMBRIDGE_SEED={SEED}"
+    assert report["keys"] == [0, 0], f"HSMBRIDGE_SEED={SEED}"
+    assert report["leaks"] == {}, f"HSMBRIDGE_SEED={SEED}"
 
 
 def test_threads_get_correct_results_and_leak_nothing(home, classes):

@@ -21,7 +21,8 @@ NEW_KEY = ("generateKey", 1, {})
 def test_a_safe_retry_succeeds(client, fake, connect, command, failure):
     connect(scripted(failure, failure, failure))
     assert client.call(*command) in (SIGNATURE, 7)
-    assert (len(fake.requests), fake.connections) == (4, 4 if failure == BREAK else 1)
+    assert len(fake.requests) == 4
+    assert fake.connections == (4 if failure == BREAK else 1)
 
 
 @pytest.mark.parametrize(("code", "tries"), [(R.DEVICE_BUSY, 4), (R.KEY_HANDLE_INVALID, 1)])
@@ -29,7 +30,8 @@ def test_a_lasting_refusal_is_reported(client, fake, connect, code, tries):
     connect(scripted(*[code] * tries))
     assert client.refused(code, *SIGN) == "not now"
     assert client.call(*SIGN) == SIGNATURE
-    assert (fake.count("sign"), fake.connections) == (tries + 1, 1)
+    assert fake.count("sign") == tries + 1
+    assert fake.connections == 1
 
 
 @pytest.mark.parametrize(("retry", "tries"), [(True, 6), (False, 1)])
@@ -169,7 +171,8 @@ def test_an_interrupt_does_not_stop_retries(client, fake, connect):
 def test_an_earlier_interrupt_has_no_effect(client, fake, connect):
     connect()
     assert client.call("interrupted", *SIGN) is True
-    assert (fake.count("sign"), fake.connections) == (1, 1)
+    assert fake.count("sign") == 1
+    assert fake.connections == 1
 
 
 @pytest.mark.parametrize("command", [NEW_KEY, ("login", "alice", b"password")], ids=["key", "login"])

@@ -115,7 +115,8 @@ def test_many_threads_renew_a_lost_session_only_once(client, fake, connect):
     fake.hook = handle
     fake.end_connections()
     assert [client.end(number) for number in [client.begin(*SIGN) for _ in range(8)]] == [SIGNATURE] * 8
-    assert (len(tokens), fake.count("login")) == (2, 2)
+    assert len(tokens) == 2
+    assert fake.count("login") == 2
 
 
 def test_buffers_are_wiped(client):

@@ -164,4 +164,5 @@ def test_writer_waits_for_a_locked_database(home, session):
 def test_audit_record_alone_does_not_change_the_generation(home, hsm):
     before = execute(home, "SELECT * FROM hsm")
     log_in(hsm, "alice").logout()
-    assert (execute(home, "SELECT * FROM hsm"), verify(home)) == (before, 7)
+    assert execute(home, "SELECT * FROM hsm") == before
+    assert verify(home) == 7

@@ -198,7 +198,8 @@ def test_fork_neither_uses_nor_closes_its_parents_connections(path):
     command = [sys.executable, "-W", "ignore::DeprecationWarning", "-c", _FORKER, str(path)]
     tests = Path(__file__).parents[2]
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60, cwd=tests)
-    assert (done.stdout, done.stderr) == ("0 0 3\n", "")
+    assert done.stdout == "0 0 3\n"
+    assert done.stderr == ""
 
 
 def test_garbage_collector_may_close_a_database_while_a_transaction_ends(database, monkeypatch):

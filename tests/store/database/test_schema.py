@@ -59,7 +59,8 @@ def test_migration_keeps_the_keys_and_gives_default_settings(old_home):
 
 
 def test_migrated_home_gets_protected_settings_and_audit_log(old_home):
-    assert (list(read_audit(old_home)), verify_audit(old_home, lambda: None)) == ([], 0)
+    assert list(read_audit(old_home)) == []
+    assert verify_audit(old_home, lambda: None) == 0
     with opened(old_home) as hsm:
         hsm.configure(clear_extraction=True)
         key = new_aes(log_in(hsm, "alice"), TOKEN=True)

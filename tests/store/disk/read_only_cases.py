@@ -67,7 +67,8 @@ def test_cluster_can_be_used_and_backed_up(home, key, tmp_path):
         hsm_lifecycle.add(cluster)
     cluster = Cluster(mount_read_only(home))
     session = log_in(cluster, "alice")
-    assert (session.find({}), len(hsm_lifecycle.members(cluster))) == ([key], 2)
+    assert session.find({}) == [key]
+    assert len(hsm_lifecycle.members(cluster)) == 2
     assert encrypt(session, key)
     for change in (hsm_lifecycle.add, lambda cluster: hsm_lifecycle.stop(cluster, "0"), lambda _: session.destroy(key)):
         with refused(ReturnCode.TOKEN_WRITE_PROTECTED, "read-only"):

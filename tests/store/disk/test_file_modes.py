@@ -93,7 +93,8 @@ def test_file_outside_a_home_is_fixed_alone(tmp_path, caplog, before):
     (tmp_path / "link").symlink_to(key)
     for _ in range(2):
         require_private(tmp_path / "link")
-    assert (mode(key), mode(beside)) == (before & 0o700, 0o644)
+    assert mode(key) == before & 0o700
+    assert mode(beside) == 0o644
     (message,) = caplog.messages
     assert f"had mode {before:04o}" in message
 
@@ -101,7 +102,8 @@ def test_file_outside_a_home_is_fixed_alone(tmp_path, caplog, before):
 def test_other_file_in_a_home_is_fixed_alone(home):
     key, notes = (write_secret(home / name, 0o644) for name in ("backup.key", "notes"))
     require_private(key)
-    assert (mode(key), mode(notes)) == (0o600, 0o644)
+    assert mode(key) == 0o600
+    assert mode(notes) == 0o644
 
 
 def test_only_regular_files_are_fixed(tmp_path):
@@ -121,7 +123,8 @@ def _as_another_user(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize("file_mode", [0o440, 0o640], ids=oct)
 def test_another_users_file_may_be_read_by_its_group(tmp_path, caplog, file_mode):
     require_private(key := write_secret(tmp_path / "client.key", file_mode))
-    assert (mode(key), caplog.messages) == (file_mode, [])
+    assert mode(key) == file_mode
+    assert caplog.messages == []
 
 
 @pytest.mark.usefixtures("_as_another_user")

@@ -32,7 +32,8 @@ def mode(path: Path) -> int:
 @pytest.mark.parametrize(("private", "expected"), [(True, 0o600), (False, 0o664)])
 def test_a_file_keeps_its_mode_unless_it_is_private(path, private, expected):
     replace_file(path, NEW, private=private)
-    assert (path.read_bytes(), mode(path)) == (NEW, expected)
+    assert path.read_bytes() == NEW
+    assert mode(path) == expected
     assert [each.name for each in path.parent.iterdir()] == ["file"]
 
 
@@ -40,7 +41,8 @@ def test_a_file_keeps_its_mode_unless_it_is_private(path, private, expected):
 def test_a_file_keeps_its_owner(path):
     os.chown(path, 1234, 2345)
     replace_file(path, NEW)
-    assert (path.stat().st_uid, path.stat().st_gid) == (1234, 2345)
+    assert path.stat().st_uid == 1234
+    assert path.stat().st_gid == 2345
 
 
 @pytest.mark.parametrize("content", [NEW, b""])
@@ -48,7 +50,9 @@ def test_file_that_cannot_be_replaced_is_overwritten_in_place(path, content, mon
     monkeypatch.setattr(private_files, "write_new", Mock(side_effect=OSError(errno.EROFS, "the folder is read-only")))
     before = path.stat().st_ino
     replace_file(path, content)
-    assert (path.read_bytes(), mode(path), path.stat().st_ino) == (content, 0o600, before)
+    assert path.read_bytes() == content
+    assert mode(path) == 0o600
+    assert path.stat().st_ino == before
     with pytest.raises(OSError, match="read-only"):
         replace_file(path.with_name("new"), content)
 

@@ -52,7 +52,8 @@ def test_key_round_trips_and_is_searchable_without_parsing(obj):
     assert again == obj
     assert all(type(value) is RULES[attribute].kind for attribute, value in again.attributes.items())
     assert encode_object(replace(again, material=b"another value")) == readable
-    assert (label_and_class(readable), version_of(readable)) == ((obj.label, obj.object_class), obj.version)
+    assert label_and_class(readable) == (obj.label, obj.object_class)
+    assert version_of(readable) == obj.version
     assert record_format.label_marker(obj.label) in readable
     assert record_format.label_marker("\ud800") not in readable  # no key has such a label, but a search may
 

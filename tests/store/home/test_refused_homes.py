@@ -181,4 +181,5 @@ def test_variable_names_the_default_home_unless_it_is_empty(tmp_path, monkeypatc
     monkeypatch.setenv("HSMBRIDGE_HOME", str(tmp_path))
     assert default_home() == tmp_path
     monkeypatch.setenv("HSMBRIDGE_HOME", "")
-    assert (default_home().name, default_home().is_absolute()) == ("hsmbridge", True)
+    assert default_home().name == "hsmbridge"
+    assert default_home().is_absolute()
