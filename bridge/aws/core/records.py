@@ -13,13 +13,20 @@ import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
 from bridge.store.disk.sqlite import close_on_error
 
 Record = dict[str, Any]
+
+if TYPE_CHECKING:
+    import typing_extensions
+
+    _Stored = typing_extensions.TypeVar("_Stored", bound=Mapping[str, object], default=Record)
+else:
+    _Stored = TypeVar("_Stored", bound=Mapping[str, object])
 
 _SETTINGS = ("PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL", "PRAGMA fullfsync = ON")
 _TABLE = """
@@ -39,6 +46,10 @@ _KEY = "json_extract(content, '$.KeyId')"
 _BY_KEY = f"CREATE INDEX IF NOT EXISTS key ON records (kind, account, region, {_KEY})"
 _OF_PLACE = "FROM records WHERE kind=? AND account=? AND region=?"
 _ONE = f"{_OF_PLACE} AND name=?"
+
+
+class RecordKind(str, Generic[_Stored]):
+    """The name under which records are stored, with the ``TypedDict`` that lists their fields."""
 
 
 class Place(NamedTuple):
@@ -142,7 +153,7 @@ class Records:
             finally:
                 self._depth -= 1
 
-    def get(self, kind: str, place: Place, name: str) -> Record | None:
+    def get(self, kind: RecordKind[_Stored] | str, place: Place, name: str) -> _Stored | None:
         """Return a record."""
         text = self._cache.get((kind, place, name))
         if text is None:
@@ -153,31 +164,31 @@ class Records:
                     self._cache.clear()
                 if not self._depth:  # other threads must not see uncommitted data
                     self._cache[kind, place, name] = text
-        record: Record | None = json.loads(text)
+        record: _Stored | None = json.loads(text)
         return record
 
-    def all(self, kind: str, place: Place) -> Mapping[str, Record]:
+    def all(self, kind: RecordKind[_Stored] | str, place: Place) -> Mapping[str, _Stored]:
         """Return all records of a kind in a place, by name."""
         rows = self._execute(f"SELECT name, content {_OF_PLACE}", kind, *place)
         return {name: json.loads(content) for name, content in rows}
 
-    def page(self, kind: str, place: Place, after: str, limit: int) -> Iterator[Record]:
+    def page(self, kind: RecordKind[_Stored] | str, place: Place, after: str, limit: int) -> Iterator[_Stored]:
         """Return the records whose names follow ``after``, sorted by name."""
         return self._select("name>? ORDER BY name LIMIT ?", kind, *place, after, limit)
 
-    def by_key_id(self, kind: str, place: Place, key: str) -> Iterator[Record]:
+    def by_key_id(self, kind: RecordKind[_Stored] | str, place: Place, key: str) -> Iterator[_Stored]:
         """Return the records with this ``KeyId``, sorted by name."""
         return self._select(f"{_KEY}=? ORDER BY name", kind, *place, key)
 
-    def _select(self, condition: str, *values: str | float) -> Iterator[Record]:
+    def _select(self, condition: str, *values: str | float) -> Iterator[Any]:
         for (content,) in self._execute(f"SELECT content {_OF_PLACE} AND {condition}", *values):
             yield json.loads(content)
 
-    def scan(self, kind: str) -> Iterator[tuple[Place, str, Record]]:
+    def scan(self, kind: RecordKind[_Stored] | str) -> Iterator[tuple[Place, str, _Stored]]:
         """Return the records of a kind in all accounts and regions."""
         yield from _with_places(self._execute("SELECT account, region, name, content FROM records WHERE kind=?", kind))
 
-    def due(self, kind: str, now: float) -> Iterator[tuple[Place, str, Record]]:
+    def due(self, kind: RecordKind[_Stored] | str, now: float) -> Iterator[tuple[Place, str, _Stored]]:
         """Return the records of a kind whose ``_due`` has come, in all accounts and regions."""
         if self._first_due.get(kind, now) > now:
             return
@@ -186,7 +197,7 @@ class Records:
             rows = self._execute(_DUE_BY, kind, now)
         yield from _with_places(rows)
 
-    def put(self, kind: str, place: Place, name: str, content: Record) -> None:
+    def put(self, kind: RecordKind[_Stored] | str, place: Place, name: str, content: _Stored) -> None:
         """Add or replace a record."""
         self._write("INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?, ?)", kind, place, name, json.dumps(content))
 
@@ -210,5 +221,5 @@ class Records:
         self._database.close()
 
 
-def _with_places(rows: list[Any]) -> Iterator[tuple[Place, str, Record]]:
+def _with_places(rows: list[Any]) -> Iterator[tuple[Place, str, Any]]:
     return ((Place(account, region), name, json.loads(content)) for account, region, name, content in rows)
