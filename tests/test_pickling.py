@@ -42,6 +42,6 @@ def test_exceptions_survive_pickling_and_copying():
         error = kind(*(SAMPLES[annotation] for name, annotation in annotations.items() if name != "return"))
         error.add_note("a note")
         for again in pickle.loads(pickle.dumps(error)), copy.copy(error):  # noqa: S301 - our own bytes
-            assert type(again) == kind
+            assert type(again) is kind
             assert again.args == error.args
             assert vars(again) == vars(error)

@@ -18,7 +18,7 @@ _KEY = re.compile(r"[A-Z2-7]{20,30}")
 _SECRET = re.compile(r"[A-Za-z0-9/+=]{43,64}")
 _CREDENTIAL = "XksProxyAuthenticationCredential"
 _KEY_FIELD = "AccessKeyId"
-_SECRET_FIELD = "RawSecretAccessKey"
+_SECRET_FIELD = "RawSecretAccessKey"  # noqa: S105
 
 PATH = "/kms/xks/v1"  # the proxy's URI path
 

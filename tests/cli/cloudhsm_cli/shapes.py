@@ -122,7 +122,7 @@ def compare(actual: object, expected: object, where: str = "the answer") -> None
         assert type(actual) is int, where
         assert actual in expected, f"{where}: {actual} is not in {expected}"
     else:
-        assert type(actual) == type(expected), where
+        assert type(actual) is type(expected), where
         assert actual == expected, where
 
 

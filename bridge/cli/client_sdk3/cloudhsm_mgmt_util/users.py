@@ -51,7 +51,7 @@ def _ask_second_factor(tool: ManagementTool, args: Arguments) -> tuple[bytes, Ma
 
 TYPE = "user-type"
 NAME = "user-name"
-PASSWORD = "password|-hpswd"
+PASSWORD = "password|-hpswd"  # noqa: S105
 _USER = f"<{TYPE}> <{NAME}>"
 _HIDDEN = "-hpswd"
 _FACTOR = "-2fa"
