@@ -92,7 +92,7 @@ class Ec2(Service):
         """Return a network as a resource for policies, even if it does not exist."""
         place = call.place
         conditions = _CONDITION_KEYS.get(kind, {})
-        network = (conditions and self._records.get(kind, place, identifier)) or {}
+        network = (self._records.get(kind, place, identifier) if conditions else None) or {}
         tags = tag_dict(network.get("Tags"))
         context = {"ec2:Region": place.region, **{f"ec2:ResourceTag/{key}": value for key, value in tags.items()}}
         context |= {f"ec2:{name}": network[member] for name, member in conditions.items() if network}

@@ -166,7 +166,7 @@ class Resources:
         ]
         if not backups:
             return None
-        return max(backups, key=lambda each: each["CreateTimestamp"])["BackupId"]
+        return str(max(backups, key=lambda each: each["CreateTimestamp"])["BackupId"])
 
     def served_homes(self) -> Mapping[Path, Address | None]:
         """Return the homes of initialized clusters, each with its address for other machines.

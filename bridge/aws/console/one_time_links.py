@@ -37,7 +37,7 @@ def redeem(records: Records, code: str) -> str | None:
         link = records.get(_KIND, GLOBAL, _record_name(code))
         records.delete(_KIND, GLOBAL, _record_name(code))
     if link and link["until"] >= time.time():
-        return link["key"]
+        return str(link["key"])
     return None
 
 

@@ -87,7 +87,7 @@ class Identities:
         record = self._key_record(key) if temporary or not key.startswith(_TEMPORARY_PREFIX) else None
         if record is None:
             return None
-        return record["secret"]
+        return str(record["secret"])
 
     def _key_record(self, key: str) -> Record | None:
         if self._test_users and (key == _TEST or ACCOUNT.fullmatch(key)):

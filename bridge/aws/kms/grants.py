@@ -195,7 +195,7 @@ class Grants(KmsBase):
 
 def _widest_context(constraints: Mapping[str, Any]) -> Mapping[str, str]:
     """Return a context that satisfies other constraints only if every context that these allow does."""
-    equal = constraints.get("EncryptionContextEquals")
+    equal: Mapping[str, str] | None = constraints.get("EncryptionContextEquals")
     if equal is not None:
         return equal
     return {**constraints.get("EncryptionContextSubset", {}), "": "more"}
