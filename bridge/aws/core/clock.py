@@ -3,12 +3,23 @@
 from __future__ import annotations
 
 import time
+from typing import TypedDict
 
-from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.core.records import GLOBAL, RecordKind, Records
 from bridge.engine.errors import HsmError, ReturnCode
 
-_RECORD = "clock", GLOBAL, "clock"
 _MAX_YEARS_AHEAD = 100  # Python's dates end with the year 9999
+_YEAR_SECONDS = 365 * 86400
+
+
+class _Offset(TypedDict):
+    """How far the clock was moved."""
+
+    ahead: float  # seconds
+
+
+_CLOCK = RecordKind[_Offset]("clock")
+_NAME = "clock"  # of the only record
 
 
 class Clock:
@@ -23,15 +34,19 @@ class Clock:
 
     def ahead(self) -> float:
         """Return the offset in seconds."""
-        record = self._records.get(*_RECORD)
+        record = self._records.get(_CLOCK, GLOBAL, _NAME)
         if record:
             return float(record["ahead"])
         return 0.0
 
     def move(self, seconds: float) -> None:
-        """Move the clock forward permanently; raise HsmError if that is too far."""
+        """Move the clock forward permanently.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if it would be more than 100 years ahead.
+        """
         with self._records.transaction():
             ahead = self.ahead() + seconds
-            if ahead > _MAX_YEARS_AHEAD * 365 * 86400:
+            if ahead > _MAX_YEARS_AHEAD * _YEAR_SECONDS:
                 raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The clock can be at most {_MAX_YEARS_AHEAD} years ahead.")
-            self._records.put(*_RECORD, {"ahead": ahead})
+            self._records.put(_CLOCK, GLOBAL, _NAME, {"ahead": ahead})

@@ -7,10 +7,12 @@ import json
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from operator import itemgetter
-from typing import Any
+from typing import Any, TypeVar
 
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Record
+
+_Item = TypeVar("_Item", bound=Mapping[str, Any])
 
 _MAX_KMS_PAGE = {50: 100, 100: 1000}  # by default size; that a higher Limit is not an error is inferred
 
@@ -23,7 +25,11 @@ def parse_token(token: str) -> int | None:
 
 
 def offset_of(token: str | None, error: AwsError) -> int:
-    """Return the offset in a numeric token, or 0 without a token; raise ``error`` if it is invalid."""
+    """Return the offset in a numeric token, or 0 without a token.
+
+    Raises:
+        AwsError: ``error``, if the token is invalid.
+    """
     offset = parse_token(token or "0")
     if offset is None:
         raise error
@@ -38,52 +44,72 @@ def next_token(member: str, end: int, length: int) -> dict[str, str]:
 
 
 def cloudhsm_page(
-    records: Iterable[Record], params: Mapping[str, Any], default_size: int, *by: str, newest: bool = True
-) -> tuple[Sequence[Record], dict[str, str]]:
-    """Return a page of CloudHSM records, sorted by the unique members ``by``, and the member ``NextToken``."""
+    records: Iterable[_Item], params: Mapping[str, Any], default_size: int, *by: str, newest: bool = True
+) -> tuple[Sequence[_Item], dict[str, str]]:
+    """Return a page of CloudHSM records, and the member ``NextToken`` if another page follows.
 
-    def order(record: Record) -> list[Any]:
+    Args:
+        by: the members to sort by. Together they must be unique.
+        newest: put the highest values first.
+
+    Raises:
+        AwsError: ``CloudHsmInvalidRequestException`` if the request's token is invalid.
+    """
+
+    def order(record: _Item) -> list[Any]:
         return [record[member] for member in by]
 
     ordered = sorted(records, key=order, reverse=newest)
     if token := params.get("NextToken"):
         try:
             last = json.loads(base64.urlsafe_b64decode(token))
-            ordered = [record for record in ordered if (order(record) < last if newest else order(record) > last)]
+            if newest:
+                ordered = [record for record in ordered if order(record) < last]
+            else:
+                ordered = [record for record in ordered if order(record) > last]
         except (ValueError, TypeError):
             raise AwsError("CloudHsmInvalidRequestException", "The NextToken is invalid.") from None
+
     size = params.get("MaxResults") or default_size
     if len(ordered) <= size:
         return ordered, {}
-    last = json.dumps(order(ordered[size - 1])).encode()
-    return ordered[:size], {"NextToken": base64.urlsafe_b64encode(last).decode()}
+
+    position = json.dumps(order(ordered[size - 1])).encode()
+    return ordered[:size], {"NextToken": base64.urlsafe_b64encode(position).decode()}
 
 
 def kms_page_bounds(params: Mapping[str, Any], default_size: int = 100) -> tuple[str, int]:
-    """Return the name after which a page starts, and its size plus one, which shows whether another follows."""
+    """Return the name after which a page starts, and its size plus one, which shows whether another follows.
+
+    Raises:
+        AwsError: ``InvalidMarkerException`` if the request's marker is invalid.
+    """
     try:
         last = base64.b64decode(params.get("Marker") or "", validate=True).decode()
     except ValueError:
         raise AwsError("InvalidMarkerException", "") from None
-    return last, min(params.get("Limit") or default_size, _MAX_KMS_PAGE[default_size]) + 1
+
+    size = min(params.get("Limit") or default_size, _MAX_KMS_PAGE[default_size])
+    return last, size + 1
 
 
 def kms_page(
-    member: str, records: Iterable[Record], params: Mapping[str, Any], by: str, default_size: int = 100
+    member: str, records: Iterable[Mapping[str, Any]], params: Mapping[str, Any], by: str, default_size: int = 100
 ) -> Record:
     """Return a KMS output with one page of records in ``member``, sorted by the unique text member ``by``.
 
     ``records`` must include at least those that :func:`kms_page_bounds` asks for.
+
+    Raises:
+        AwsError: ``InvalidMarkerException`` if the request's marker is invalid.
     """
     last, fetch_count = kms_page_bounds(params, default_size)
     ordered = sorted((record for record in records if record[by] > last), key=itemgetter(by))
     if len(ordered) < fetch_count:
         return {member: ordered, "Truncated": False}
-    return {
-        member: ordered[: fetch_count - 1],
-        "Truncated": True,
-        "NextMarker": kms_marker(ordered[fetch_count - 2][by]),
-    }
+
+    page = ordered[: fetch_count - 1]
+    return {member: page, "Truncated": True, "NextMarker": kms_marker(page[-1][by])}
 
 
 def kms_marker(last: str) -> str:

@@ -20,6 +20,7 @@ from bridge.store.disk.private_files import require_private, write_new
 from bridge.store.disk.sqlite import close_on_error
 
 Record = dict[str, Any]
+"""A request or response, or a part of one. AWS's model lists its fields."""
 
 if TYPE_CHECKING:
     import typing_extensions
@@ -84,7 +85,7 @@ def public_fields(content: Any) -> Any:
     return content
 
 
-def tag_dict(tags: Iterable[Mapping[str, str]] | None) -> dict[str, str]:
+def tag_dict(tags: Iterable[Mapping[str, Any]] | None) -> dict[str, str]:
     """Convert AWS's list of tags to a dict."""
     return {tag["Key"]: tag.get("Value") or "" for tag in tags or ()}
 
@@ -108,6 +109,7 @@ class Records:
         self._cache: dict[tuple[str, Place, str], str] = {}
         self._first_due: dict[str, float] = {}
         self._version = 0
+
         with translate_errors(self._folder):
             if file.exists():
                 require_private(file)
@@ -122,6 +124,7 @@ class Records:
         # thread uses it at a time: overlapping queries share a transaction, and would all get the first version.
         with self._observer_lock, translate_errors(self._folder):
             version = self._observer.execute("PRAGMA data_version").fetchone()[0]
+
         if version != self._version:
             with self._lock:
                 self._cache.clear()
@@ -138,6 +141,7 @@ class Records:
         with self._lock:
             if not self._depth:
                 self._execute("BEGIN IMMEDIATE")
+
             self._depth += 1
             try:
                 if self._depth == 1:
@@ -154,7 +158,7 @@ class Records:
                 self._depth -= 1
 
     def get(self, kind: RecordKind[_Stored] | str, place: Place, name: str) -> _Stored | None:
-        """Return a record."""
+        """Return a copy of a record; None if there is none."""
         text = self._cache.get((kind, place, name))
         if text is None:
             with self._lock:
@@ -164,6 +168,7 @@ class Records:
                     self._cache.clear()
                 if not self._depth:  # other threads must not see uncommitted data
                     self._cache[kind, place, name] = text
+
         record: _Stored | None = json.loads(text)
         return record
 
@@ -192,6 +197,7 @@ class Records:
         """Return the records of a kind whose ``_due`` has come, in all accounts and regions."""
         if self._first_due.get(kind, now) > now:
             return
+
         with self._lock:
             self._first_due[kind] = self._execute(_FIRST_DUE, kind)[0][0] or math.inf
             rows = self._execute(_DUE_BY, kind, now)
