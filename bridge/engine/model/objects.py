@@ -1,10 +1,11 @@
-"""Keys and certificates as the HSM holds them."""
+"""Keys and certificates as the HSM holds them, with who sees and manages a key. No door decides this itself."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 from types import MappingProxyType
 
+from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attribute_rules import SECRET_VALUES
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.keys.material import Key, load
@@ -91,3 +92,17 @@ def describe(handle: int, label: str) -> str:
     if label:
         return f"key {label!r} ({reference})"
     return f"key {reference}"
+
+
+def is_visible(obj: HsmObject, user: str) -> bool:
+    """Return whether a crypto user sees a key: own keys, shared keys, and every public key."""
+    return obj.owner == user or user in obj.shared_with or obj.object_class is ObjectClass.PUBLIC_KEY
+
+
+def require_owner(obj: HsmObject, user: str) -> None:
+    """Refuse to manage, wrap or derive from a key that somebody else owns: ``ACTION_PROHIBITED``."""
+    if obj.owner != user:
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"Only its owner, crypto user {obj.owner!r}, shares, changes, destroys, exports or derives from {obj}.",
+        )

@@ -6,8 +6,7 @@ from dataclasses import replace
 
 from bridge.engine.keys.attributes import Attribute, Attributes
 from bridge.engine.model.audit import Entry, Opcode
-from bridge.engine.model.objects import HsmObject
-from bridge.engine.model.ownership import require_owner
+from bridge.engine.model.objects import HsmObject, require_owner
 from bridge.engine.model.quorum import Approval, Service
 from bridge.engine.model.templates import change
 from bridge.engine.operations.approvals import approve

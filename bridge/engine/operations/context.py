@@ -12,8 +12,7 @@ from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, Object
 from bridge.engine.keys.material import size_name
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
 from bridge.engine.model.audit import Entry, Opcode
-from bridge.engine.model.objects import HsmObject
-from bridge.engine.model.ownership import is_visible
+from bridge.engine.model.objects import HsmObject, is_visible
 from bridge.engine.model.passwords import PasswordHasher
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.model.settings import ClientSwitches, Settings

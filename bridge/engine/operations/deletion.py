@@ -5,8 +5,7 @@ from __future__ import annotations
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute
 from bridge.engine.model.audit import Opcode
-from bridge.engine.model.objects import HsmObject
-from bridge.engine.model.ownership import require_owner
+from bridge.engine.model.objects import HsmObject, require_owner
 from bridge.engine.operations.context import Part
 
 

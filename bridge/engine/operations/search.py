@@ -10,8 +10,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attribute_rules import SECRET_VALUES
 from bridge.engine.keys.attributes import Attribute, Attributes, ObjectClass
 from bridge.engine.model.audit import Opcode
-from bridge.engine.model.objects import HsmObject
-from bridge.engine.model.ownership import is_visible
+from bridge.engine.model.objects import HsmObject, is_visible
 from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation

@@ -9,8 +9,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, ObjectClass
 from bridge.engine.limits import MAX_KEY_SHARES
 from bridge.engine.model.audit import Opcode
-from bridge.engine.model.objects import HsmObject
-from bridge.engine.model.ownership import require_owner
+from bridge.engine.model.objects import HsmObject, require_owner
 from bridge.engine.model.quorum import Approval, KeyQuorum, Service, require_key_quorum
 from bridge.engine.model.users import Role
 from bridge.engine.operations.approvals import approve

@@ -12,8 +12,7 @@ from bridge.engine.keys.secret import derived_length
 from bridge.engine.mechanisms import MechanismType
 from bridge.engine.mechanisms.parameters import Ecdh, Iv, Parameter
 from bridge.engine.model.audit import Opcode
-from bridge.engine.model.objects import HsmObject
-from bridge.engine.model.ownership import require_owner
+from bridge.engine.model.objects import HsmObject, require_owner
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.quorum import NO_QUORUM, Approval, KeyQuorum, Service
 from bridge.engine.model.settings import Settings
