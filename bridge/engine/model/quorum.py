@@ -19,8 +19,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.limits import APPROVER_KEY_BITS, MAX_QUORUM, MIN_QUORUM
-from bridge.engine.model.token_lifetime import Timeouts as Timeouts
+from bridge.engine.limits import APPROVER_KEY_BITS, MAX_QUORUM, MAX_TOKEN_SECONDS, MIN_QUORUM, MIN_TOKEN_SECONDS
 from bridge.engine.model.users import Actor, Role
 from bridge.pem import public_key
 
@@ -29,6 +28,7 @@ OFF = 1
 
 _RECORD = struct.Struct(">HHIQ16s32sQQ")
 _VERSION = 1
+_DEFAULT_SECONDS = 600
 
 
 class Service(StrEnum):
@@ -66,6 +66,27 @@ class KeyQuorum(NamedTuple):
 
 
 NO_QUORUM = KeyQuorum()
+
+
+class Timeouts(NamedTuple):
+    """A token's lifetime in seconds: from its generation to its approval, and after its approval."""
+
+    generated: int = _DEFAULT_SECONDS
+    approved: int = _DEFAULT_SECONDS
+
+    def changed(self, generated: int | None, approved: int | None) -> Timeouts:
+        """Return new lifetimes, where None keeps a value; raises ``ATTRIBUTE_VALUE_INVALID``."""
+        for seconds in (generated, approved):
+            if seconds is not None and not MIN_TOKEN_SECONDS <= seconds <= MAX_TOKEN_SECONDS:
+                raise HsmError(
+                    ReturnCode.ATTRIBUTE_VALUE_INVALID,
+                    f"A timeout of tokens has {MIN_TOKEN_SECONDS} to {MAX_TOKEN_SECONDS} seconds, not {seconds}.",
+                )
+        return Timeouts(generated or self.generated, approved or self.approved)
+
+    def seconds_left(self, created: int, now_ms: int) -> int:
+        """Return the time until a token expires; negative afterwards."""
+        return created + self.generated - now_ms // 1000
 
 
 class Signature(NamedTuple):
