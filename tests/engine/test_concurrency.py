@@ -4,7 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 from bridge.engine import Attribute, MechanismType, Session
-from bridge.engine.thread_limits import processor_count, semaphore
+from bridge.engine.fork_safety import processor_count, semaphore
 from engine.samples import new_pair
 
 

@@ -13,7 +13,7 @@ from click.core import ParameterSource
 from bridge.cli.commands.serve import Seconds
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
-from bridge.engine.thread_limits import processor_count
+from bridge.engine.fork_safety import processor_count
 from bridge.speed import comparison, measurement, profiling, speed_limits
 from bridge.speed.comparison import PEERS
 from bridge.speed.measurement import Effort

@@ -6,10 +6,10 @@ from dataclasses import dataclass, field
 from types import MappingProxyType
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.fork_safety import lazy_property
 from bridge.engine.keys.attribute_rules import SECRET_VALUES
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.keys.material import Key, load
-from bridge.engine.lazy_property import lazy_property
 from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
 
 

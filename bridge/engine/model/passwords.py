@@ -12,8 +12,8 @@ from functools import cache
 from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.fork_safety import semaphore
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
-from bridge.engine.thread_limits import semaphore
 from bridge.text import strip_bom_and_newline
 
 _SURROGATES = re.compile("[\ud800-\udfff]")

@@ -7,7 +7,7 @@ from pathlib import Path
 from sqlite3 import Connection
 from typing import Any
 
-from bridge.engine.lazy_property import lazy_property
+from bridge.engine.fork_safety import lazy_property
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.users import Role
 from bridge.engine.state.storage import Changes, Encoded, StoredKey
