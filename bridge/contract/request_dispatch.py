@@ -193,6 +193,7 @@ def execute(number: int, name: str, context: RequestContext, arguments: tuple[ob
         method = context.methods[name]
         call = method.call
         if tuple(map(type, arguments)) not in method.signatures:
+            # These words are part of the protocol: see bridge.contract.released_daemons.
             raise InvalidValue(
                 "The arguments have another number or other types than the method's; docs/protocol.md has the table."
             )

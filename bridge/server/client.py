@@ -9,6 +9,7 @@ from typing import Any
 from bridge import __version__
 from bridge.contract.operation_table import OPERATIONS, Operation
 from bridge.contract.protocol_frames import VERSION
+from bridge.contract.released_daemons import lacks_method
 from bridge.contract.value_encoding import InvalidValue
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.forwarding import ForwardingSession
@@ -88,7 +89,7 @@ class RemoteSession(ForwardingSession):
         try:
             response = self._link.call(operation.method, *arguments)
         except HsmError as error:
-            if operation.name.startswith("partial_") and error.message.startswith("There is no method"):
+            if operation.name.startswith("partial_") and lacks_method(error):
                 return []  # an older daemon does not report what some of its HSMs lack
             raise
         try:
