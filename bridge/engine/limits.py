@@ -3,7 +3,7 @@
 Names in quotes are pages of the AWS CloudHSM user guide.
 """
 
-# HSMs in a cluster ("limits"). Their signatures per second are in cluster/faults.py.
+# HSMs in a cluster ("limits"). Their signatures per second are in cluster/rates.py.
 MAX_HSMS = 28
 
 # Users ("limits", "manage-hsm-users", "cloudhsm_cli-user-create"). Admins count too. Lengths are in characters.

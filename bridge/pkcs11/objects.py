@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 
-from bridge.cluster.faults import try_add_load
+from bridge.cluster.rates import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.habits import Request
 from bridge.engine.keys.attributes import Attributes, number

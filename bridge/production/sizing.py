@@ -6,7 +6,7 @@ import math
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from bridge.cluster.faults import RATES
+from bridge.cluster.rates import RATES
 from bridge.engine import KeyType
 from bridge.engine.additions.rows import Evidence
 from bridge.engine.additions.sources import guide

@@ -9,8 +9,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.cluster.faults import COUNT_FILES
 from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.cluster.operation_counts import COUNT_FILES
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.state.checkpoints import CheckpointStack, Level
 from bridge.engine.state.membership import Membership, Power

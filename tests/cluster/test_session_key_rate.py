@@ -10,7 +10,7 @@ from conftest import log_in
 from engine.samples import new_pair, refused
 
 from bridge.cluster import Cluster
-from bridge.cluster.faults import RATES
+from bridge.cluster.rates import RATES
 from bridge.engine import KeyType, MechanismType, ReturnCode, Session, SessionRules
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import Strictness
