@@ -32,7 +32,7 @@ from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.private_keys import load_key_file
 from bridge.pem import blocks, certificates
-from bridge.store.disk.certificate_files import CA, REVOKED, SERVER, SERVER_KEY
+from bridge.store.disk.layout import CA, REVOKED, SERVER, SERVER_KEY
 from bridge.store.disk.private_files import draft_folder, replace_file, require_private, sync, write_new
 
 CLIENT = "client.crt"

@@ -13,9 +13,8 @@ from bridge.cluster.identifiers import new_identifier
 from bridge.cluster.key_sync import synchronise
 from bridge.engine.state.membership import Membership
 from bridge.store.backup import Backup, Progress, with_progress
-from bridge.store.disk.certificate_files import IDENTITY
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.layout import CERTIFICATES, IDENTITY
 from bridge.store.home.creation import restore_home
 
 

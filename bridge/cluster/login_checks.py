@@ -11,8 +11,7 @@ from bridge.engine.model.passwords import password_is_right
 from bridge.engine.model.users import FIRST_ADMIN
 from bridge.quoting import for_shell
 from bridge.store import open_home
-from bridge.store.disk.certificate_files import CERTIFICATE, CUSTOMER_CA, IDENTITY
-from bridge.store.disk.layout import CLUSTERS, LOGIN, clusters_in, options_for_hsm
+from bridge.store.disk.layout import CERTIFICATE, CLUSTERS, CUSTOMER_CA, IDENTITY, LOGIN, clusters_in, options_for_hsm
 from bridge.store.disk.sqlite import DATABASE
 
 

@@ -33,9 +33,8 @@ from bridge.server.supervisor import Supervisor
 from bridge.server.timeouts import Timeouts
 from bridge.server.tls import Anchors, cluster_context, server_context
 from bridge.store import Passphrase, passphrase_from_environment, require_home
-from bridge.store.disk.certificate_files import IDENTITY
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.layout import CERTIFICATES, IDENTITY
 from bridge.store.disk.sqlite import DATABASE, is_read_only
 
 _log = logging.getLogger(__name__)

@@ -21,8 +21,7 @@ from bridge.pem import blocks, certificates
 from bridge.server.listeners import Address, parse_address
 from bridge.server.peer_identity import uid_of
 from bridge.store import default_home
-from bridge.store.disk.certificate_files import CA
-from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.layout import CA, CERTIFICATES
 from bridge.store.disk.private_files import require_private
 from bridge.text import base64_bytes, file_bytes, path_setting, setting
 from bridge.typing_override import override

@@ -12,7 +12,7 @@ from bridge.engine import HsmError
 from bridge.engine.state.membership import Power
 from bridge.locate.rules import RULES
 from bridge.server.listeners import Address, tcp_listener
-from bridge.store.disk.certificate_files import CERTIFICATE, IDENTITY
+from bridge.store.disk.layout import CERTIFICATE, IDENTITY
 
 PORT = int(RULES["server.default_port"])
 

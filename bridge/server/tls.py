@@ -23,7 +23,7 @@ from bridge.contract.protocol_frames import MalformedFrame
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.model.settings import TrustAnchor
 from bridge.server.peer_identity import ANONYMOUS, identity_of_certificate
-from bridge.store.disk.certificate_files import CA, CERTIFICATE, KEY, REVOKED, SERVER, SERVER_KEY
+from bridge.store.disk.layout import CA, CERTIFICATE, KEY, REVOKED, SERVER, SERVER_KEY
 from bridge.store.disk.private_files import require_private
 from bridge.text import file_bytes
 

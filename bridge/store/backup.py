@@ -18,8 +18,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.model.settings import Settings
 from bridge.engine.state.membership import Membership
 from bridge.engine.state.storage import Encoded, Masker
-from bridge.store.disk.certificate_files import IDENTITY
-from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.layout import CERTIFICATES, IDENTITY
 from bridge.store.formats.masked_objects import MaskingKey
 from bridge.store.formats.passphrase import KEY_BYTES, seal_key, unseal_key
 from bridge.store.formats.records import CLUSTER_NAME, KEY, SETTINGS_NAME, USER, decode, decode_settings, encode

@@ -28,8 +28,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.engine.strict_mode import Strictness
 from bridge.process_privacy import forget_secrets
 from bridge.server.listeners import Address, tcp_listener
-from bridge.store.disk.certificate_files import CUSTOMER_CA, IDENTITY
-from bridge.store.disk.layout import set_strictness
+from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, set_strictness
 from bridge.testing.fixture_options import Shape
 from bridge.testing.folder_cleanup import lock_folder, new_folder
 from bridge.testing.run_report import RunReport, usage_rows

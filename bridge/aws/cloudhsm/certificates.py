@@ -22,8 +22,8 @@ from bridge.aws.cloudhsm.resource_records import invalid
 from bridge.ca.certificates import private_pem
 from bridge.engine.keys.private_keys import load_key_file
 from bridge.engine.model.profiles import Mode
-from bridge.store.disk.certificate_files import HARDWARE, HSM, MAKER
 from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.layout import HARDWARE, HSM, MAKER
 from bridge.store.disk.private_files import make_folder, replace_file
 
 AWS_ROOT, MAKER_ROOT = "AWS_CloudHSM_Root-G1.crt", "liquid_security_certificate.crt"

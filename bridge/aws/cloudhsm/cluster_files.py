@@ -21,9 +21,8 @@ from bridge.engine.state.membership import Membership, Power
 from bridge.production.settled_uses import record_twin
 from bridge.store import Passphrase, create_unactivated_home, passphrase_from_environment
 from bridge.store.backup import Backup, seal, unseal
-from bridge.store.disk.certificate_files import CERTIFICATE, IDENTITY, KEY
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import CLUSTERS, MASTER_KEY, SERVICE
+from bridge.store.disk.layout import CERTIFICATE, CLUSTERS, IDENTITY, KEY, MASTER_KEY, SERVICE
 from bridge.store.disk.private_files import draft_of, make_folder, replace_file, sync
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.formats.passphrase import KEY_BYTES

@@ -41,7 +41,7 @@ from bridge.aws.iam.authorization import is_permitted
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType
-from bridge.store.disk.certificate_files import CUSTOMER_CA
+from bridge.store.disk.layout import CUSTOMER_CA
 
 CREATABLE = HsmType.HSM2M_MEDIUM.value
 _PAGE_SIZE = 25

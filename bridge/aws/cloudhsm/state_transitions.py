@@ -20,7 +20,7 @@ from bridge.cluster.identifiers import new_identifier
 from bridge.engine import HsmError
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.state.membership import Membership
-from bridge.store.disk.certificate_files import CERTIFICATE, CUSTOMER_CA, KEY
+from bridge.store.disk.layout import CERTIFICATE, CUSTOMER_CA, KEY
 
 _log = logging.getLogger(__name__)
 

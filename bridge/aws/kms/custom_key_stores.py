@@ -25,7 +25,7 @@ from bridge.aws.kms.quotas import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_re
 from bridge.aws.kms.xks_client import ExternalKey, ProxyError
 from bridge.engine import HsmError
 from bridge.pem import certificates
-from bridge.store.disk.certificate_files import CUSTOMER_CA
+from bridge.store.disk.layout import CUSTOMER_CA
 
 _CLOUDHSM = "AWS_CLOUDHSM"
 _CREDENTIAL = "XksProxyAuthenticationCredential"

@@ -28,9 +28,8 @@ from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.tls import https_context
 from bridge.store import Passphrase, require_home
-from bridge.store.disk.certificate_files import CA, SERVER, SERVER_KEY
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.layout import CA, CERTIFICATES, SERVER, SERVER_KEY
 from bridge.store.disk.sqlite import DATABASE
 from bridge.typing_override import override
 

@@ -9,8 +9,7 @@ from bridge.cli.client_sdk3.syntax import CommandError
 from bridge.cli.terminal.files import read
 from bridge.engine import HsmError, KeyInfo, ReturnCode, Role, Session
 from bridge.engine.model.users import FIRST_ADMIN, UserInfo
-from bridge.store.disk.certificate_files import CA, CERTIFICATE, CUSTOMER_CA, HARDWARE, HSM, IDENTITY, MAKER, SERVER
-from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.layout import CA, CERTIFICATE, CERTIFICATES, CUSTOMER_CA, HARDWARE, HSM, IDENTITY, MAKER, SERVER
 
 _INFO = (
     ("Model", "model"),

@@ -13,8 +13,7 @@ from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 from bridge.server.listeners import Address
-from bridge.store.disk.certificate_files import CUSTOMER_CA, IDENTITY
-from bridge.store.disk.layout import CLUSTERS, SERVICE, default_home
+from bridge.store.disk.layout import CLUSTERS, CUSTOMER_CA, IDENTITY, SERVICE, default_home
 
 _LAST_REGION = "us-east-1"  # user guide, "configure-tool-params5"
 

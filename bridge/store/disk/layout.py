@@ -28,6 +28,23 @@ CERTIFICATES = RULES["file.certificates"]  # the folder of the CA, with the cert
 CLUSTERS = RULES["file.clusters"]  # the folder of the default home with the homes of named clusters
 SERVICE = "aws"  # the folder of the default home with the state of AWS's API
 
+# The daemon's files, in the folder of `hsmbridge certs`.
+CA = RULES["file.ca"]
+SERVER = "server.crt"
+SERVER_KEY = "server.key"
+REVOKED = "crl.pem"
+
+# The folder of the cluster's own certificate, which backups include, and its files.
+IDENTITY = "identity"
+KEY = "cluster.key"
+CERTIFICATE = "cluster.crt"
+CUSTOMER_CA = "customerCA.crt"
+
+# The manufacturer's chain, by which a customer verifies the HSM before initializing the cluster.
+MAKER = "maker.crt"
+HARDWARE = "hardware.crt"
+HSM = "hsm.crt"
+
 _WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
 
 Passphrase = Callable[[], str | None]

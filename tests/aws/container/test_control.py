@@ -23,7 +23,7 @@ from bridge.aws.first_state import FirstState
 from bridge.aws.iam.identities import FIRST_REGION
 from bridge.engine import HsmError
 from bridge.production.report import collect
-from bridge.store.disk.certificate_files import CUSTOMER_CA, IDENTITY
+from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY
 
 COMMAND = [sys.executable, "-m", "bridge.cli", "aws", "control"]
 

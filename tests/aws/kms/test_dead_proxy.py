@@ -20,8 +20,7 @@ from aws.kms.calls import connect_store, encrypt, new_key, refused, state
 from aws.xks.proxy import Running
 from bridge.aws.xks.server import record_of
 from bridge.server.home_lock import is_served
-from bridge.store.disk.certificate_files import CA, SERVER, SERVER_KEY
-from bridge.store.disk.layout import CERTIFICATES
+from bridge.store.disk.layout import CA, CERTIFICATES, SERVER, SERVER_KEY
 
 UNREACHABLE = "XksProxyUriUnreachableException"
 UNREADABLE = "XksProxyInvalidResponseException"

@@ -14,7 +14,7 @@ from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import Role
 from bridge.server.home_lock import AlreadyServed
 from bridge.store import create_home, create_unactivated_home, default_home, open_home
-from bridge.store.disk.certificate_files import CUSTOMER_CA
+from bridge.store.disk.layout import CUSTOMER_CA
 from cli.command import ADMIN, ALICE, BOB, answer, clean_environment, process, refusal, run
 
 

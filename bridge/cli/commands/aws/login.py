@@ -27,7 +27,7 @@ from bridge.quoting import for_shell
 from bridge.server.endpoint import CA_DATA
 from bridge.server.hsm_listeners import PORT
 from bridge.server.listeners import Address
-from bridge.store.disk.certificate_files import CUSTOMER_CA
+from bridge.store.disk.layout import CUSTOMER_CA
 
 _log = logging.getLogger(__name__)
 
