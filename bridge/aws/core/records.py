@@ -13,7 +13,7 @@ import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, overload
 
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
@@ -157,7 +157,12 @@ class Records:
             finally:
                 self._depth -= 1
 
-    def get(self, kind: RecordKind[_Stored] | str, place: Place, name: str) -> _Stored | None:
+    # Overloads, because mypy infers nothing from `RecordKind[_Stored] | str`: every kind is a str.
+    @overload
+    def get(self, kind: RecordKind[_Stored], place: Place, name: str) -> _Stored | None: ...  # type: ignore[overload-overlap]
+    @overload
+    def get(self, kind: str, place: Place, name: str) -> Record | None: ...
+    def get(self, kind: str, place: Place, name: str) -> Any | None:
         """Return a copy of a record; None if there is none."""
         text = self._cache.get((kind, place, name))
         if text is None:
@@ -169,19 +174,30 @@ class Records:
                 if not self._depth:  # other threads must not see uncommitted data
                     self._cache[kind, place, name] = text
 
-        record: _Stored | None = json.loads(text)
-        return record
+        return json.loads(text)
 
-    def all(self, kind: RecordKind[_Stored] | str, place: Place) -> Mapping[str, _Stored]:
+    @overload
+    def all(self, kind: RecordKind[_Stored], place: Place) -> Mapping[str, _Stored]: ...  # type: ignore[overload-overlap]
+    @overload
+    def all(self, kind: str, place: Place) -> Mapping[str, Record]: ...
+    def all(self, kind: str, place: Place) -> Mapping[str, Any]:
         """Return all records of a kind in a place, by name."""
         rows = self._execute(f"SELECT name, content {_OF_PLACE}", kind, *place)
         return {name: json.loads(content) for name, content in rows}
 
-    def page(self, kind: RecordKind[_Stored] | str, place: Place, after: str, limit: int) -> Iterator[_Stored]:
+    @overload
+    def page(self, kind: RecordKind[_Stored], place: Place, after: str, limit: int) -> Iterator[_Stored]: ...  # type: ignore[overload-overlap]
+    @overload
+    def page(self, kind: str, place: Place, after: str, limit: int) -> Iterator[Record]: ...
+    def page(self, kind: str, place: Place, after: str, limit: int) -> Iterator[Any]:
         """Return the records whose names follow ``after``, sorted by name."""
         return self._select("name>? ORDER BY name LIMIT ?", kind, *place, after, limit)
 
-    def by_key_id(self, kind: RecordKind[_Stored] | str, place: Place, key: str) -> Iterator[_Stored]:
+    @overload
+    def by_key_id(self, kind: RecordKind[_Stored], place: Place, key: str) -> Iterator[_Stored]: ...  # type: ignore[overload-overlap]
+    @overload
+    def by_key_id(self, kind: str, place: Place, key: str) -> Iterator[Record]: ...
+    def by_key_id(self, kind: str, place: Place, key: str) -> Iterator[Any]:
         """Return the records with this ``KeyId``, sorted by name."""
         return self._select(f"{_KEY}=? ORDER BY name", kind, *place, key)
 
@@ -189,11 +205,19 @@ class Records:
         for (content,) in self._execute(f"SELECT content {_OF_PLACE} AND {condition}", *values):
             yield json.loads(content)
 
-    def scan(self, kind: RecordKind[_Stored] | str) -> Iterator[tuple[Place, str, _Stored]]:
+    @overload
+    def scan(self, kind: RecordKind[_Stored]) -> Iterator[tuple[Place, str, _Stored]]: ...  # type: ignore[overload-overlap]
+    @overload
+    def scan(self, kind: str) -> Iterator[tuple[Place, str, Record]]: ...
+    def scan(self, kind: str) -> Iterator[tuple[Place, str, Any]]:
         """Return the records of a kind in all accounts and regions."""
         yield from _with_places(self._execute("SELECT account, region, name, content FROM records WHERE kind=?", kind))
 
-    def due(self, kind: RecordKind[_Stored] | str, now: float) -> Iterator[tuple[Place, str, _Stored]]:
+    @overload
+    def due(self, kind: RecordKind[_Stored], now: float) -> Iterator[tuple[Place, str, _Stored]]: ...  # type: ignore[overload-overlap]
+    @overload
+    def due(self, kind: str, now: float) -> Iterator[tuple[Place, str, Record]]: ...
+    def due(self, kind: str, now: float) -> Iterator[tuple[Place, str, Any]]:
         """Return the records of a kind whose ``_due`` has come, in all accounts and regions."""
         if self._first_due.get(kind, now) > now:
             return
@@ -203,7 +227,11 @@ class Records:
             rows = self._execute(_DUE_BY, kind, now)
         yield from _with_places(rows)
 
-    def put(self, kind: RecordKind[_Stored] | str, place: Place, name: str, content: _Stored) -> None:
+    @overload
+    def put(self, kind: RecordKind[_Stored], place: Place, name: str, content: _Stored) -> None: ...
+    @overload
+    def put(self, kind: str, place: Place, name: str, content: Record) -> None: ...
+    def put(self, kind: str, place: Place, name: str, content: Any) -> None:
         """Add or replace a record."""
         self._write("INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?, ?)", kind, place, name, json.dumps(content))
 
