@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import hashlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from enum import Enum, auto
 from functools import lru_cache
 from typing import Any, NamedTuple
 
@@ -58,15 +59,18 @@ class Caller(NamedTuple):
         """The ARN of the user, role or identity provider."""
         if self.web_identity:
             return self.web_identity["aws:FederatedProvider"]
-        return f"arn:aws:iam::{self.account}:{'role' if self.is_role else 'user'}/{self.user}"
+
+        kind = "role" if self.is_role else "user"
+        return f"arn:aws:iam::{self.account}:{kind}/{self.user}"
 
     @property
     def arn(self) -> str:
         """The caller's ARN. A role session has its own."""
         if self.session is None or not self.session.role:
             return self.principal
-        # This ARN omits the role's path.
-        return f"arn:aws:sts::{self.account}:assumed-role/{self.user.rpartition('/')[2]}/{self.session.role}"
+
+        name_without_path = self.user.rpartition("/")[2]
+        return f"arn:aws:sts::{self.account}:assumed-role/{name_without_path}/{self.session.role}"
 
     @property
     def identifier(self) -> str:
@@ -80,8 +84,9 @@ class Caller(NamedTuple):
 @lru_cache(maxsize=1024)
 def unique_identifier(arn: str) -> str:
     """Derive a unique ID in AWS's format from the ARN of a user or role."""
+    prefix = "AROA" if ":role/" in arn else "AIDA"
     digest = hashlib.sha256(arn.encode()).digest()
-    return f"{'AROA' if ':role/' in arn else 'AIDA'}{base64.b32encode(digest).decode()[:17]}"
+    return prefix + base64.b32encode(digest).decode()[:17]
 
 
 class Client(NamedTuple):
@@ -117,18 +122,26 @@ class Outcome(NamedTuple):
     error: AwsError | None = None
 
 
+class Granted(Enum):
+    """Whether a grant allows an action."""
+
+    YES = auto()
+    NO = auto()
+    TOO_NEW = auto()  # only a grant that AWS might not know yet, and the request lacks its token
+
+
 class Resource(NamedTuple):
     """The resource of an action, as policies see it.
 
-    ``granted(action, own_policy_allows)`` returns whether a grant allows the action, or None if the grant is too new
-    for AWS. A grant to the caller's account counts only if the caller's own policy allows the action too.
+    ``granted(action, own_policy_allows)`` returns whether a grant allows the action. A grant to the caller's account
+    counts only if the caller's own policy allows the action too.
     """
 
     arn: str = "*"
     tags: Mapping[str, str] = {}
     new_tags: Mapping[str, str] = {}  # set by the request
     policy: Mapping[str, Any] | None = None  # if the resource has one, it must allow the action
-    granted: Callable[[str, bool], bool | None] = lambda *_: False
+    granted: Callable[[str, bool], Granted] = lambda *_: Granted.NO
     context: Mapping[str, str | list[str]] = {}  # further condition keys
     display_name: str = ""  # replaces the ARN in error messages
     legacy_arn: str = ""  # a second ARN that policies can match
@@ -154,10 +167,18 @@ class Service:
         return ()
 
     def check_quotas(self, call: Call) -> None:
-        """Count a call against the service's quotas; raise AwsError if it is throttled."""
+        """Count a call against the service's quotas.
+
+        Raises:
+            AwsError: if the call is throttled.
+        """
 
     def authenticate(self, call: Call) -> Caller:
-        """Return the caller of an operation that takes a proof other than a signature, or raise AwsError."""
+        """Return the caller of an operation that takes a proof other than a signature.
+
+        Raises:
+            AwsError: if the proof is invalid; ``UnknownOperationException`` if the service lacks the operation.
+        """
         raise AwsError("UnknownOperationException", f"hsmbridge has no {call.operation}.", 501)
 
     def translate_error(self, error: HsmError) -> AwsError:

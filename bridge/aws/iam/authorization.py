@@ -2,30 +2,66 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
-from typing import Any
+from collections.abc import Collection
+from enum import Enum
+from typing import NamedTuple
 
 from bridge.aws.core.errors import AwsError
-from bridge.aws.core.service import Call, Caller, Resource, Service
+from bridge.aws.core.service import Call, Caller, Granted, Resource, Service
 from bridge.aws.iam.condition_keys import context_of
-from bridge.aws.iam.policies import decide
+from bridge.aws.iam.policies import Decision, decide
+
+
+class _Denial(Enum):
+    """The reason for a denial, in AWS's words."""
+
+    RESOURCE_DENIES = "with an explicit deny in a resource-based policy"
+    IDENTITY_DENIES = "with an explicit deny in an identity-based policy"
+    SESSION_DENIES = "with an explicit deny in a session policy"
+    RESOURCE_IS_SILENT = "because no resource-based policy allows the {action} action"
+    IDENTITY_IS_SILENT = "because no identity-based policy allows the {action} action"
+    SESSION_IS_SILENT = "because no session policy allows the {action} action"
+
+
+class _Decisions(NamedTuple):
+    """What the policies say about an action. The last four come from the resource's policy, by whom it names."""
+
+    own: Decision  # the policies of the user or role
+    session_policy: Decision  # ALLOW if there is none
+    for_principal: Decision
+    for_account: Decision
+    for_session: Decision  # only for a role's session
+    for_everybody: Decision  # only for a web identity, for which "*" only counts in a Deny
 
 
 def authorize(service: Service, call: Call) -> None:
-    """Raise the service's own error unless policies allow everything that a call requires."""
+    """Check that policies allow everything that a call requires.
+
+    Raises:
+        AwsError: with the code ``service.denied`` if they do not, and any error of ``service.required_permissions``.
+    """
     for action, resource in service.required_permissions(call):
         require_permission(call, action, resource, service.denied)
 
 
 def require_permission(call: Call, action: str, resource: Resource, code: str = "AccessDeniedException") -> None:
-    """Raise an error with ``code`` unless policies allow an action on a resource."""
-    if reason := _denial_reason(call, action, resource):
-        raise AwsError(code, _denial_message(call, action, resource, reason))
+    """Check that policies or grants allow an action on a resource.
+
+    Raises:
+        AwsError: with ``code`` if they do not; see also :func:`is_permitted`.
+    """
+    denial = _find_denial(call, action, resource)
+    if denial is not None:
+        raise AwsError(code, _denial_message(call, action, resource, denial))
 
 
 def is_permitted(call: Call, action: str, resource: Resource) -> bool:
-    """Return whether policies allow an action on a resource."""
-    return not _denial_reason(call, action, resource)
+    """Return whether policies or grants allow an action on a resource.
+
+    Raises:
+        AwsError: ``AccessDeniedException`` if the action needs a grant that strict mode refuses as too new.
+    """
+    return _find_denial(call, action, resource) is None
 
 
 def concealed_denial(call: Call, action: str) -> str:
@@ -33,71 +69,132 @@ def concealed_denial(call: Call, action: str) -> str:
 
     Programs such as Kubernetes' encryption provider match these words.
     """
-    where = "the resource associated with this ciphertext" if action == "kms:Decrypt" else "this resource"
+    where = "this resource"
+    if action == "kms:Decrypt":
+        where = "the resource associated with this ciphertext"
+
     return (
-        f"User: {call.caller.arn} is not authorized to perform: {action} on {where} because the resource does not "
-        "exist in this Region, no resource-based policies allow access, or a resource-based policy explicitly denies "
-        "access"
+        f"User: {call.caller.arn} is not authorized to perform: {action} on {where} "
+        "because the resource does not exist in this Region, no resource-based policies allow access, "
+        "or a resource-based policy explicitly denies access"
     )
 
 
-def _denial_message(call: Call, action: str, resource: Resource, reason: str) -> str:
+def _denial_message(call: Call, action: str, resource: Resource, denial: _Denial) -> str:
     """Return the message of a denial in each service's wording (IAM user guide, "troubleshoot_access-denied")."""
     if call.caller.web_identity:
         return f"Not authorized to perform {action}"
+
     service = action.partition(":")[0]
     name = resource.display_name or resource.arn
-    if service == "kms" and "resource-based" in reason and name.split(":")[4] != call.caller.account:
+    by_resource = denial in (_Denial.RESOURCE_DENIES, _Denial.RESOURCE_IS_SILENT)
+    if service == "kms" and by_resource and _account_in(name) != call.caller.account:
         return concealed_denial(call, action)
-    prefix = "You are not authorized to perform this operation. " if service == "ec2" else ""
-    where = f" on resource: {name}" if name != "*" or service in ("iam", "kms") else ""
-    why = "" if service == "sts" else f" {reason}"
-    return f"{prefix}User: {call.caller.arn} is not authorized to perform: {action}{where}{why}"
+
+    message = f"User: {call.caller.arn} is not authorized to perform: {action}"
+    if name != "*" or service in ("iam", "kms"):
+        message += f" on resource: {name}"
+    if service != "sts":
+        message += " " + denial.value.format(action=action)
+    if service == "ec2":
+        return f"You are not authorized to perform this operation. {message}"
+    return message
 
 
-def _denial_reason(call: Call, action: str, resource: Resource) -> str:
-    """Name the kind of policy that denies an action, in AWS's words; empty if the action is allowed.
+def _find_denial(call: Call, action: str, resource: Resource) -> _Denial | None:
+    """Return why an action is denied; None if it is allowed.
 
-    AWS names only one kind. It was seen to name the resource's Deny before the caller's; the rest of the order is
-    inferred from its evaluation logic.
+    AWS names only one kind of policy. It was seen to name the resource's Deny before the caller's; the rest of the
+    order is inferred from its evaluation logic.
     """
-    context = context_of(resource, call)
-    caller = call.caller
+    decisions = _ask_policies(call, action, resource)
+    denial = _explicit_denial(decisions)
+    if denial is not None:
+        return denial
 
-    def decision(*policies: Mapping[str, Any], principals: Collection[str] | None = None) -> bool | None:
-        return decide(policies, action, resource.arn, context, resource.legacy_arn, principals)
+    same_account = resource.policy is not None and _account_in(resource.arn) == call.caller.account
+    denial = _implicit_denial(decisions, resource, same_account)
+    if denial is None:
+        return None
 
-    def resource_decision(*principals: str) -> bool | None:
-        if resource.policy is None:
-            return None
-        return decision(resource.policy, principals=principals)
+    # A grant overrides no session policy, and a caller from another account also needs a policy of its own.
+    own_allows = decisions.own is Decision.ALLOW
+    if decisions.session_policy is not Decision.ALLOW or not (same_account or own_allows):
+        return denial
 
-    own = decision(*caller.policies)
-    session_policy = decision(caller.session.policy) if caller.session and caller.session.policy else True
-    # A principal that the resource's policy names needs no policy of its own in that account. If the policy names the
-    # account, that account's policies decide. A session policy does not limit a role session that is named.
-    named = resource_decision(caller.principal) if caller.web_identity else resource_decision("*", caller.principal)
-    account = resource_decision(*account_names(caller))
-    session = resource_decision(caller.arn) if caller.is_role else None
-    everybody = resource_decision("*") if caller.web_identity else None  # for web identities, "*" only counts in a Deny
-    if False in (named, account, session, everybody):
-        return "with an explicit deny in a resource-based policy"
-    if False in (own, session_policy):
-        return f"with an explicit deny in {'an identity-based' if own is False else 'a session'} policy"
-    admitted = resource.policy is None or named or account or session
-    same_account = resource.policy is not None and resource.arn.split(":")[4] == caller.account
-    needs_own = not (own or (named and same_account))
-    if (session and same_account) or (admitted and session_policy and not needs_own):
-        return ""
-    missing = "resource-based" if not admitted else "identity-based" if needs_own else "session"
-    reason = f"because no {missing} policy allows the {action} action"
-    if not session_policy or not (same_account or own):
-        return reason
-    granted = resource.granted(action, bool(own))  # checked last: there may be thousands of grants
-    if granted is None:
-        message = _denial_message(call, action, resource, reason)
+    granted = resource.granted(action, own_allows)  # checked last: there may be thousands of grants
+    if granted is Granted.YES:
+        return None
+    if granted is Granted.TOO_NEW:
+        message = _denial_message(call, action, resource, denial)
         call.additions.use("grant-at-once", action, "AccessDeniedException", message)
-    return reason if granted is False else ""
+        return None
+    return denial
+
+
+def _ask_policies(call: Call, action: str, resource: Resource) -> _Decisions:
+    caller = call.caller
+    context = context_of(resource, call)
+
+    def ask_resource(*principals: str) -> Decision:
+        if resource.policy is None:
+            return Decision.SILENT
+        return decide([resource.policy], action, resource.arn, context, resource.legacy_arn, principals)
+
+    own = decide(caller.policies, action, resource.arn, context, resource.legacy_arn)
+    session_policy = Decision.ALLOW
+    if caller.session and caller.session.policy:
+        session_policy = decide([caller.session.policy], action, resource.arn, context, resource.legacy_arn)
+
+    if caller.web_identity:
+        for_principal = ask_resource(caller.principal)
+        for_everybody = ask_resource("*")
+    else:
+        for_principal = ask_resource("*", caller.principal)
+        for_everybody = Decision.SILENT
+
+    for_account = ask_resource(*account_names(caller))
+    for_session = Decision.SILENT
+    if caller.is_role:
+        for_session = ask_resource(caller.arn)
+
+    return _Decisions(own, session_policy, for_principal, for_account, for_session, for_everybody)
+
+
+def _explicit_denial(decisions: _Decisions) -> _Denial | None:
+    of_resource = (decisions.for_principal, decisions.for_account, decisions.for_session, decisions.for_everybody)
+    if Decision.DENY in of_resource:
+        return _Denial.RESOURCE_DENIES
+    if decisions.own is Decision.DENY:
+        return _Denial.IDENTITY_DENIES
+    if decisions.session_policy is Decision.DENY:
+        return _Denial.SESSION_DENIES
+    return None
+
+
+def _implicit_denial(decisions: _Decisions, resource: Resource, same_account: bool) -> _Denial | None:
+    """Return which policy lacks an Allow that the action needs; None if none does."""
+    # A session policy does not limit a role session that the resource's policy names.
+    if same_account and decisions.for_session is Decision.ALLOW:
+        return None
+
+    of_resource = (decisions.for_principal, decisions.for_account, decisions.for_session)
+    if resource.policy is not None and Decision.ALLOW not in of_resource:
+        return _Denial.RESOURCE_IS_SILENT
+
+    # A principal that the resource's policy names needs no policy of its own in that account. If the policy names the
+    # account, that account's policies decide.
+    is_named = same_account and decisions.for_principal is Decision.ALLOW
+    if not is_named and decisions.own is not Decision.ALLOW:
+        return _Denial.IDENTITY_IS_SILENT
+
+    if decisions.session_policy is not Decision.ALLOW:
+        return _Denial.SESSION_IS_SILENT
+    return None
+
+
+def _account_in(arn: str) -> str:
+    return arn.split(":")[4]
 
 
 def account_names(caller: Caller) -> Collection[str]:

@@ -7,7 +7,7 @@ authorization reference. As with AWS, a request does not have all of them.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 from functools import lru_cache
@@ -114,29 +114,39 @@ def is_known_key(key: str, services: frozenset[str]) -> bool:
         return False  # only values have variables
     if _KNOWN.fullmatch(key) or _PROVIDER_KEY.fullmatch(key):
         return True
+
     match = _SERVICE_KEY.fullmatch(key)
-    if match is None or (service := match[1].lower()) in _KEYS:
+    if match is None:
+        return False
+
+    service = match[1].lower()
+    if service in _KEYS:
         return False
     return service in services or not (services & {"*", *_KEYS})
 
 
 def context_of(resource: Resource, call: Call) -> Context:
     """Return the condition keys of a request."""
-    removed = call.params.get("TagKeyList") or call.params.get("TagKeys") or ()
-    changed_tags = [*resource.new_tags, *removed]
-    caller = call.caller
+    context = _tag_keys(resource, call)
+
     client = call.client
+    if client.agent:
+        context["aws:UserAgent"] = client.agent
+    if client.referer:
+        context["aws:Referer"] = client.referer
+
+    caller = call.caller
+    resource_account = caller.account
+    if resource.arn != "*":
+        resource_account = resource.arn.split(":")[4]
+
     return {
-        **{f"aws:ResourceTag/{key}": value for key, value in resource.tags.items()},
-        **{f"aws:RequestTag/{key}": value for key, value in resource.new_tags.items()},
-        **({"aws:TagKeys": changed_tags} if changed_tags else {}),
-        **({"aws:UserAgent": client.agent} if client.agent else {}),
-        **({"aws:Referer": client.referer} if client.referer else {}),
+        **context,
         "aws:CurrentTime": _date(call.now),
         "aws:EpochTime": str(int(call.now)),
         "aws:PrincipalIsAWSService": "false",
         "aws:RequestedRegion": call.place.region,
-        "aws:ResourceAccount": resource.arn.split(":")[4] if resource.arn != "*" else caller.account,
+        "aws:ResourceAccount": resource_account,
         "aws:SecureTransport": _secure_transport(client.address),
         "aws:SourceIp": client.address,
         "aws:ViaAWSMCPService": "false",
@@ -146,25 +156,46 @@ def context_of(resource: Resource, call: Call) -> Context:
     }
 
 
-def _principal_keys(caller: Caller) -> Context:
-    return {
+def _tag_keys(resource: Resource, call: Call) -> dict[str, str | Sequence[str]]:
+    keys: dict[str, str | Sequence[str]] = {}
+    for key, value in resource.tags.items():
+        keys[f"aws:ResourceTag/{key}"] = value
+    for key, value in resource.new_tags.items():
+        keys[f"aws:RequestTag/{key}"] = value
+
+    removed = call.params.get("TagKeyList") or call.params.get("TagKeys") or ()
+    if changed := [*resource.new_tags, *removed]:
+        keys["aws:TagKeys"] = changed
+    return keys
+
+
+def _principal_keys(caller: Caller) -> dict[str, str]:
+    keys = {
         "aws:PrincipalAccount": caller.account,
         "aws:PrincipalArn": caller.principal,
-        "aws:PrincipalType": "AssumedRole" if caller.is_role else "User",
         "aws:userid": caller.identifier,
-        **({} if caller.is_role else {"aws:username": caller.user}),
-        **(_session_keys(caller.session) if caller.session else {}),
     }
+    if caller.is_role:
+        keys["aws:PrincipalType"] = "AssumedRole"
+    else:
+        keys["aws:PrincipalType"] = "User"
+        keys["aws:username"] = caller.user
+
+    if caller.session:
+        keys |= _session_keys(caller.session)
+    return keys
 
 
-def _session_keys(session: Session) -> Context:
-    return {
-        **session.federated,
-        **{f"aws:PrincipalTag/{key}": value for key, value in session.tags.items()},
-        **({"aws:SourceIdentity": session.source_identity} if session.source_identity else {}),
-        "aws:MultiFactorAuthPresent": "false",
-        "aws:TokenIssueTime": _date(session.issued),
-    }
+def _session_keys(session: Session) -> dict[str, str]:
+    keys = dict(session.federated)
+    for key, value in session.tags.items():
+        keys[f"aws:PrincipalTag/{key}"] = value
+    if session.source_identity:
+        keys["aws:SourceIdentity"] = session.source_identity
+
+    keys["aws:MultiFactorAuthPresent"] = "false"
+    keys["aws:TokenIssueTime"] = _date(session.issued)
+    return keys
 
 
 def _date(seconds: float) -> str:

@@ -14,7 +14,9 @@ from fnmatch import fnmatchcase
 from functools import lru_cache
 from glob import escape
 from ipaddress import ip_address, ip_network
-from typing import Any
+from typing import Any, NamedTuple
+
+from bridge.aws.iam.model import ConditionValue
 
 Context = Mapping[str, str | Sequence[str]]
 """A request's condition keys, such as ``aws:RequestTag/team``, with their values."""
@@ -39,12 +41,20 @@ def value_of(key: str, context: Context) -> str | Sequence[str] | None:
 
 def matches_pattern(value: str, pattern: str, variables: Variables) -> bool:
     """Return whether a value matches a pattern with ``*``, ``?`` and variables such as ``${aws:username}``."""
-    return pattern == "*" or ((glob := _glob(pattern, variables)) is not None and fnmatchcase(value, glob))
+    if pattern == "*":
+        return True
+
+    glob = _glob(pattern, variables)
+    return glob is not None and fnmatchcase(value, glob)
 
 
 def _matches_arn(value: str, pattern: str, variables: Variables) -> bool:
     """Match the six parts of an ARN one by one. That a pattern with fewer parts never matches is inferred."""
-    glob = "arn:*:*:*:*:*" if pattern == "*" else _glob(pattern, variables) or ""
+    if pattern == "*":
+        glob = "arn:*:*:*:*:*"
+    else:
+        glob = _glob(pattern, variables) or ""
+
     parts = value.split(":", 5)
     patterns = glob.split(":", 5)
     return len(parts) == len(patterns) == 6 and all(map(fnmatchcase, parts, patterns))
@@ -52,12 +62,18 @@ def _matches_arn(value: str, pattern: str, variables: Variables) -> bool:
 
 def _glob(pattern: str, variables: Variables) -> str | None:
     """Convert a pattern for :mod:`fnmatch`; None if one of its variables has no value."""
+    separators = _WILDCARD if variables is None else _TOKENS
+
     pieces = []
-    for piece in (_WILDCARD if variables is None else _TOKENS).split(pattern):
+    for piece in separators.split(pattern):
+        if piece in ("*", "?"):
+            pieces.append(piece)
+            continue
+
         text = _resolve(piece, variables)
         if text is None:
             return None
-        pieces.append(piece if piece in ("*", "?") else escape(text))
+        pieces.append(escape(text))
     return "".join(pieces)
 
 
@@ -66,24 +82,34 @@ def complete_arn(arn: str) -> str:
     """Pad a resource pattern to an ARN's six parts with stars."""
     if arn == "*":
         return arn
-    return arn + ":*" * (5 - _VARIABLE_START.sub("", arn).count(":"))
+
+    colons = _VARIABLE_START.sub("", arn).count(":")  # those in variables separate no parts
+    return arn + ":*" * (5 - colons)
 
 
 def variable_keys(text: str) -> Iterator[str]:
     """Yield the condition keys that the variables in a text name. An unclosed variable is yielded whole."""
     for token in _VARIABLE_START.findall(text):
         variable = _VARIABLE.fullmatch(token)
-        if variable is None or variable[1] not in _ESCAPED:
-            yield variable[1] if variable else token
+        if variable is None:
+            yield token
+        elif variable[1] not in _ESCAPED:
+            yield variable[1]
 
 
 def _resolve(text: str, variables: Variables) -> str | None:
     """Return a variable's value (None if it has none), or any other text unchanged."""
-    variable = None if variables is None else _VARIABLE.fullmatch(text)
-    if variables is None or variable is None:
+    if variables is None:
         return text
+    variable = _VARIABLE.fullmatch(text)
+    if variable is None:
+        return text
+
     name, default = variable.groups()
-    found = name if name in _ESCAPED else value_of(name, variables)
+    if name in _ESCAPED:
+        return name
+
+    found = value_of(name, variables)
     if isinstance(found, str):
         return found
     return default
@@ -98,7 +124,11 @@ def _comparison(convert: Callable[[str], Any], compare: Callable[[Any, Any], boo
 
 
 def _substitute(text: str, variables: Variables) -> str:
-    """Replace all variables in a text; raise ValueError if one has no value."""
+    """Replace all variables in a text.
+
+    Raises:
+        ValueError: if one has no value.
+    """
     parts = [_resolve(token, variables) for token in _TOKENS.split(text)]
     if None in parts:
         raise ValueError(text)
@@ -108,6 +138,7 @@ def _substitute(text: str, variables: Variables) -> str:
 def _parse_time(text: str) -> datetime:
     if re.fullmatch(r"[0-9]{9,11}(?:\.[0-9]+)?", text):
         return datetime.fromtimestamp(float(text), UTC)
+
     moment = datetime.fromisoformat(text.replace("Z", "+00:00"))
     if moment.tzinfo:
         return moment
@@ -115,7 +146,9 @@ def _parse_time(text: str) -> datetime:
 
 
 def _parse_bool(text: str) -> bool:
-    return ("false", "true").index(text.lower()) == 1
+    if text.lower() not in ("false", "true"):
+        raise ValueError(text)
+    return text.lower() == "true"
 
 
 def _parse_arn(text: str) -> str:
@@ -161,51 +194,78 @@ _TESTS: Mapping[str, Test] = {
 _NEGATED = re.compile("(?:String|Arn|Numeric|Date)Not(?:Equals|EqualsIgnoreCase|Like)|NotIpAddress")
 
 
-def parse_operator(name: str) -> tuple[str, str, bool] | None:
-    """Split an operator into set operator, base operator and whether it has ``IfExists``; None if unknown."""
+class Operator(NamedTuple):
+    """The parts of an operator such as ``ForAnyValue:StringNotLikeIfExists``."""
+
+    scope: str  # ForAllValues, ForAnyValue, or empty
+    test: str  # such as StringLike
+    negated: bool
+    if_exists: bool
+
+
+def parse_operator(name: str) -> Operator | None:
+    """Split an operator into its parts; None if it is unknown."""
     scope, _, rest = name.rpartition(":")
-    base = rest.removesuffix("IfExists")
-    known = base == "Null" or (base.replace("Not", "") if _NEGATED.fullmatch(base) else base) in _TESTS
-    if known and scope in ("", "ForAllValues", "ForAnyValue"):
-        return (scope, base, base != rest)
-    return None
+    if scope not in ("", "ForAllValues", "ForAnyValue"):
+        return None
+
+    test = rest.removesuffix("IfExists")
+    negated = _NEGATED.fullmatch(test) is not None
+    if negated:
+        test = test.replace("Not", "")
+
+    if test != "Null" and test not in _TESTS:
+        return None
+    return Operator(scope, test, negated, if_exists=rest.endswith("IfExists"))
 
 
 def is_valid_value(name: str, value: str) -> bool:
     """Return whether an operator can parse a value. With an invalid value, a Deny would deny nothing."""
     try:
         for kind, parse in _PARSERS.items():
-            if kind in name and not (kind in _WITH_VARIABLES and "${" in value):
+            has_variable = kind in _WITH_VARIABLES and "${" in value
+            if kind in name and not has_variable:
                 parse(value)
     except ValueError:
         return False
     return True
 
 
-def condition_holds(name: str, wanted: Sequence[Any], actual: str | Sequence[str] | None, variables: Variables) -> bool:
+def condition_holds(
+    name: str, wanted: Sequence[ConditionValue], actual: str | Sequence[str] | None, variables: Variables
+) -> bool:
     """Return whether a request's values (None if it lacks the key) satisfy an operator and the policy's values."""
-    found = parse_operator(name)
-    if found is None:
+    parsed = parse_operator(name)
+    if parsed is None:
         return False
-    scope, base, if_exists = found
-    texts = [str(each).lower() if isinstance(each, bool) else str(each) for each in wanted]
-    if base == "Null":
-        return any((text.lower() == "true") is (actual is None) for text in texts)
-    negated = "Not" in base
-    test = _TESTS[base.replace("Not", "")]
-    if actual is None:
-        return if_exists or scope == "ForAllValues" or (negated and not scope)
-    values = [actual] if isinstance(actual, str) else list(actual)
 
-    def matches(value: str, text: str) -> bool:
-        try:
-            return test(value, text, variables)
-        except ValueError:  # a variable without a value matches nothing
-            return False
+    texts = [_as_text(value) for value in wanted]
+    if parsed.test == "Null":
+        is_missing = actual is None
+        return any((text.lower() == "true") == is_missing for text in texts)
+
+    needs_all = parsed.scope == "ForAllValues" or (parsed.negated and not parsed.scope)
+    if actual is None:
+        return parsed.if_exists or needs_all
 
     def satisfies(value: str) -> bool:
-        return any(matches(value, text) for text in texts) is not negated
+        matches = any(_passes(parsed.test, value, text, variables) for text in texts)
+        return matches != parsed.negated
 
-    if scope == "ForAllValues" or (negated and not scope):
+    values = [actual] if isinstance(actual, str) else actual
+    if needs_all:
         return all(map(satisfies, values))
     return any(map(satisfies, values))
+
+
+def _as_text(value: ConditionValue) -> str:
+    if isinstance(value, bool):
+        return str(value).lower()
+    return str(value)
+
+
+def _passes(test: str, actual: str, wanted: str, variables: Variables) -> bool:
+    try:
+        return _TESTS[test](actual, wanted, variables)
+    except ValueError:  # a variable without a value matches nothing
+        return False

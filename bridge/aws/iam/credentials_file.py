@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
 from configparser import ConfigParser
 from io import StringIO
 from pathlib import Path
-from typing import Any
 
 from botocore.configloader import load_config
 from botocore.exceptions import BotoCoreError
@@ -16,7 +14,16 @@ from botocore.exceptions import BotoCoreError
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import is_region
 from bridge.aws.core.records import Place, Records
-from bridge.aws.iam.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities, region_variable, twin_place
+from bridge.aws.iam.identities import (
+    ACCOUNT,
+    FIRST_ACCOUNT,
+    FIRST_REGION,
+    Identities,
+    UserSummary,
+    region_variable,
+    twin_place,
+)
+from bridge.aws.iam.model import Policy
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import replace_file
 
@@ -44,14 +51,24 @@ class Profiles:
         self._identities.migrate()
         self._write()
 
-    def add(self, name: str, account: str = FIRST_ACCOUNT, policy: Mapping[str, Any] | None = None) -> None:
-        """Add a user with a profile of the same name, or give a new key to a user whose key was revoked."""
+    def add(self, name: str, account: str = FIRST_ACCOUNT, policy: Policy | None = None) -> None:
+        """Add a user with a profile of the same name, or give a new key to a user whose key was revoked.
+
+        Args:
+            policy: with None, an existing user keeps the old policy, and a new user has no permissions.
+
+        Raises:
+            AwsError: ``ValidationError`` for an invalid name or account; ``EntityAlreadyExists`` if the user has a key
+                or is in another account; ``MalformedPolicyDocument`` for an invalid policy.
+        """
         if not _NAME.fullmatch(name) or name in (PROFILE, _DEFAULT) or not ACCOUNT.fullmatch(account):
             raise AwsError(
                 "ValidationError",
-                f"{name!r} in account {account!r} is not a valid user: a name has up to 64 letters, digits and "
-                f"+=,.@-_, and is not {PROFILE} or {_DEFAULT}; an account has twelve digits.",
+                f"{name!r} in account {account!r} is not a valid user: "
+                f"a name has up to 64 letters, digits and +=,.@-_, and is not {PROFILE} or {_DEFAULT}; "
+                "an account has twelve digits.",
             )
+
         with self._records.transaction():
             user = self._find(name)
             if user and (user["access-keys"] or user["account"] != account):
@@ -59,23 +76,33 @@ class Profiles:
             self._identities.add_user(name, account, policy)
         self._write()
 
-    def set_policy(self, name: str, policy: Mapping[str, Any]) -> None:
-        """Replace a user's policy."""
-        self._identities.set_policy(name, self._require_user(name)["account"], policy)
+    def set_policy(self, name: str, policy: Policy) -> None:
+        """Replace a user's policy.
+
+        Raises:
+            AwsError: ``NoSuchEntity`` if the user is missing; ``MalformedPolicyDocument`` for an invalid policy.
+        """
+        user = self._require_user(name)
+        self._identities.set_policy(name, user["account"], policy)
 
     def remove_key(self, name: str) -> None:
-        """Revoke a user's access key; raise ``NoSuchEntity`` if the user or the key is missing."""
+        """Revoke a user's access key.
+
+        Raises:
+            AwsError: ``NoSuchEntity`` if the user or the key is missing.
+        """
         keys = self._require_user(name)["access-keys"]
         if not keys:
             raise AwsError("NoSuchEntity", f"The user {name} has no access key.", 404)
+
         for key in keys:
             self._identities.revoke_key(key)
         self._write()
 
-    def _find(self, name: str) -> dict[str, Any] | None:
+    def _find(self, name: str) -> UserSummary | None:
         return next((user for user in self._identities.users() if user["user"] == name), None)
 
-    def _require_user(self, name: str) -> dict[str, Any]:
+    def _require_user(self, name: str) -> UserSummary:
         user = self._find(name)
         if user is None:
             raise AwsError("NoSuchEntity", f"The user with name {name} cannot be found.", 404)
@@ -83,14 +110,20 @@ class Profiles:
 
     def _write(self) -> None:
         profiles = ConfigParser(interpolation=None)
-        text = StringIO()
         region = first_place(self._records).region
         for user in self._identities.users():
-            names = (PROFILE, _DEFAULT) if user["user"] == FIRST_USER else (user["user"],)
-            for key in user["access-keys"][:1]:
-                secret = self._identities.secret(key)
-                content = {"aws_access_key_id": key, "aws_secret_access_key": secret, "region": region}
-                profiles.read_dict(dict.fromkeys(names, content))
+            if not user["access-keys"]:
+                continue
+
+            key = user["access-keys"][0]
+            secret = self._identities.secret(key)
+            content = {"aws_access_key_id": key, "aws_secret_access_key": secret, "region": region}
+            if user["user"] == FIRST_USER:
+                profiles.read_dict({PROFILE: content, _DEFAULT: content})
+            else:
+                profiles.read_dict({user["user"]: content})
+
+        text = StringIO()
         profiles.write(text)
         with translate_errors(self._file.parent):
             replace_file(self._file, text.getvalue().encode())
@@ -112,6 +145,7 @@ def usual_region() -> str:
         region = region or load_config(config)["profiles"]["default"]["region"]
     except (BotoCoreError, KeyError):
         return FIRST_REGION
+
     if is_region(str(region)):
         return str(region)
     return FIRST_REGION

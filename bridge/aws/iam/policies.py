@@ -9,19 +9,30 @@ import json
 import logging
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from enum import Enum, auto
 from functools import cache
 from typing import Any, NamedTuple
 
 from bridge.aws.core.errors import AwsError
-from bridge.aws.iam import condition_operators as conditions
 from bridge.aws.iam.condition_keys import is_known_key
-from bridge.aws.iam.condition_operators import Context, complete_arn, matches_pattern
+from bridge.aws.iam.condition_operators import (
+    Context,
+    Variables,
+    complete_arn,
+    condition_holds,
+    is_valid_value,
+    matches_pattern,
+    parse_operator,
+    value_of,
+    variable_keys,
+)
+from bridge.aws.iam.model import Policy, Statement
 from bridge.text import require_shallow
 
 _log = logging.getLogger(__name__)
 
-_VERSION_WITH_VARIABLES = "2012-10-17"
-_VERSIONS = (_VERSION_WITH_VARIABLES, "2008-10-17", None)
+VERSION_WITH_VARIABLES = "2012-10-17"
+_VERSIONS = (VERSION_WITH_VARIABLES, "2008-10-17", None)
 _PATTERN_ELEMENTS = {"Action", "NotAction", "Resource", "NotResource"}
 _ELEMENTS = {"Sid", "Effect", "Condition"} | _PATTERN_ELEMENTS
 _ACTION = re.compile(r"\*|(?:\*|[\w-]+):[\w*?-]+", re.ASCII)
@@ -36,30 +47,36 @@ _CONTEXT_KEY_PREFIX = "kms:encryptioncontext:"  # KMS refuses ForAllValues with 
 _PRINCIPALS = {
     "AWS": re.compile(rf"\*|{_PRINCIPAL.pattern}", re.ASCII),
     "Service": re.compile(r"[\w-]+(?:\.[\w-]+)+", re.ASCII),
-    **dict.fromkeys(("CanonicalUser", "Federated"), re.compile(".+")),
+    "CanonicalUser": re.compile(".+"),
+    "Federated": re.compile(".+"),
 }
 
 _BLANKS = re.compile(r"""("(?:\\.|[^"\\])*"?)|\s+""")
 """Matches a JSON string, or white space outside of strings."""
 
 _MAX_SESSION_POLICY_SIZE = 2048
-_MISSING = "Missing required field {}"
 
 POLICY_FORMAT = 3
 """The version of our rules for reading a policy. Records store it beside the policy; format 1 did not."""
 
 
 class Kind(NamedTuple):
-    """A kind of policy: required elements and AWS's error texts. Without ``wrong_principal`` it has no principals."""
+    """A kind of policy: required elements and AWS's error texts."""
 
     required: Sequence[str] = ("Action", "Resource")
     wrong_principal: str = ""
     wrong_resource: str = "The following resources are invalid : {}"
 
+    @property
+    def has_principals(self) -> bool:
+        """Whether it is a resource's policy, whose statements name principals."""
+        return bool(self.wrong_principal)
+
 
 IDENTITY = Kind(wrong_resource='Resource {} must be in ARN format or "*"')
 SESSION = Kind()
-TRUST = BACKUP_POLICY = Kind(("Action",), 'Invalid principal in policy: "{}":"{}"')
+TRUST = Kind(("Action",), 'Invalid principal in policy: "{}":"{}"')
+BACKUP_POLICY = TRUST
 KEY_POLICY = Kind((), "Policy contains a statement with one or more invalid principals")
 
 
@@ -74,6 +91,14 @@ def upgrade_policy(policy: Mapping[str, Any], stored_format: int) -> Mapping[str
     return LegacyPolicy(policy)
 
 
+class Decision(Enum):
+    """What policies say about a request. Every member is true, so compare with ``is``."""
+
+    ALLOW = auto()
+    DENY = auto()
+    SILENT = auto()  # no statement applies
+
+
 def decide(
     policies: Iterable[Mapping[str, Any]],
     action: str,
@@ -81,25 +106,34 @@ def decide(
     context: Context,
     legacy_arn: str = "",
     principals: Collection[str] | None = None,
-) -> bool | None:
-    """Return False if a policy denies an action on a resource, True if one allows it, and otherwise None.
+) -> Decision:
+    """Return what valid policies say about an action on a resource. A Deny overrides every Allow.
 
-    With ``principals``, only statements that name one of them count.
+    Args:
+        legacy_arn: a second ARN of the resource, which statements can match too.
+        principals: only statements that name one of them count. With None, all statements count.
     """
-    arns = (resource, legacy_arn) if legacy_arn else (resource,)
-    effects = {
-        statement["Effect"]
-        for policy in policies
-        for statement in as_list(policy["Statement"])
-        if principals is None or not _principal_names(statement.get("Principal")).isdisjoint(principals)
-        if _applies(statement, action.lower(), arns, context, policy)
-    }
+    arns = [resource]
+    if legacy_arn:
+        arns.append(legacy_arn)
+
+    effects = set()
+    for policy in policies:
+        for statement in statements_of(policy):
+            if principals is not None and _principal_names(statement).isdisjoint(principals):
+                continue
+            if _applies(statement, action.lower(), arns, context, policy):
+                effects.add(statement["Effect"])
+
     if "Deny" in effects:
-        return False
-    return True if "Allow" in effects else None
+        return Decision.DENY
+    if "Allow" in effects:
+        return Decision.ALLOW
+    return Decision.SILENT
 
 
-def _principal_names(principal: Any) -> set[str]:
+def _principal_names(statement: Statement) -> set[str]:
+    principal = statement.get("Principal")
     if isinstance(principal, Mapping):
         return {name for kind in ("AWS", "Federated") for name in as_list(principal.get(kind) or [])}
     if isinstance(principal, str):
@@ -108,31 +142,49 @@ def _principal_names(principal: Any) -> set[str]:
 
 
 def _applies(
-    statement: Mapping[str, Any], action: str, arns: Sequence[str], context: Context, policy: Mapping[str, Any]
+    statement: Statement, action: str, arns: Sequence[str], context: Context, policy: Mapping[str, Any]
 ) -> bool:
-    variables = context if policy.get("Version") == _VERSION_WITH_VARIABLES else None
-    legacy = isinstance(policy, LegacyPolicy)
-    # Unlike in conditions, a star in a Resource also matches colons.
-    for element, values, read in (
-        ("Action", (action,), str.lower),
-        ("Resource", arns, str if legacy else complete_arn),
-    ):
-        for name, wanted in ((element, True), (f"Not{element}", False)):
-            patterns = map(read, as_list(statement[name])) if name in statement else None
-            if (
-                patterns
-                and any(matches_pattern(value, each, variables) for each in patterns for value in values) is not wanted
-            ):
-                return False
+    is_legacy = isinstance(policy, LegacyPolicy)
+    variables = None
+    if policy.get("Version") == VERSION_WITH_VARIABLES:
+        variables = context
+
+    if "Action" in statement and not _matches_action(action, statement["Action"], variables):
+        return False
+    if "NotAction" in statement and _matches_action(action, statement["NotAction"], variables):
+        return False
+
+    if "Resource" in statement and not _matches_resource(arns, statement["Resource"], variables, is_legacy):
+        return False
+    if "NotResource" in statement and _matches_resource(arns, statement["NotResource"], variables, is_legacy):
+        return False
+
+    return _conditions_hold(statement, context, variables, is_legacy)
+
+
+def _matches_action(action: str, element: str | list[str], variables: Variables) -> bool:
+    return any(matches_pattern(action, pattern.lower(), variables) for pattern in as_list(element))
+
+
+def _matches_resource(arns: Sequence[str], element: str | list[str], variables: Variables, is_legacy: bool) -> bool:
+    """Return whether a pattern matches one of the ARNs. Unlike in conditions, a star also matches colons."""
+    read = str if is_legacy else complete_arn
+    patterns = map(read, as_list(element))
+    return any(matches_pattern(arn, pattern, variables) for pattern in patterns for arn in arns)
+
+
+def _conditions_hold(statement: Statement, context: Context, variables: Variables, is_legacy: bool) -> bool:
     for operator, tests in statement.get("Condition", {}).items():
-        name = re.sub("Arn(Not)?(?:Equals|Like)", r"String\1Like", operator) if legacy else operator
+        if is_legacy:
+            operator = re.sub("Arn(Not)?(?:Equals|Like)", r"String\1Like", operator)
+
         for key, wanted in tests.items():
-            actual = conditions.value_of(key, context)
-            if actual is None and not is_known_key(key, _services_of(statement)):
+            actual = value_of(key, context)
+            if actual is None and not is_known_key(key, services_of(statement)):
                 _warn_once(key)
                 if statement["Effect"] != "Deny":
                     return False
-            elif not conditions.condition_holds(name, as_list(wanted), actual, variables):
+            elif not condition_holds(operator, as_list(wanted), actual, variables):
                 return False
     return True
 
@@ -143,7 +195,13 @@ def _warn_once(key: str) -> None:
     _log.warning("a condition cannot be checked: a Deny ignores it, an Allow never applies", extra={"key": key})
 
 
-def _services_of(statement: Mapping[str, Any]) -> frozenset[str]:
+def statements_of(policy: Mapping[str, Any]) -> list[Statement]:
+    """Return the statements of a valid policy."""
+    return as_list(policy["Statement"])
+
+
+def services_of(statement: Mapping[str, Any]) -> frozenset[str]:
+    """Return the lower-case prefixes of a statement's actions; ``*`` if it has no ``Action``."""
     return frozenset(action.partition(":")[0].lower() for action in as_list(statement.get("Action", "*")))
 
 
@@ -152,21 +210,28 @@ def policy_size(text: str) -> int:
     return len(_BLANKS.sub(r"\1", text))
 
 
-def read_policy(text: str | bytes, kind: Kind = IDENTITY) -> Any:
-    """Parse a policy's JSON, and validate it with :func:`require_policy`."""
+def read_policy(text: str | bytes, kind: Kind = IDENTITY) -> Policy:
+    """Parse and validate a policy.
+
+    Raises:
+        AwsError: ``MalformedPolicyDocument`` if its JSON is invalid or :func:`require_policy` refuses it;
+            ``PackedPolicyTooLarge`` if a session policy is too long.
+    """
     if kind is SESSION and policy_size(str(text)) > _MAX_SESSION_POLICY_SIZE:  # the code is inferred
         raise AwsError("PackedPolicyTooLarge", f"A session policy has at most {_MAX_SESSION_POLICY_SIZE} characters.")
+
     try:
         if isinstance(text, bytes):
             text = text.decode(json.detect_encoding(text))
         require_shallow(text)
-        policy = json.loads(text, object_pairs_hook=_unique_object)
+        policy: Policy = json.loads(text, object_pairs_hook=_unique_object)
     except json.JSONDecodeError as error:
         raise _malformed(f"invalid JSON at line {error.lineno}, column {error.colno}") from None
     except UnicodeDecodeError:
         raise _malformed("it is not UTF-8 text") from None
     except ValueError:
         raise _malformed("its JSON has a number that is too long, or is nested too deeply") from None
+
     require_policy(policy, kind)
     return policy
 
@@ -174,95 +239,140 @@ def read_policy(text: str | bytes, kind: Kind = IDENTITY) -> Any:
 def _unique_object(members: list[tuple[str, Any]]) -> dict[str, Any]:
     found = dict(members)
     if len(found) < len(members):
-        duplicate = next(name for name in found if [each for each, _ in members].count(name) > 1)
+        names = [name for name, _ in members]
+        duplicate = next(name for name in found if names.count(name) > 1)
         raise _malformed(f"{duplicate} appears twice in one object, and only the last would count: merge them")
     return found
 
 
 def require_policy(policy: object, kind: Kind = IDENTITY) -> None:
-    """Raise ``MalformedPolicyDocument`` if a policy is invalid, or has parts that hsmbridge would ignore."""
-    principals = bool(kind.wrong_principal)
+    """Validate a policy.
+
+    Raises:
+        AwsError: ``MalformedPolicyDocument`` if it is invalid, or has parts that hsmbridge would ignore.
+    """
     if not isinstance(policy, dict) or "Statement" not in policy:
         raise _malformed('a policy must be an object with "Version" and "Statement"')
     if unknown := policy.keys() - {"Version", "Id", "Statement"}:
         raise _malformed(f'a policy has no "{min(unknown)}", only "Version", "Id" and "Statement"')
     if policy.get("Version") not in _VERSIONS:
-        raise _malformed(f'the "Version" must be {_VERSION_WITH_VARIABLES}, not {policy["Version"]}')
+        raise _malformed(f'the "Version" must be {VERSION_WITH_VARIABLES}, not {policy["Version"]}')
+
     statements = as_list(policy["Statement"])
-    names = [each["Sid"] for each in statements if isinstance(each, dict) and "Sid" in each]
-    valid_names = len(names) == len(set(map(str, names))) and all(_SID.fullmatch(str(name)) for name in names)
-    if not principals and not valid_names:
-        raise _malformed('each "Sid" must be unique and have only letters and digits')
+    if not kind.has_principals:
+        _require_statement_ids(statements)
+
     for statement in statements:
-        if not isinstance(statement, dict) or statement.get("Effect") not in ("Allow", "Deny"):
-            raise _malformed('each statement needs the "Effect" Allow or Deny')
-        if unknown := statement.keys() - _ELEMENTS - ({"Principal"} if principals else set()):
-            raise _malformed(f"a statement in this kind of policy cannot have {min(unknown)}")
-        if principals:
-            _require_principals(statement, kind)
-        for element in ("Action", "Resource"):
-            count = len({element, f"Not{element}"} & statement.keys())
-            if count > 1 or (element in kind.required and not count):
-                missing = _MISSING.format(element) if kind is SESSION and not count else ""
-                raise _malformed(f'each statement needs either "{element}" or "Not{element}"', missing)
-        for name in _PATTERN_ELEMENTS & statement.keys():
-            _require_patterns(name, as_list(statement[name]), kind)
-        _require_conditions(statement, principals)
-        if policy.get("Version") == _VERSION_WITH_VARIABLES:
+        _require_statement(statement, kind)
+        if policy.get("Version") == VERSION_WITH_VARIABLES:
             _require_variables(statement)
+
+
+def _require_statement_ids(statements: Sequence[object]) -> None:
+    names = [str(each["Sid"]) for each in statements if isinstance(each, dict) and "Sid" in each]
+    if len(set(names)) < len(names) or not all(_SID.fullmatch(name) for name in names):
+        raise _malformed('each "Sid" must be unique and have only letters and digits')
+
+
+def _require_statement(statement: object, kind: Kind) -> None:
+    if not isinstance(statement, dict) or statement.get("Effect") not in ("Allow", "Deny"):
+        raise _malformed('each statement needs the "Effect" Allow or Deny')
+
+    unknown = statement.keys() - _ELEMENTS
+    if kind.has_principals:
+        unknown.discard("Principal")
+    if unknown:
+        raise _malformed(f"a statement in this kind of policy cannot have {min(unknown)}")
+
+    if kind.has_principals:
+        _require_principals(statement, kind)
+
+    for element in ("Action", "Resource"):
+        count = len({element, f"Not{element}"} & statement.keys())
+        is_missing = count == 0 and element in kind.required
+        rule = f'each statement needs either "{element}" or "Not{element}"'
+        if is_missing and kind is SESSION:
+            raise _malformed(rule, f"Missing required field {element}")
+        if is_missing or count > 1:
+            raise _malformed(rule)
+
+    for name in _PATTERN_ELEMENTS & statement.keys():
+        _require_patterns(name, as_list(statement[name]), kind)
+    _require_conditions(statement, kind)
 
 
 def _require_patterns(name: str, patterns: list[Any], kind: Kind) -> None:
     if not patterns or not all(isinstance(each, str) for each in patterns):
         raise _malformed(f"the {name} of a statement must be a string or a list of strings")
+
     for each in patterns:
         if name.endswith("Action"):
             if not _ACTION.fullmatch(each):
                 raise _malformed(f"the {name} {each!r} matches nothing: use * or a name such as kms:Encrypt")
-        # AWS completes an ARN only in the policies of users and roles.
-        elif each != "*" and not (each.startswith("arn:") and (kind is IDENTITY or complete_arn(each) == each)):
+        elif not _is_resource_pattern(each, kind):
             rule = f"a {name} must be * or an ARN with six parts such as arn:aws:kms:*:*:key/*"
             raise _malformed(rule, kind.wrong_resource.format(each))
 
 
-def _require_conditions(statement: Mapping[str, Any], principals: bool) -> None:
+def _is_resource_pattern(pattern: str, kind: Kind) -> bool:
+    if not pattern.startswith("arn:"):
+        return pattern == "*"
+
+    # AWS completes an ARN only in the policies of users and roles.
+    return kind is IDENTITY or complete_arn(pattern) == pattern
+
+
+def _require_conditions(statement: Mapping[str, Any], kind: Kind) -> None:
     block = statement.get("Condition", {})
     if not isinstance(block, dict):
         raise _malformed("the Condition of a statement must be an object")
+
     for name, tests in block.items():
-        if conditions.parse_operator(name) is None or not isinstance(tests, dict):
+        if parse_operator(name) is None or not isinstance(tests, dict):
             raise _malformed(f"there is no condition operator {name}")
+
         for key, wanted in tests.items():
-            if not all(isinstance(each, str | int | float) for each in as_list(wanted)):
-                raise _malformed(f"the condition on {key} needs strings, numbers or booleans")
-            for each in as_list(wanted):
-                if not conditions.is_valid_value(name, str(each)):
-                    raise _malformed(f"{name} does not accept {each!r}")
+            _require_values(name, key, as_list(wanted))
             _require_known(key, statement)
-            if principals and name.startswith("ForAllValues:") and key.lower().startswith(_CONTEXT_KEY_PREFIX):
+            if kind.has_principals and name.startswith("ForAllValues:") and key.lower().startswith(_CONTEXT_KEY_PREFIX):
                 raise _malformed(
-                    f"OverlyPermissiveCondition:EncryptionContext: with ForAllValues, {key} allows requests without "
-                    "such a context. Remove ForAllValues"
+                    "OverlyPermissiveCondition:EncryptionContext: "
+                    f"with ForAllValues, {key} allows requests without such a context. Remove ForAllValues"
                 )
 
 
-def _require_variables(statement: Mapping[str, Any]) -> None:
-    values = (wanted for tests in statement.get("Condition", {}).values() for wanted in tests.values())
-    for texts in (statement.get("Resource", []), statement.get("NotResource", []), *values):
-        for text in as_list(texts):
-            for key in conditions.variable_keys(str(text)):
-                _require_known(key, statement)
+def _require_values(operator: str, key: str, values: Sequence[object]) -> None:
+    if not all(isinstance(value, str | int | float) for value in values):
+        raise _malformed(f"the condition on {key} needs strings, numbers or booleans")
+
+    for value in values:
+        if not is_valid_value(operator, str(value)):
+            raise _malformed(f"{operator} does not accept {value!r}")
+
+
+def _require_variables(statement: Statement) -> None:
+    texts = as_list(statement.get("Resource", [])) + as_list(statement.get("NotResource", []))
+    for tests in statement.get("Condition", {}).values():
+        for wanted in tests.values():
+            texts += as_list(wanted)
+
+    for text in texts:
+        for key in variable_keys(str(text)):
+            _require_known(key, statement)
 
 
 def _require_known(key: str, statement: Mapping[str, Any]) -> None:
-    if not is_known_key(key, _services_of(statement)):
+    if not is_known_key(key, services_of(statement)):
         raise _malformed(f"hsmbridge cannot check the condition key {key}: correct its name, or leave it out")
 
 
 def _require_principals(statement: Mapping[str, Any], kind: Kind) -> None:
     if not statement.get("Principal"):
-        text = "Policy contains a statement with no principal" if kind is KEY_POLICY else _MISSING.format("Principal")
-        raise _malformed('each statement needs a "Principal"', text)
+        aws_text = "Missing required field Principal"
+        if kind is KEY_POLICY:
+            aws_text = "Policy contains a statement with no principal"
+        raise _malformed('each statement needs a "Principal"', aws_text)
+
     for group, name in principals_of({"Statement": statement}):
         if not (group in _PRINCIPALS and isinstance(name, str) and _PRINCIPALS[group].fullmatch(name)):
             rule = f"{name!r} is not a principal: use * or the full name of an account, user, role or service"
@@ -270,11 +380,20 @@ def _require_principals(statement: Mapping[str, Any], kind: Kind) -> None:
 
 
 def principals_of(policy: Mapping[str, Any]) -> Iterable[tuple[str, Any]]:
-    """Yield the principals of a policy, each with its type, such as ``AWS`` or ``Service``."""
+    """Yield the principals of a policy, each with its type, such as ``AWS`` or ``Service``.
+
+    A missing type or name is yielded as an empty string, so that validation refuses it.
+    """
     for statement in as_list(policy["Statement"]):
         principal = statement.get("Principal", {})
-        groups = principal if isinstance(principal, Mapping) else {"AWS" if principal == "*" else "": principal}
-        yield from ((group, name) for group, names in groups.items() for name in as_list(names) or [""])
+        if principal == "*":
+            principal = {"AWS": "*"}
+        elif not isinstance(principal, Mapping):
+            principal = {"": principal}
+
+        for group, names in principal.items():
+            for name in as_list(names) or [""]:
+                yield group, name
 
 
 def is_principal(name: object) -> bool:
@@ -291,4 +410,6 @@ def as_list(value: Any) -> list[Any]:
 
 def _malformed(rule: str, aws_text: str = "") -> AwsError:
     message = f"The policy cannot be used: {rule}."
-    return AwsError("MalformedPolicyDocument", f"{aws_text}. {message}" if aws_text else message)
+    if aws_text:
+        message = f"{aws_text}. {message}"
+    return AwsError("MalformedPolicyDocument", message)

@@ -13,7 +13,7 @@ from bridge.aws.core.additions import PROPAGATION_SECONDS
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.pagination import kms_page
 from bridge.aws.core.records import Record
-from bridge.aws.core.service import Call, Resource
+from bridge.aws.core.service import Call, Granted, Resource
 from bridge.aws.iam.authorization import account_names, require_permission
 from bridge.aws.iam.policies import is_principal
 from bridge.aws.kms.base import KmsBase, stop_if_dry_run
@@ -164,10 +164,8 @@ class Grants(KmsBase):
             raise not_found(f"Grant {identifier} does not exist.")
         return grant
 
-    def is_granted(
-        self, call: Call, key: Record, action: str, context: Mapping[str, str] | None, own: bool
-    ) -> bool | None:
-        """Return whether a grant allows the caller an action, or None if it is too new and its token is missing.
+    def is_granted(self, call: Call, key: Record, action: str, context: Mapping[str, str] | None, own: bool) -> Granted:
+        """Return whether a grant allows the caller an action.
 
         A grant to an account counts only if the caller's own policy allows the action too (``own``). This is inferred
         from key policies; the developer guide does not specify it.
@@ -189,8 +187,8 @@ class Grants(KmsBase):
             and (operation != "CreateGrant" or set(params["Operations"]) <= set(grant["Operations"]))
         }
         if known == {False}:
-            return None
-        return bool(known)
+            return Granted.TOO_NEW
+        return Granted.YES if known else Granted.NO
 
 
 def _widest_context(constraints: Mapping[str, Any]) -> Mapping[str, str]:

@@ -75,7 +75,7 @@ def requested_policy(call: Call, key: str = "") -> str:
     return _with_account_arns(text, policy)
 
 
-def _with_account_arns(text: str, policy: Record) -> str:
+def _with_account_arns(text: str, policy: Mapping[str, Any]) -> str:
     """Replace account numbers in principals by ARNs, as KMS does."""
     if not any(name.isdecimal() for _, name in principals_of(policy)):
         return text

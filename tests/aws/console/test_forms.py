@@ -18,7 +18,7 @@ from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.page import Page
 from bridge.aws.console.routes import _PAGES
 from bridge.aws.iam.identities import ADMINISTRATOR, FIRST_ACCOUNT
-from bridge.aws.iam.policies import decide
+from bridge.aws.iam.policies import Decision, decide
 
 FORMS = [(page.path, do) for page in _PAGES if isinstance(page, Page) for do in page.forms]
 OWN = {"/login", "/logout", "/region"}
@@ -127,4 +127,4 @@ def test_choosing_another_region_ends_the_login_to_a_cluster(desk):
 
 @pytest.mark.parametrize("action", ["logs:DeleteLogGroup", "logs:PutRetentionPolicy", "cloudhsm:Connect"])
 def test_documented_auditor_policy_is_read_only(action):
-    assert decide([auditor_policy()], action, "*", {}) is None
+    assert decide([auditor_policy()], action, "*", {}) is Decision.SILENT

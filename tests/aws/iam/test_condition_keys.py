@@ -146,6 +146,6 @@ def test_user_with_an_outdated_policy_can_get_a_new_key(tmp_path):
         records.put("user", Place("111122223333", ""), "old", {"policies": old})
         Profiles(records, tmp_path / "credentials").add("old")
         (user,) = Identities(records).users()
-        known = Identities(records).all("user", "111122223333")["old"]
+        known = Identities(records).users_of("111122223333")["old"]
     assert known["policies"] == old
     assert len(user["access-keys"]) == 1

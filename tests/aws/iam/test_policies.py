@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from bridge.aws.core.errors import AwsError
-from bridge.aws.iam.policies import SESSION, decide, policy_size, read_policy, require_policy
+from bridge.aws.iam.policies import SESSION, Decision, decide, policy_size, read_policy, require_policy
 
 MINE = "arn:aws:cloudhsm:eu-central-1:111122223333:cluster/cluster-aaaaaaaaaaa"
 REQUEST = {
@@ -20,7 +20,7 @@ REQUEST = {
 }
 
 
-def decision(statement: dict[str, Any]) -> bool | None:
+def decision(statement: dict[str, Any]) -> Decision:
     """Return a policy's decision about deleting a cluster."""
     policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Resource": "*", **statement}]}
     require_policy(policy)
@@ -28,28 +28,28 @@ def decision(statement: dict[str, Any]) -> bool | None:
 
 
 @pytest.mark.parametrize(
-    ("statement", "allowed"),
+    ("statement", "expected"),
     [
-        ({"Action": "*"}, True),
-        ({"Action": "CloudHSM:deletecluster"}, True),
-        ({"Action": ["cloudhsm:Describe*", "cloudhsm:*Cluster"]}, True),
-        ({"Action": "cloudhsm:DeleteCluste?"}, True),
-        ({"Action": "cloudhsm:DeleteCluster?"}, None),
-        ({"NotAction": "cloudhsm:Create*"}, True),
-        ({"NotAction": ["s3:*", "cloudhsm:Delete*"]}, None),
-        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:111122223333:cluster/*"}, True),
-        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:444455556666:*"}, None),
-        ({"Action": "*", "Resource": MINE.replace("aaa", "AAA")}, None),
-        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:*:${aws:PrincipalTag/kind, 'cluster'}/*"}, True),
-        ({"Action": "*", "Resource": "arn:aws:cloudhsm"}, True),
-        ({"Action": "*", "Resource": "arn:aws:cloudhsm:eu-*"}, True),
-        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:cluster/*"}, None),
-        ({"Action": "*", "Resource": "arn:aws:cloudhsm:${aws:PrincipalTag/where, 'eu-central-1'}"}, True),
+        ({"Action": "*"}, Decision.ALLOW),
+        ({"Action": "CloudHSM:deletecluster"}, Decision.ALLOW),
+        ({"Action": ["cloudhsm:Describe*", "cloudhsm:*Cluster"]}, Decision.ALLOW),
+        ({"Action": "cloudhsm:DeleteCluste?"}, Decision.ALLOW),
+        ({"Action": "cloudhsm:DeleteCluster?"}, Decision.SILENT),
+        ({"NotAction": "cloudhsm:Create*"}, Decision.ALLOW),
+        ({"NotAction": ["s3:*", "cloudhsm:Delete*"]}, Decision.SILENT),
+        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:111122223333:cluster/*"}, Decision.ALLOW),
+        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:444455556666:*"}, Decision.SILENT),
+        ({"Action": "*", "Resource": MINE.replace("aaa", "AAA")}, Decision.SILENT),
+        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:*:${aws:PrincipalTag/kind, 'cluster'}/*"}, Decision.ALLOW),
+        ({"Action": "*", "Resource": "arn:aws:cloudhsm"}, Decision.ALLOW),
+        ({"Action": "*", "Resource": "arn:aws:cloudhsm:eu-*"}, Decision.ALLOW),
+        ({"Action": "*", "Resource": "arn:aws:cloudhsm:*:cluster/*"}, Decision.SILENT),
+        ({"Action": "*", "Resource": "arn:aws:cloudhsm:${aws:PrincipalTag/where, 'eu-central-1'}"}, Decision.ALLOW),
     ],
     ids=str,
 )
-def test_actions_and_resources_are_matched(statement, allowed):
-    assert decision(statement) is allowed
+def test_actions_and_resources_are_matched(statement, expected):
+    assert decision(statement) is expected
 
 
 @pytest.mark.parametrize(
@@ -94,7 +94,8 @@ def test_actions_and_resources_are_matched(statement, allowed):
     ],
 )
 def test_condition_operators_compare_as_with_aws(name, key, value, holds):
-    assert decision({"Action": "*", "Condition": {name: {key: value}}}) is (holds or None)
+    expected = Decision.ALLOW if holds else Decision.SILENT
+    assert decision({"Action": "*", "Condition": {name: {key: value}}}) is expected
 
 
 @pytest.mark.parametrize(
@@ -138,7 +139,12 @@ def test_invalid_statement_is_refused(change, message):
 @pytest.mark.parametrize(
     "policy",
     [
-        *(None, [], "Allow", {}, {"Version": "2012-10-17"}, {"Statement": [7]}),
+        None,
+        [],
+        "Allow",
+        {},
+        {"Version": "2012-10-17"},
+        {"Statement": [7]},
         {"Version": "2012-10-18", "Statement": []},
         {"Statement": [], "Statements": []},
     ],
@@ -157,7 +163,7 @@ def test_statement_ids_must_be_unique():
 
 
 def test_pattern_with_many_stars_is_matched_quickly():
-    assert decision({"Action": "*", "Resource": "arn:" + "*a" * 5000}) is None
+    assert decision({"Action": "*", "Resource": "arn:" + "*a" * 5000}) is Decision.SILENT
 
 
 def test_resource_with_many_unclosed_variables_is_checked_quickly():
@@ -176,11 +182,13 @@ def test_old_policy_version_has_no_variables(version):
     condition = {"StringEquals": {"aws:ResourceTag/owner": "${aws:username}"}}
     policy = {**version, "Statement": {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": condition}}
     require_policy(policy)
-    assert decide([policy], "kms:Encrypt", "*", REQUEST) is None
-    assert decide([policy], "kms:Encrypt", "*", REQUEST | {"aws:ResourceTag/owner": "${aws:username}"}) is True
+    assert decide([policy], "kms:Encrypt", "*", REQUEST) is Decision.SILENT
+    assert (
+        decide([policy], "kms:Encrypt", "*", REQUEST | {"aws:ResourceTag/owner": "${aws:username}"}) is Decision.ALLOW
+    )
 
 
-@pytest.mark.parametrize(("effect", "decided"), [("Deny", False), ("Allow", None)])
+@pytest.mark.parametrize(("effect", "decided"), [("Deny", Decision.DENY), ("Allow", Decision.SILENT)])
 @pytest.mark.parametrize("name", ["StringEquals", "StringNotEqualsIfExists"])
 def test_unknown_key_in_a_stored_policy_fails_closed(caplog, effect, decided, name):
     """Policies that are stored may have keys that are refused today."""
@@ -189,19 +197,19 @@ def test_unknown_key_in_a_stored_policy_fails_closed(caplog, effect, decided, na
     for _ in range(2):
         assert decide([{"Statement": statement}], "kms:Encrypt", "*", REQUEST) is decided
     assert [vars(record)["key"] for record in caplog.records] == [key]
-    assert decide([{"Statement": statement}], "ec2:DescribeVpcs", "*", REQUEST) is None
+    assert decide([{"Statement": statement}], "ec2:DescribeVpcs", "*", REQUEST) is Decision.SILENT
 
 
 def test_variables_in_a_stored_policy_keep_working(customer):
-    """In policies stored by commit 062df20 they worked without a Version too."""
+    """In policies stored before version 0.2.0 they worked without a Version too."""
     condition = {"StringEquals": {"aws:username": "${aws:username}"}}
     own = {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": condition}
-    for form, allowed in ((None, True), (2, None)):
+    for form, expected in ((None, Decision.ALLOW), (2, Decision.SILENT)):
         key = customer.identities.add_user("carol", policy={"Statement": [own]})
         ((place, name, record),) = (each for each in customer.users.scan("user") if each[1] == "carol")
         customer.users.put("user", place, name, {**record, "form": form})
         policies = customer.identities.caller(key).policies
-        assert decide(policies, "cloudhsm:DeleteCluster", MINE, {"aws:username": "carol"}) is allowed
+        assert decide(policies, "cloudhsm:DeleteCluster", MINE, {"aws:username": "carol"}) is expected
 
 
 STREAM = "arn:aws:logs:eu-central-1:111122223333:log-group:alice:log-stream:b"
@@ -224,7 +232,8 @@ def test_star_matches_across_arn_parts_only_in_a_resource(value, pattern, in_con
     def allows(**more: Any) -> bool:
         statement = {"Effect": "Allow", "Action": "*", **more}
         context = REQUEST | {"aws:SourceArn": value}
-        return bool(decide([{"Version": "2012-10-17", "Statement": statement}], "logs:GetLogEvents", value, context))
+        policy = {"Version": "2012-10-17", "Statement": statement}
+        return decide([policy], "logs:GetLogEvents", value, context) is Decision.ALLOW
 
     for name in ("ArnLike", "ArnEquals", "ArnNotLike", "ArnNotEquals"):
         assert allows(Condition={name: {"aws:SourceArn": pattern}}) is (in_condition != ("Not" in name))
@@ -235,7 +244,7 @@ def test_star_matches_across_arn_parts_only_in_a_resource(value, pattern, in_con
 def test_variable_can_be_a_whole_arn():
     statement = {"Effect": "Allow", "Action": "*", "Condition": {"ArnEquals": {"aws:SourceArn": "${aws:PrincipalArn}"}}}
     context = {"aws:SourceArn": MINE, "aws:PrincipalArn": MINE}
-    assert decide([{"Version": "2012-10-17", "Statement": statement}], "kms:Encrypt", "*", context)
+    assert decide([{"Version": "2012-10-17", "Statement": statement}], "kms:Encrypt", "*", context) is Decision.ALLOW
 
 
 def test_size_counts_white_space_only_in_strings():

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
@@ -14,7 +14,8 @@ from bridge.aws.core.additions import Additions, allows_any_principal
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder, container_hint, read_server_info
-from bridge.aws.iam.identities import FIRST_ACCOUNT, PROVIDER, ROLE, Identities
+from bridge.aws.iam.identities import FIRST_ACCOUNT, Identities
+from bridge.aws.iam.model import PROVIDER, ROLE, Policy
 from bridge.aws.iam.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
 from bridge.cli.session.selection import home_command
 from bridge.cli.terminal.files import read
@@ -40,8 +41,8 @@ def aws_records() -> Iterator[Records]:
     folder = aws_folder(default_home())
     if setting("HSMBRIDGE_ENDPOINT") and not is_served(folder):
         click.echo(
-            f"hsmbridge: This is for the server of {printable(folder)}, which does not run, and not for the one that "
-            f"HSMBRIDGE_ENDPOINT names.{container_hint()}",
+            f"hsmbridge: This is for the server of {printable(folder)}, which does not run, "
+            f"and not for the one that HSMBRIDGE_ENDPOINT names.{container_hint()}",
             err=True,
         )
 
@@ -66,20 +67,38 @@ def _profiles() -> Iterator[Profiles]:
         yield profiles
 
 
-def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = False) -> Any:
-    """Read and validate a user's, role's or trust policy, with the running server's options. Errors name the file."""
+def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = False) -> Policy:
+    """Read and validate a policy, with the running server's options.
+
+    Args:
+        purpose: ``user``, ``role`` or ``trust``.
+        any_principal: allow unknown users and roles, even if the server does not.
+
+    Raises:
+        AwsError: ``MalformedPolicyDocument`` if the policy is invalid or names an unknown principal;
+            ``LimitExceeded`` if strict mode refuses its size. The message names the file.
+    """
     content = read(file)
+    kind = TRUST if purpose == "trust" else IDENTITY
+
     folder = aws_folder(default_home())
-    server = read_server_info(folder) if is_served(folder) else {}
-    strictness = strictness_from_env().or_stricter(Strictness(server.get("as_aws", Strictness.OFF)))
+    if is_served(folder):
+        server = read_server_info(folder)
+        strictness = strictness_from_env().or_stricter(Strictness(server.get("as_aws", Strictness.OFF)))
+        any_principal = server.get("any_principal") or any_principal
+        has_test_user = server.get("test_credentials", False)
+    else:
+        strictness = strictness_from_env()
+        has_test_user = True  # the endpoints of test suites write no server info, and have the user `test`
+
     with aws_records() as records, closing(Uses(folder)) as uses:
-        additions = Additions(uses, strictness, any_principal=server.get("any_principal") or any_principal)
-        # The endpoints of test suites write no server info, and have the user `test`.
-        principals = Identities(records, tests=server.get("test_credentials", not server))
+        additions = Additions(uses, strictness, any_principal=any_principal)
+        principals = Identities(records, tests=has_test_user)
         try:
-            policy = read_policy(content, TRUST if purpose == "trust" else IDENTITY)
+            policy = read_policy(content, kind)
             if policy_size(json.dumps(policy, ensure_ascii=False)) > _MAX_POLICY_SIZES[purpose]:
                 additions.use("big-policy", purpose, "LimitExceeded")
+
             for group, name in principals_of(policy):
                 if not principals.exists(name):
                     text = TRUST.wrong_principal.format(group, name)
@@ -114,7 +133,9 @@ def add_user(name: str, account: str | None, policy: Path | None) -> None:
       aws --profile alice sts get-caller-identity
     """
     with _profiles() as profiles:
-        profiles.add(name, _account(account), _read_policy_file(policy) if policy else None)
+        account = _account(account)
+        user_policy = _read_policy_file(policy) if policy else None
+        profiles.add(name, account, user_policy)
     click.echo(f"The profile {name} has the user's access key.")
 
 
@@ -124,7 +145,8 @@ def add_user(name: str, account: str | None, policy: Path | None) -> None:
 def set_policy(name: str, file: Path) -> None:
     """Replace a user's IAM policy with FILE."""
     with _profiles() as profiles:
-        profiles.set_policy(name, _read_policy_file(file))
+        policy = _read_policy_file(file)
+        profiles.set_policy(name, policy)
 
 
 @home_command(identities, "remove-key")
@@ -164,7 +186,10 @@ def add_role(
     """
     any_principal = bool(context.parent and context.parent.params["any_principal"]) or allows_any_principal()
     role_policy = _read_policy_file(policy, "role")
-    trust_policy = _read_policy_file(trust, "trust", any_principal) if trust else None
+    trust_policy = None
+    if trust:
+        trust_policy = _read_policy_file(trust, "trust", any_principal)
+
     with aws_records() as records:
         Identities(records).put_role(name, _account(account), role_policy, trust_policy, max_seconds)
 
@@ -207,6 +232,7 @@ def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], a
         key_set = json_value(read(keys))
     except ValueError as error:
         raise AwsError("ValidationError", f"{keys} is not valid JSON: {error}.") from None
+
     with aws_records() as records:
         Identities(records).put_provider(issuer, _account(account), key_set, audiences)
 
@@ -225,4 +251,5 @@ def list_users() -> None:
     """List the users: name, account, access key."""
     with aws_records() as records:
         for user in Identities(records).users():
-            click.echo(printable(f"{user['user']:24}{user['account']:16}{' '.join(user['access-keys'])}").rstrip())
+            keys = " ".join(user["access-keys"])
+            click.echo(printable(f"{user['user']:24}{user['account']:16}{keys}").rstrip())
