@@ -9,7 +9,7 @@ from typing import NamedTuple
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.service import Call, Caller, Granted, Resource, Service
 from bridge.aws.iam.condition_keys import context_of
-from bridge.aws.iam.policies import Decision, decide
+from bridge.aws.iam.evaluation import Decision, decide
 
 
 class _Denial(Enum):

@@ -17,8 +17,8 @@ from aws.kms.calls import NOTHING
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.page import Page
 from bridge.aws.console.routes import _PAGES
+from bridge.aws.iam.evaluation import Decision, decide
 from bridge.aws.iam.identities import ADMINISTRATOR, FIRST_ACCOUNT
-from bridge.aws.iam.policies import Decision, decide
 
 FORMS = [(page.path, do) for page in _PAGES if isinstance(page, Page) for do in page.forms]
 OWN = {"/login", "/logout", "/region"}

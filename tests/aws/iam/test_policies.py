@@ -6,7 +6,8 @@ from typing import Any
 import pytest
 
 from bridge.aws.core.errors import AwsError
-from bridge.aws.iam.policies import SESSION, Decision, decide, policy_size, read_policy, require_policy
+from bridge.aws.iam.evaluation import Decision, decide
+from bridge.aws.iam.policies import SESSION, policy_size, read_policy, require_policy
 
 MINE = "arn:aws:cloudhsm:eu-central-1:111122223333:cluster/cluster-aaaaaaaaaaa"
 REQUEST = {
