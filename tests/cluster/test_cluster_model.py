@@ -4,9 +4,10 @@ import copy
 import shutil
 from pathlib import Path
 
-from engine.test_users_model import UsersMachine, examples, run
+from engine.state_machines import examples, run
+from engine.test_users_model import UsersMachine
 from hypothesis import strategies as st
-from hypothesis.stateful import initialize, rule
+from hypothesis.stateful import rule
 
 from bridge.cluster import Cluster, backups, hsm_lifecycle
 
@@ -17,9 +18,8 @@ draw = st.integers(0, HSMS - 1)
 class ClusterMachine(UsersMachine):
     """The users' commands, mixed with those of `hsmbridge cluster`."""
 
-    @initialize()
-    def begin(self) -> None:
-        super().begin()
+    def __init__(self, pristine: Path) -> None:
+        super().__init__(pristine)
         self.add_hsms()
 
     def add_hsms(self) -> None:
@@ -29,8 +29,7 @@ class ClusterMachine(UsersMachine):
         self.stopped: dict[str, object] = {}
 
     def teardown(self) -> None:
-        if hasattr(self, "owner"):
-            self.owner.close()
+        self.owner.close()
         super().teardown()
 
     def open(self, home: Path) -> Cluster:
@@ -75,6 +74,6 @@ class ClusterMachine(UsersMachine):
             self.restart(which)
 
 
-@examples(3)
+@examples(5)
 def test_cluster_behaves_like_the_model(pristine_home, examples):
-    run(ClusterMachine, pristine_home, examples)
+    run(lambda: ClusterMachine(pristine_home), examples)

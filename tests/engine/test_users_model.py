@@ -6,22 +6,23 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-import pytest
 from conftest import PASSWORDS
-from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
-from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule, run_state_machine_as_test
+from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.model.quorum import Approval, KeyQuorum, Service
 from bridge.store import open_home
-from engine.approvers import approval, key_of, register
+from engine.approvers import approval, register
+from engine.state_machines import examples, run
 
 ADMIN = Role.ADMIN
 CRYPTO_USER = Role.CRYPTO_USER
 NAMES = ("admin", "officer", "alice", "bob", "carol")
+ADMINS = frozenset({"admin", "officer"})
+CRYPTO_USERS = frozenset({"alice", "bob"})
 ROLES = (ADMIN, CRYPTO_USER)
 PASSWORDS_GIVEN = ("first-password", "second-password")
 SESSIONS = range(4)
@@ -34,7 +35,7 @@ Code = ReturnCode | None
 number = st.sampled_from(SESSIONS)
 account = st.tuples(st.sampled_from(ROLES), st.sampled_from(NAMES))
 password = st.sampled_from(PASSWORDS_GIVEN)
-signers = st.frozensets(st.sampled_from(NAMES), max_size=3)
+signers = st.sampled_from((ADMINS, CRYPTO_USERS)) | st.frozensets(st.sampled_from(NAMES), max_size=3)
 service = st.sampled_from((Service.USER, Service.QUORUM, Service.CLUSTER))
 
 
@@ -60,18 +61,15 @@ class Key:
 class Seat:
     session: Session
     account: Account | None = None
-    login: int = 0
 
 
 class UsersMachine(RuleBasedStateMachine):
     """Admins and crypto users, in any order of commands."""
 
-    pristine: Path
-
-    @initialize()
-    def begin(self) -> None:
+    def __init__(self, pristine: Path) -> None:
+        super().__init__()
         self.folder = Path(tempfile.mkdtemp())
-        shutil.copytree(self.pristine, self.folder / "home")
+        shutil.copytree(pristine, self.folder / "home")
         self.hsms = [self.open(self.folder / "home") for _ in range(2)]
         self.seats = [Seat(self.hsms[each % 2].open_session(RULES)) for each in SESSIONS]
         self.users: dict[Account, User] = {
@@ -80,17 +78,31 @@ class UsersMachine(RuleBasedStateMachine):
         }
         self.keys: dict[int, Key] = {}
         self.values = {Service.USER: 1, Service.QUORUM: 1, Service.CLUSTER: 1}
-        self.logins = 0
 
     def open(self, home: Path) -> Hsm | Cluster:
         """Open the home as one process does."""
         return open_home(home)
 
     def teardown(self) -> None:
-        if hasattr(self, "folder"):
-            for hsm in self.hsms:
-                hsm.close()
-            shutil.rmtree(self.folder)
+        for hsm in self.hsms:
+            hsm.close()
+        shutil.rmtree(self.folder)
+
+    @initialize(with_quorums=st.booleans())
+    def begin(self, with_quorums: bool) -> None:
+        """Log four approvers in. Random commands alone rarely get past the login, and hardly ever reach a quorum."""
+        self.log_in(0, (ADMIN, "admin"), right=True)
+        self.create(0, (ADMIN, "officer"), PASSWORDS_GIVEN[0], signers=frozenset())
+        self.log_in(1, (CRYPTO_USER, "alice"), right=True)
+        self.log_in(2, (CRYPTO_USER, "bob"), right=True)
+        self.log_in(3, (ADMIN, "officer"), right=True)
+        for each in SESSIONS:
+            self.register(each)
+
+        if with_quorums:
+            self.set_value(0, Service.QUORUM, 2, ADMINS)
+            self.set_value(0, Service.USER, 2, ADMINS)
+        self.generate(1, frozenset({"bob"}), with_quorums)
 
     def check(self, expected: Code, call: Callable[[], object]) -> bool:
         """Make a call, compare its code with the expected one, and return whether it succeeded."""
@@ -120,7 +132,7 @@ class UsersMachine(RuleBasedStateMachine):
         return ReturnCode.USER_ALREADY_LOGGED_IN if account in others else None
 
     @rule(number=number, account=account, right=st.integers(0, 5), wrong=password)
-    def log_in(self, number: int, account: Account, right: int, wrong: str) -> None:
+    def log_in(self, number: int, account: Account, right: int, wrong: str = "") -> None:
         seat = self.seats[number]
         user = self.users.get(account)
         given = user.password if user is not None and right else wrong
@@ -137,9 +149,7 @@ class UsersMachine(RuleBasedStateMachine):
         else:
             user.failures = 0
         if self.check(expected, lambda: seat.session.login(*account, given.encode())):
-            self.logins += 1
             seat.account = account
-            seat.login = self.logins
 
     @rule(number=number)
     def log_out(self, number: int) -> None:
@@ -156,6 +166,12 @@ class UsersMachine(RuleBasedStateMachine):
         if self.check(expected, lambda: seat.session.create_user(*account, password.encode(), given)):
             self.users[account] = User(password)
 
+    def is_needed_to_approve(self, account: Account) -> bool:
+        role, name = account
+        if role is ADMIN:
+            return max(self.values.values()) >= sum(each is ADMIN for each, _ in self.users)
+        return any(key.quorum and key.shared == {name} for key in self.keys.values())
+
     @rule(number=number, account=account, signers=signers)
     def delete(self, number: int, account: Account, signers: frozenset[str]) -> None:
         seat = self.seats[number]
@@ -163,7 +179,7 @@ class UsersMachine(RuleBasedStateMachine):
         if expected is None and account not in self.users:
             expected = ReturnCode.ARGUMENTS_BAD
         owns = account[0] is CRYPTO_USER and any(key.owner == account[1] for key in self.keys.values())
-        if expected is None and (account == seat.account or owns):
+        if expected is None and (account == seat.account or owns or self.is_needed_to_approve(account)):
             expected = ReturnCode.ACTION_PROHIBITED
         given, expected = self.approve(number, Service.USER, signers, expected)
         expected = expected or self.logged_in_code(seat, account)
@@ -331,8 +347,6 @@ class UsersMachine(RuleBasedStateMachine):
 
     @invariant()
     def every_process_has_the_same_state(self) -> None:
-        if not hasattr(self, "users"):
-            return
         for seat in self.seats[:2]:
             listed = {
                 (user.role, user.name): (user.failures, user.quorum)
@@ -348,21 +362,6 @@ class UsersMachine(RuleBasedStateMachine):
                 )
 
 
-def examples(short: int) -> pytest.MarkDecorator:
-    """Run a test with so many sequences, and in `make soak` with 500, which are 20,000 steps."""
-    long = pytest.param(500, marks=[pytest.mark.soak, pytest.mark.timeout(3600)])
-    return pytest.mark.parametrize("examples", [short, long], ids=["short", "long"])
-
-
-def run(machine: type[UsersMachine], home: Path, examples: int) -> None:
-    """Try random sequences of commands on copies of a home."""
-    for name in NAMES:
-        key_of(name)
-    machine.pristine = home
-    limits = settings(max_examples=examples, stateful_step_count=40, suppress_health_check=list(HealthCheck))
-    run_state_machine_as_test(machine, settings=limits)
-
-
-@examples(12)
+@examples(30)
 def test_hsm_behaves_like_the_model(pristine_home, examples):
-    run(UsersMachine, pristine_home, examples)
+    run(lambda: UsersMachine(pristine_home), examples)
