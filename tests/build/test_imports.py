@@ -1,4 +1,4 @@
-"""No package imports one above it, and no modules import each other in a circle."""
+"""No package or folder imports one above it, and no modules import each other in a circle."""
 
 import ast
 import re
@@ -13,6 +13,8 @@ ROOT = Path(__file__).parents[2]
 SOURCES = ROOT / "java/src/main/java"
 JAVA_PACKAGE = re.compile(r"\b((?:com\.amazonaws|io\.hsmbridge)(?:\.[a-z]\w*)+)\.[A-Z]")
 JAVA_COMMENT = re.compile(r"/\*.*?\*/|//[^\n]*", re.DOTALL)
+TREE = re.compile(r"^(bridge[\w/]*)/\n((?:  .*\n)+)", re.MULTILINE)
+PACKAGES_WITH_FOLDERS = ["bridge", "bridge.aws", "bridge.cli", "bridge.engine", "bridge.store"]
 
 
 def java_imports() -> dict[str, set[str]]:
@@ -62,15 +64,45 @@ def test_there_is_no_circle_of_imports(imports):
         raise AssertionError(f"a circle: {' <- '.join(error.args[1])}") from None
 
 
-def test_no_python_package_imports_one_above_it():
+@cache
+def floors() -> dict[str, dict[str, int]]:
+    """Return the trees of docs/architecture.md: for each package, the line of each folder and file in it."""
     page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
-    listed = re.findall(r"^bridge/(\w+)(?:/|\.py) ", page, re.MULTILINE)
-    folders = {path.parent.name for path in (ROOT / "bridge").glob("*/__init__.py")}
-    assert folders <= set(listed), "give each package its place in docs/architecture.md"
+    trees = {}
+    for folder, tree in TREE.findall(page):
+        lines = enumerate(tree.splitlines())
+        trees[folder.replace("/", ".")] = {name: number for number, line in lines for name in names_in(line)}
+    return trees
+
+
+def names_in(line: str) -> list[str]:
+    """Return the folders and files with which a line of a tree begins; two spaces end them."""
+    names, _, _ = line.strip().partition("  ")
+    return [name.removesuffix("/").removesuffix(".py") for name in names.split()]
+
+
+def part_of(package: str, module: str) -> str | None:
+    """Return the folder or file directly in a package that holds a module, if the package holds it."""
+    if not module.startswith(f"{package}."):
+        return None
+    return module.removeprefix(f"{package}.").partition(".")[0]
+
+
+@pytest.mark.parametrize("package", PACKAGES_WITH_FOLDERS)
+def test_the_page_shows_every_part_of_a_package(package):
+    parts = {part_of(package, module) for module in python_imports()}
+    assert set(floors()[package]) == parts - {None}
+
+
+@pytest.mark.parametrize("package", PACKAGES_WITH_FOLDERS)
+def test_each_part_imports_only_from_lines_below_it(package):
+    line_of = floors()[package]
     upwards = []
     for module, names in python_imports().items():
-        package = module.removeprefix("bridge.").partition(".")[0]
-        # Single modules that the page does not name stand below all packages.
-        above = listed[: listed.index(package)] if package in listed else folders
-        upwards += [f"{module} imports {name}" for name in names if f"{name}.".split(".")[1] in above]
+        importer = part_of(package, module)
+        for name in names:
+            imported = part_of(package, name)
+            if importer and imported and importer != imported and line_of[imported] <= line_of[importer]:
+                upwards.append(f"{module} imports {name}")
+
     assert upwards == []
