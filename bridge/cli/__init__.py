@@ -23,8 +23,13 @@ _JAVA = ("java", "jarsigner", "keytool")
 
 
 _ENVIRONMENT = environment(
-    *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "CLOUDHSM_ROLE", "CLOUDHSM_PIN"),
-    *("HSM_USER", "HSM_PASSWORD", "HSMBRIDGE_ADMIN_PASSWORD"),
+    "HSMBRIDGE_HOME",
+    "HSMBRIDGE_PASSPHRASE",
+    "CLOUDHSM_ROLE",
+    "CLOUDHSM_PIN",
+    "HSM_USER",
+    "HSM_PASSWORD",
+    "HSMBRIDGE_ADMIN_PASSWORD",
 )
 
 
@@ -95,5 +100,6 @@ def main() -> None:
     # Library warnings, such as those about old keys, are meant for programmers and not for users.
     if not sys.warnoptions:
         warnings.simplefilter("ignore")
+
     with watched_output():
         cli(prog_name="hsmbridge")

@@ -13,7 +13,11 @@ def main(root: str, program: str, *arguments: str) -> None:
     """Run ``cloudhsm-cli`` or a configure tool, and exit."""
     hide_variables()
     warnings.simplefilter("ignore")  # they are meant for programmers
-    name = "cli" if program == "cloudhsm-cli" else program.removeprefix("configure-")
+
+    if program == "cloudhsm-cli":
+        name = "cli"
+    else:
+        name = program.removeprefix("configure-")
     component = Component(Tree(Path(root).resolve()), name)
     if flaw := component.flaw():
         sys.exit(f"{program}: {flaw}")

@@ -46,6 +46,8 @@ def run(component: Component, arguments: Sequence[str]) -> None:
     """Run one command line, and exit."""
     help_text = _HELP.format(config=component.config)
     cli = _Cli(COMMANDS, help=help_text, params=list(TREE_OPTIONS), context_settings=SETTINGS)
-    click.version_option(component.tree.sdk_version(), "-V", "--version", message="%(prog)s %(version)s")(cli)
+    add_version = click.version_option(component.tree.sdk_version(), "-V", "--version", message="%(prog)s %(version)s")
+    add_version(cli)
+
     with in_tree(component):
         cli.main(arguments, prog_name="cloudhsm-cli")

@@ -48,9 +48,10 @@ class _Command(click.Command):
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        commands = self.commands if isinstance(self, click.Group) else ()
         if sum(argument.startswith("-a") for argument in args) > 1:
             raise click.UsageError("the argument '-a' cannot be used multiple times: write -a FIRST SECOND.", ctx)
+
+        commands = self.commands if isinstance(self, click.Group) else ()
         return super().parse_args(ctx, repeat_variadic_options(args, ["-a"], commands))
 
 
@@ -91,7 +92,8 @@ def _tool(component: Component) -> click.Group:
     @own
     def add_cluster(**values: Any) -> None:
         editor = Editor(component)
-        _change(editor.new_cluster(values["cluster_id"]), values)
+        cluster = editor.new_cluster(values["cluster_id"])
+        _change(cluster, values)
         editor.write()
 
     @tool.command("remove-cluster", help="Remove a cluster from the file. Its HSMs and its keys stay.")
@@ -122,10 +124,12 @@ def _configure(component: Component, values: _Values) -> None:
     if component.name == "cli" and len(editor.clusters()) > 1:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            f"{editor.path} has several clusters, so only add-cluster and remove-cluster change it, as with AWS. It "
-            f"has {editor.names()}.",
+            f"{editor.path} has several clusters, so only add-cluster and remove-cluster change it, as with AWS. "
+            f"It has {editor.names()}.",
         )
-    _change(editor.chosen_cluster(values["cluster_id"]), values)
+
+    cluster = editor.chosen_cluster(values["cluster_id"])
+    _change(cluster, values)
     editor.content.setdefault("logging", {}).update(logging_changes(values))
     editor.write()
 
@@ -142,6 +146,7 @@ def _change(cluster: Entry, values: _Values) -> None:
         changes["cluster_id"] = identifier
         if "servers" not in changes:
             changes["servers"] = _servers_of(identifier, cluster, values)
+
     apply_changes(cluster, changes)
 
 
@@ -151,8 +156,10 @@ def _servers_of(identifier: str, cluster: Entry, values: _Values) -> list[Entry]
         return [server_entry(address) for address in addresses]
     if has_address(cluster) and cluster.get("cluster_id", identifier) == identifier:
         return list(cluster["servers"])
+
     raise HsmError(
         ReturnCode.ARGUMENTS_BAD,
-        f"The addresses of the cluster {identifier} are not known, and hsmbridge never asks the real AWS. Name its "
-        "server in AWS_ENDPOINT_URL or with --endpoint, as in http://localhost:4566, or give the addresses with -a.",
+        f"The addresses of the cluster {identifier} are not known, and hsmbridge never asks the real AWS. "
+        "Name its server in AWS_ENDPOINT_URL or with --endpoint, as in http://localhost:4566, "
+        "or give the addresses with -a.",
     )

@@ -25,7 +25,11 @@ class Editor(Configuration, ConfigEditor):
     """A component's file, which need not exist; :meth:`write` adds what AWS's files always have."""
 
     def chosen_cluster(self, identifier: str | None) -> Entry:
-        """Return the entry that a tool changes without a subcommand: the only one, or else the named or first one."""
+        """Return the entry that a tool changes without a subcommand: the only one, or else the named or first one.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the file has several clusters, but not the named one.
+        """
         clusters = self.clusters()
         if not clusters:
             return self.add_cluster(None)
@@ -34,11 +38,16 @@ class Editor(Configuration, ConfigEditor):
         return self.require_cluster(identifier)
 
     def new_cluster(self, identifier: str) -> Entry:
-        """Return the entry for a further cluster; it takes the place of a new file's placeholder."""
+        """Return the entry for a further cluster; it takes the place of a new file's placeholder.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if the file has the cluster already.
+        """
         if self.find(identifier) is not None:
             remove = f"{for_shell(self.component.tool)} remove-cluster --cluster-id {for_shell(identifier)}"
             message = f"{self.path} has the cluster {identifier} already. To change it, run `{remove}` first."
             raise HsmError(ReturnCode.ACTION_PROHIBITED, message)
+
         for cluster in self.clusters():
             if "cluster_id" not in cluster and not has_address(cluster):
                 return cluster
@@ -57,8 +66,8 @@ class Editor(Configuration, ConfigEditor):
         except OSError as error:
             raise HsmError(
                 ReturnCode.FUNCTION_FAILED,
-                f"The configuration file {printable(self.path)} cannot be written ({error.strerror}). Run this as "
-                "root, or let this user write to its folder.",
+                f"The configuration file {printable(self.path)} cannot be written ({error.strerror}). "
+                "Run this as root, or let this user write to its folder.",
             ) from None
 
 
@@ -70,6 +79,8 @@ def _save(path: Path, content: bytes) -> None:
     replace_file(path, content, private=False)
 
     is_shared = path.parent.stat().st_mode & stat.S_IWOTH
-    mode = stat.S_IMODE(path.stat().st_mode) | _ALL_READ | (_ALL_WRITE if is_shared else 0)
+    mode = stat.S_IMODE(path.stat().st_mode) | _ALL_READ
+    if is_shared:
+        mode |= _ALL_WRITE
     with suppress(PermissionError):  # another user's file, which this one may write
         path.chmod(mode)

@@ -19,6 +19,7 @@ from bridge.cli.terminal.files import read
 from bridge.client.installation import Installation
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.config_check import Entry
 from bridge.server.endpoint import CA_DATA, UNIX, ca_data
 from bridge.server.listeners import Address, parse_address
 from bridge.text import path_setting, setting
@@ -33,10 +34,15 @@ class FirstHsm(NamedTuple):
 
 
 def hsm_of_variables() -> FirstHsm | None:
-    """Return the HSM that ``hsmbridge aws login`` has named; None without its endpoint. Raises without its CA."""
+    """Return the HSM that ``hsmbridge aws login`` has named; None without its endpoint.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if no variable has its CA.
+    """
     endpoint = setting(ENDPOINT)
     if not endpoint or endpoint.startswith(UNIX):
         return None
+
     if data := ca_data():
         trusted = ssl.create_default_context(cadata=data).get_ca_certs(binary_form=True)
         ca = "".join(map(ssl.DER_cert_to_PEM_cert, trusted)).encode()
@@ -45,24 +51,33 @@ def hsm_of_variables() -> FirstHsm | None:
     else:
         message = f"{ENDPOINT} names an HSM without its CA: set {CA_DATA} too, as `hsmbridge aws login` prints it."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+
     return FirstHsm([str(parse_address(endpoint))], ca)
 
 
 def hsm_of_home(first_port: int | None = None) -> FirstHsm:
-    """Return the oldest cluster of the home that clients can reach; raises ``TOKEN_NOT_PRESENT`` if there is none.
+    """Return the oldest cluster of the home that clients can reach.
 
-    ``first_port`` is the value of ``--hsm-ports`` for a server that is about to start.
+    Args:
+        first_port: the value of ``--hsm-ports`` for a server that is about to start.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if there is none.
     """
     records = aws_records("cluster")
     for identifier in sorted(records, key=lambda name: float(records[name]["CreateTimestamp"])):
         if ca := customer_ca(identifier):
             port = records[identifier].get("_port", first_port)
-            addresses = [str(Address(_own_host(), port))] if port else local_addresses(identifier)
+            if port:
+                addresses = [str(Address(_own_host(), port))]
+            else:
+                addresses = local_addresses(identifier)
             return FirstHsm(addresses, read(ca), identifier)
+
     raise HsmError(
         ReturnCode.TOKEN_NOT_PRESENT,
-        "There is no cluster to configure the client for. `hsmbridge aws --ready` makes one. For a container's, set "
-        "the variables that `hsmbridge aws login` prints there.",
+        "There is no cluster to configure the client for. `hsmbridge aws --ready` makes one. "
+        "For a container's, set the variables that `hsmbridge aws login` prints there.",
     )
 
 
@@ -71,6 +86,7 @@ def _own_host() -> str:
     host = published_address().host
     if host and not is_loopback(host):
         return host
+
     if os.environ.get("HSMBRIDGE_CONTAINER"):
         with suppress(OSError):
             return str(ip_address(socket.gethostbyname(socket.gethostname())))
@@ -88,8 +104,11 @@ def configure_for(installation: Installation, hsm: FirstHsm) -> None:
         editor = Editor(component, _written_path(installation, component.config))
         cluster = editor.find(hsm.identifier) or editor.chosen_cluster(None)
         cluster.pop("cluster_id", None)
-        changes = {"hsm_ca_file": str(tree.ca), "servers": [server_entry(address) for address in hsm.addresses]}
-        apply_changes(cluster, changes | ({"cluster_id": hsm.identifier} if hsm.identifier else {}))
+
+        changes: Entry = {"hsm_ca_file": str(tree.ca), "servers": [server_entry(address) for address in hsm.addresses]}
+        if hsm.identifier:
+            changes["cluster_id"] = hsm.identifier
+        apply_changes(cluster, changes)
         editor.write()
 
 

@@ -37,6 +37,7 @@ def _sdk_version(option: str | None, folder: Path) -> str:
     text = option or setting(_VERSION_VARIABLE).strip()
     if not text:
         return Tree(folder).sdk_version() or SDK_VERSION
+
     if not re.fullmatch(r"5\.[0-9]{1,2}\.[0-9]{1,3}", text):
         where = "--sdk-version" if option else _VERSION_VARIABLE
         message = f"{where} is a version of AWS's client SDK 5, such as {SDK_VERSION}, not {text!r}."
@@ -74,7 +75,10 @@ def install_client(prefix: Path, sdk_version: str | None, configure: bool, into:
     """
     folder = into or prefix
     installation = Installation(folder, prefix, _sdk_version(sdk_version, folder), shared)
-    hsm = (hsm_of_variables() or hsm_of_home()) if configure else None
+    hsm = None
+    if configure:
+        hsm = hsm_of_variables() or hsm_of_home()
+
     installation.run()
     if hsm:
         configure_for(installation, hsm)
@@ -85,6 +89,7 @@ def install_client(prefix: Path, sdk_version: str | None, configure: bool, into:
     else:
         tool = for_shell(prefix / "bin/configure-jce")
         click.echo(f"Give it the cluster's CA as {printable(Tree(prefix).ca)}, and its address: `{tool} -a ADDRESS`.")
+
     # The JVM splits the variable into words once more, with a shell's quotes.
     option = for_shell(f"-Xbootclasspath/a:{prefix / BOOT_JAR}")
     click.echo(f"For a program with AWS's jar inside: JAVA_TOOL_OPTIONS={for_shell(option)}")
@@ -99,6 +104,7 @@ def _warn_of_limits() -> None:
             "installation. Install one, run `hsmbridge pkcs11 --build`, and then this again.",
             err=True,
         )
+
     if runtime_folder() is None and (closed := _closed_folder()):
         click.echo(
             f"hsmbridge: The tree uses this installation's Python, and other users cannot enter {printable(closed)}. "
@@ -109,9 +115,11 @@ def _warn_of_limits() -> None:
 
 def _closed_folder() -> Path | None:
     """Return a folder that keeps other users from this Python or this package."""
-    paths = Path(sys.executable).resolve(), Path(sys.prefix, "bin"), Path(bridge.__file__)
-    folders = (folder for path in paths for folder in reversed(path.parents))
-    return next((folder for folder in folders if not folder.stat().st_mode & stat.S_IXOTH), None)
+    for path in (Path(sys.executable).resolve(), Path(sys.prefix, "bin"), Path(bridge.__file__)):
+        for folder in reversed(path.parents):
+            if not folder.stat().st_mode & stat.S_IXOTH:
+                return folder
+    return None
 
 
 def hand_out(folder: Path, first_port: int | None) -> None:
@@ -122,4 +130,5 @@ def hand_out(folder: Path, first_port: int | None) -> None:
         installation.run()
     elif not os.access(Tree(folder).ca.parent, os.W_OK):
         return  # the image's own tree, in a container with a read-only root
+
     configure_for(installation, hsm_of_home(first_port))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import closing, nullcontext
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -101,14 +101,17 @@ def configure(
     """
     if values["ksp"] is not None:
         raise click.UsageError("sdk3-compatibility-mode is for the key storage provider of Windows only.")
+
     settings = {field: values.pop(name.replace("-", "_")) for name, field in _SETTINGS.items()}
     changes = cluster_changes(values)
     warn_of_wrong_files(values)
     logging = logging_changes(values)
+
     if pkcs11 and config:
         raise click.UsageError("--pkcs11 and --config each name a file: give one of them.")
     if pkcs11:
         config = c_config_path()
+
     in_hsm = any(value is not None for value in settings.values())
     in_file = bool(changes or logging or cluster_id)
     if context.invoked_subcommand is not None:
@@ -116,18 +119,23 @@ def configure(
             raise click.UsageError(f"Give options after {context.invoked_subcommand}.")
         context.obj = config
         return None
+
     if config is None and (values["certificate_storage"] is not None or values["aes_key_wrap_mapping"]):
         config = default_home() / C_FILE
     file = ConfigEditor(_path(config))
     if not in_hsm and not in_file:
         return _current_settings(file) | _file_json(file)
+
     if cluster_id is not None:
         find_addresses(file, cluster_id, changes, values)
     if settings["clear_extraction"] is not None and file.exists:
         # Where there is a file, Java programs read this setting from it too.
         extraction = {"enable_clear_key_extraction_in_software": settings["clear_extraction"]}
         changes["options"] = changes.get("options", {}) | extraction
-    files = [file]
+
+    files = []
+    if changes or in_file:
+        files.append(file)
     if changes or cluster_id:
         entry = file.cluster(cluster_id)
         apply_changes(entry, changes)
@@ -135,14 +143,25 @@ def configure(
             files += _update_c_config(file, entry)
     if logging:
         file.content.setdefault("logging", {}).update(logging)
+
+    if not in_hsm:
+        _save(files)
+        return _file_json(file)
+
     # The HSM changes last: a file that cannot be written must not leave it less protected.
-    with login_session(Role.ADMIN, DEFAULT_HSM) if in_hsm else nullcontext() as login:
-        if changes or in_file:
-            with warn_if_hsm_changes():
-                for each in files:
-                    each.write()
-        shown = _settings_json(login[0].configure(**settings)) if login else {}
-    return shown | _file_json(file)
+    with login_session(Role.ADMIN, DEFAULT_HSM) as (session, _):
+        _save(files)
+        changed = session.configure(**settings)
+    return _settings_json(changed) | _file_json(file)
+
+
+def _save(files: list[ConfigEditor]) -> None:
+    if not files:
+        return
+
+    with warn_if_hsm_changes():
+        for file in files:
+            file.write()
 
 
 def _update_c_config(file: ConfigEditor, entry: Entry) -> list[ConfigEditor]:
@@ -150,7 +169,9 @@ def _update_c_config(file: ConfigEditor, entry: Entry) -> list[ConfigEditor]:
     own = ConfigEditor(default_home() / C_FILE)
     if file.find(None) is not entry and own.find(entry["cluster_id"]) is None:
         return []
-    apply_changes(own.cluster(entry["cluster_id"]), {name: entry[name] for name in entry if name != "options"})
+
+    copy = own.cluster(entry["cluster_id"])
+    apply_changes(copy, {name: entry[name] for name in entry if name != "options"})
     return [own]
 
 
@@ -171,12 +192,13 @@ def add_cluster(group_config: Path | None, /, config: Path | None, cluster_id: s
     """
     changes = cluster_changes(values)
     warn_of_wrong_files(values)
+
     file = ConfigEditor(_path(config or group_config))
     entry = file.add_cluster(cluster_id)
     find_addresses(file, cluster_id, changes, values)
     apply_changes(entry, changes)
-    with warn_if_hsm_changes():
-        file.write()
+
+    _save([file])
     return _file_json(file)
 
 
@@ -198,6 +220,7 @@ def remove_cluster(group_config: Path | None, /, config: Path | None, cluster_id
     file = ConfigEditor(_path(config or group_config))
     c_file = ConfigEditor(default_home() / C_FILE)
     file.remove_cluster(cluster_id)
+
     with warn_if_hsm_changes():
         file.write()
         if cluster_id and not (config or group_config) and c_file.find(cluster_id):
@@ -215,6 +238,7 @@ def _current_settings(file: ConfigEditor) -> dict[str, object]:
         if error.code is ReturnCode.TOKEN_NOT_PRESENT and file.exists:
             return {}
         raise
+
     with closing(Cluster(home, ask_passphrase)) as cluster:
         return _settings_json(cluster.settings)
 
@@ -226,7 +250,8 @@ def _settings_json(settings: Settings) -> dict[str, object]:
 
 def _file_json(file: ConfigEditor) -> dict[str, object]:
     file.check()
-    return {"config-file": str(file.path), "config": file.content if file.exists else None}
+    content = file.content if file.exists else None
+    return {"config-file": str(file.path), "config": content}
 
 
 def _path(option: Path | None) -> Path:

@@ -18,15 +18,21 @@ class ConfigEditor(ConfigFile):
         """Return the entry of a cluster, or for None the first entry.
 
         A file without clusters gets one, and a cluster without an identifier gets this identifier.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if all clusters of the file have other identifiers.
         """
-        if (found := self.find(identifier)) is not None:
+        found = self.find(identifier)
+        if found is not None:
             return found
         if not self.clusters():
             return self.add_cluster(identifier)
+
         for entry in self.clusters():
             if "cluster_id" not in entry:
                 entry["cluster_id"] = identifier
                 return entry
+
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"{self.path} has no cluster {identifier}, but {self.names()}. Add one with "
@@ -35,28 +41,48 @@ class ConfigEditor(ConfigFile):
         )
 
     def add_cluster(self, identifier: str | None) -> Entry:
-        """Add a new cluster and return its entry."""
+        """Add a new cluster and return its entry.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if the file has the cluster already.
+        """
         if self.find(identifier) is not None:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
                 f"{self.path} has the cluster {identifier} already. Change it with "
                 f"`hsmbridge configure --cluster-id {for_shell(identifier)} -a ADDRESS`.",
             )
-        entry: Entry = {} if identifier is None else {"cluster_id": identifier}
+
+        entry: Entry = {}
+        if identifier is not None:
+            entry["cluster_id"] = identifier
         # configure-jce writes this type for every type of HSM.
         self.content.setdefault("clusters", []).append({"type": "hsm1", "cluster": entry})
         return entry
 
     def remove_cluster(self, identifier: str | None) -> None:
-        """Remove a cluster; None means the one without an identifier."""
+        """Remove a cluster; None means the one without an identifier.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the file has no such cluster.
+        """
         others = [each for each in self.content.get("clusters", []) if each["cluster"].get("cluster_id") != identifier]
         if len(others) == len(self.clusters()):
-            wanted = "cluster without an identifier" if identifier is None else f"cluster {identifier}"
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{self.path} has no {wanted}, but {self.names() or 'none'}.")
+            present = self.names() or "none"
+            if identifier is None:
+                message = f"{self.path} has no cluster without an identifier, but {present}."
+            else:
+                message = f"{self.path} has no cluster {identifier}, but {present}."
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+
         self.content["clusters"] = others
 
     def write(self) -> None:
-        """Check the content and save it, readable only by its owner."""
+        """Check the content and save it, readable only by its owner.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the file cannot be written, and as :meth:`encoded`.
+        """
         content = self.encoded()
         path = self.path.resolve()
         try:
@@ -67,7 +93,11 @@ class ConfigEditor(ConfigFile):
         self.exists = True
 
     def encoded(self) -> bytes:
-        """Check the content, and return it as the file has it."""
+        """Check the content, and return it as the file has it.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the content is invalid; ``ARGUMENTS_BAD`` if a name is not UTF-8.
+        """
         self.check()
         try:
             return json.dumps(self.content, indent=2, ensure_ascii=False).encode() + b"\n"

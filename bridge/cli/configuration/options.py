@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import click
 
@@ -33,12 +33,21 @@ from bridge.locate.rules import RULES, rule_list
 from bridge.pem import blocks
 from bridge.quoting import for_shell, printable
 
+_DER_SEQUENCE = b"\x30"
+
+
+class _File(NamedTuple):
+    option: str
+    help: str
+    is_key: bool = False
+
+
 _FILES = {
-    "hsm_ca_file": ("--hsm-ca-cert", "The CA of the servers' certificates."),
-    "client_cert_path": ("--server-client-cert-file", "The client's certificate, which the servers ask for."),
-    "client_key_path": ("--server-client-key-file", "The private key of the client's certificate."),
-    "client_cert_hsm_tls_path": ("--client-cert-hsm-tls-file", "The client's certificate too; takes precedence."),
-    "client_key_hsm_tls_path": ("--client-key-hsm-tls-file", "The private key of that certificate."),
+    "hsm_ca_file": _File("--hsm-ca-cert", "The CA of the servers' certificates."),
+    "client_cert_path": _File("--server-client-cert-file", "The client's certificate, which the servers ask for."),
+    "client_key_path": _File("--server-client-key-file", "The private key of the client's certificate.", is_key=True),
+    "client_cert_hsm_tls_path": _File("--client-cert-hsm-tls-file", "The client's certificate too; takes precedence."),
+    "client_key_hsm_tls_path": _File("--client-key-hsm-tls-file", "The private key of that certificate.", is_key=True),
 }
 
 SWITCHES = {
@@ -76,8 +85,8 @@ cluster_options = options(
         help="Server at which to look up --cluster-id; by default $AWS_ENDPOINT_URL_CLOUDHSM_V2 or $AWS_ENDPOINT_URL.",
     ),
     *(
-        click.option(option, key, type=click.Path(exists=True, dir_okay=False, path_type=Path), help=text)
-        for key, (option, text) in _FILES.items()
+        click.option(file.option, key, type=click.Path(exists=True, dir_okay=False, path_type=Path), help=file.help)
+        for key, file in _FILES.items()
     ),
     switch(
         "key-availability-check",
@@ -106,31 +115,47 @@ logging_options = options(
 
 
 def cluster_changes(values: Mapping[str, Any]) -> Entry:
-    """Translate the values of :data:`cluster_options` and :data:`c_options` into changes to a cluster's entry."""
+    """Translate the values of :data:`cluster_options` and :data:`c_options` into changes to a cluster's entry.
+
+    Raises:
+        click.UsageError: if an option lacks its counterpart, or an address is malformed.
+    """
     changes: Entry = {key: str(values[key].absolute()) for key in _FILES if values[key] is not None}
     for certificate, key in CLIENT_FILES:
         if (certificate in changes) != (key in changes):
-            raise click.UsageError(f"{_FILES[certificate][0]} and {_FILES[key][0]} go together.")
+            raise click.UsageError(f"{_FILES[certificate].option} and {_FILES[key].option} go together.")
+
     addresses = [part for text in values["addresses"] for part in re.split(r"[\s,]+", text.strip())]
     if values["port"] is not None and not addresses:
         raise click.UsageError("--port requires -a.")
     if addresses:
         changes["servers"] = [server_entry(address, values["port"] or DEFAULT_PORT) for address in addresses]
+
+    if switches := _option_changes(values):
+        changes["options"] = switches
+    return changes
+
+
+def _option_changes(values: Mapping[str, Any]) -> Entry:
+    """Return the changes to ``options`` in a cluster's entry."""
     options: Entry = {}
     for name in ("key_availability_check", "validate_key_at_init"):
         if values[name] is not None:
             options[f"disable_{name}"] = not values[name]
+
     if values.get("certificate_storage") is not None:
         options["enable_certificate_storage"] = values["certificate_storage"]
-    options |= {name: values[name] for name in ("aes_key_wrap_mapping", "default_retry_mode") if values.get(name)}
-    if options:
-        return {**changes, "options": options}
-    return changes
+
+    for name in ("aes_key_wrap_mapping", "default_retry_mode"):
+        if values.get(name):
+            options[name] = values[name]
+    return options
 
 
 def logging_changes(values: Mapping[str, Any]) -> Entry:
     """Translate the values of :data:`logging_options` into changes to the entry ``logging``."""
-    changes = {key: values[key] for key in rule_list("key.logging")[1:] if values[key] is not None}
+    _json_type, *keys = rule_list("key.logging")
+    changes = {key: values[key] for key in keys if values[key] is not None}
     if "log_file" in changes:
         changes["log_file"] = str(changes["log_file"].absolute())
     return changes
@@ -138,20 +163,25 @@ def logging_changes(values: Mapping[str, Any]) -> Entry:
 
 def warn_of_wrong_files(values: Mapping[str, Any]) -> None:
     """Warn of certificates and keys that are none. It is no error, because a script may fill the file later."""
-    for name in _FILES:
+    for name, file in _FILES.items():
         if values[name] is not None:
-            _warn_of_wrong_file(name, values[name])
+            _warn_of_wrong_file(file, values[name])
 
 
-def _warn_of_wrong_file(name: str, path: Path) -> None:
+def _warn_of_wrong_file(file: _File, path: Path) -> None:
     content = read(path)
-    is_key = "_key_" in name
-    endings = ("PRIVATE KEY",) if is_key else ("CERTIFICATE", "PKCS7")
     kinds = [block.kind for block in blocks(content)]
-    is_der = not is_key and not kinds and content.startswith(b"\x30")
-    if not is_der and not any(kind.endswith(endings) for kind in kinds):
-        what = "private key in PEM" if is_key else "certificate in PEM or DER"
-        click.echo(f"hsmbridge: {_FILES[name][0]}: {path} holds no {what}, so programs will refuse it.", err=True)
+
+    if file.is_key:
+        wanted = "private key in PEM"
+        is_right = any(kind.endswith("PRIVATE KEY") for kind in kinds)
+    else:
+        wanted = "certificate in PEM or DER"
+        is_der = not kinds and content.startswith(_DER_SEQUENCE)
+        is_right = is_der or any(kind.endswith(("CERTIFICATE", "PKCS7")) for kind in kinds)
+
+    if not is_right:
+        click.echo(f"hsmbridge: {file.option}: {path} holds no {wanted}, so programs will refuse it.", err=True)
 
 
 def apply_changes(entry: Entry, changes: Entry) -> None:
@@ -165,23 +195,18 @@ def apply_changes(entry: Entry, changes: Entry) -> None:
 def find_addresses(file: ConfigFile, identifier: str, changes: Entry, values: Mapping[str, Any]) -> None:
     """Look up a cluster's servers and CA, and add them to the changes unless the options name them.
 
-    HSMs come and go, so the file's servers stay only if the look-up fails. Raises if the file has none either.
+    HSMs come and go, so the file's servers stay only if the look-up fails.
+
+    Raises:
+        HsmError: the look-up's, if ``--endpoint`` or ``--region`` asked for it, or the file has no servers;
+            ``ARGUMENTS_BAD`` if there is nowhere to look, and the file has no servers.
     """
     entry = file.find(identifier) or {}
     if has_only_a_socket(identifier):
         return
+
     if not changes.get("servers"):
-        is_explicit = values["endpoint"] or values["region"]
-        local = [] if is_explicit else local_addresses(identifier)
-        try:
-            addresses = local or describe_addresses(identifier, values["endpoint"], values["region"])
-            found = [server_entry(address) for address in addresses]
-        except HsmError as error:
-            if is_explicit or not entry.get("servers"):
-                raise
-            found = []
-            click.echo(f"hsmbridge: {printable(error.message)} The servers in {file.path} stay.", err=True)
-        if found:
+        if found := _look_up_servers(file, identifier, entry, values):
             changes["servers"] = found
         elif not entry.get("servers"):
             raise HsmError(
@@ -190,19 +215,42 @@ def find_addresses(file: ConfigFile, identifier: str, changes: Entry, values: Ma
                 "the server that it starts with --endpoint, or give them, as in "
                 f"`hsmbridge configure --cluster-id {for_shell(identifier)} -a 127.0.0.1`.",
             )
-    if (ca := customer_ca(identifier)) and "hsm_ca_file" not in entry:
+
+    ca = customer_ca(identifier)
+    if ca and "hsm_ca_file" not in entry:
         changes.setdefault("hsm_ca_file", str(ca))
 
 
+def _look_up_servers(file: ConfigFile, identifier: str, entry: Entry, values: Mapping[str, Any]) -> list[Entry]:
+    is_explicit = values["endpoint"] or values["region"]
+    local = []
+    if not is_explicit:
+        local = local_addresses(identifier)
+
+    try:
+        addresses = local or describe_addresses(identifier, values["endpoint"], values["region"])
+        return [server_entry(address) for address in addresses]
+    except HsmError as error:
+        if is_explicit or not entry.get("servers"):
+            raise
+        click.echo(f"hsmbridge: {printable(error.message)} The servers in {file.path} stay.", err=True)
+        return []
+
+
 def server_entry(address: str, port: int = DEFAULT_PORT) -> Entry:
-    """Return the entry for ``HOST`` or ``HOST:PORT``; raises a usage error if it is neither."""
+    """Return the entry for ``HOST`` or ``HOST:PORT``.
+
+    Raises:
+        click.UsageError: if the address is neither.
+    """
     host, colon, number = address.rpartition(":")
-    # Several colons and no brackets: an IPv6 address without a port.
-    if colon and (":" not in host or (host.startswith("[") and host.endswith("]"))):
+    is_bare_ipv6 = ":" in host and not (host.startswith("[") and host.endswith("]"))
+    if colon and not is_bare_ipv6:
         if not number.isascii() or not number.isdigit() or not 1 <= int(number) <= MAX_PORT:
             raise click.UsageError(f"{address}: a port is a number from 1 to {MAX_PORT}.")
         address = host
         port = int(number)
+
     address = address.removeprefix("[").removesuffix("]")
     if not re.fullmatch(RULES["server.host"], address):
         raise click.UsageError(f"{address!r} is not an address; give names or IP addresses, such as 127.0.0.1:2223.")

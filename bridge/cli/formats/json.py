@@ -18,30 +18,46 @@ _INCONSISTENT = "inconsistent"
 
 def _parse_template(text: str) -> Template:
     """Parse a nested template: ``NAME=VALUE`` terms, separated by commas."""
-    terms = text.split(",") if text else []
-    if {term.partition("=")[0] for term in terms} & {name for name, field in FIELDS.items() if not field.parse}:
-        raise ValueError("a template cannot hold another template")
+    if not text:
+        return ()
+
+    terms = text.split(",")
+    for term in terms:
+        field = FIELDS.get(term.partition("=")[0])
+        if field and not field.parse:
+            raise ValueError("a template cannot hold another template")
     return tuple(parse_assignments(terms).items())
 
 
 def parse_value(name: str, text: str) -> tuple[Attribute, Value]:
-    """Parse an attribute's name and value, as cloudhsm-cli writes them."""
+    """Parse an attribute's name and value, as cloudhsm-cli writes them.
+
+    Raises:
+        click.UsageError: if the name is unknown, or the value does not fit it.
+    """
     if name not in FIELDS:
         raise click.UsageError(f"There is no attribute {name!r}; there are {', '.join(FIELDS)}.")
+
     field = FIELDS[name]
+    parse = field.parse or _parse_template
     try:
-        return field.attribute, (field.parse or _parse_template)(text)
+        return field.attribute, parse(text)
     except ValueError as error:
         raise click.UsageError(f"Attribute {name} does not accept {text!r}: {error}.") from None
 
 
 def parse_assignments(terms: Sequence[str]) -> dict[Attribute, Value]:
-    """Parse ``NAME=VALUE`` terms. No attribute may appear twice."""
+    """Parse ``NAME=VALUE`` terms.
+
+    Raises:
+        click.UsageError: if a term is malformed, or an attribute appears twice.
+    """
     template: dict[Attribute, Value] = {}
     for term in terms:
         name, equals, text = term.partition("=")
         if not equals:
             raise click.UsageError(f"{term!r} is not NAME=VALUE, such as sign=true.")
+
         attribute, value = parse_value(name, text)
         if attribute in template:
             raise click.UsageError(f"Attribute {name} is given twice.")
@@ -50,7 +66,11 @@ def parse_assignments(terms: Sequence[str]) -> dict[Attribute, Value]:
 
 
 def parse_hex(option: str, text: str | None) -> bytes:
-    """Parse a hexadecimal option; a missing one is empty."""
+    """Parse a hexadecimal option; a missing one is empty.
+
+    Raises:
+        click.UsageError: if it is not hexadecimal.
+    """
     try:
         return hex_bytes(text or "")
     except ValueError:
@@ -96,19 +116,26 @@ def user_json(user: UserInfo, partial: Collection[str], unequal: Mapping[str, An
     """Describe a user. ``partial`` lists users that some HSMs lack, ``unequal`` the fields that differ between HSMs."""
     name = f"{user.role} {user.name}"
     fields = unequal.get(name, ())
-    return {
-        **brief_user(user) | ({"role": _INCONSISTENT} if "role" in fields else {}),
-        "locked": _INCONSISTENT if "locked" in fields else str(user.locked).lower(),
+    described = {
+        **brief_user(user),
+        "locked": str(user.locked).lower(),
         "mfa": _strategy(user.mfa, "mfa" in fields),
         "quorum": _strategy(user.quorum, "quorum" in fields),
         "cluster-coverage": _coverage(name not in partial),
     }
 
+    for field in ("role", "locked"):
+        if field in fields:
+            described[field] = _INCONSISTENT
+    return described
+
 
 def _strategy(enabled: bool, inconsistent: bool) -> list[dict[str, str]]:
-    if not (enabled or inconsistent):
-        return []
-    return [{"strategy": "token-sign", "status": _INCONSISTENT if inconsistent else "enabled"}]
+    if inconsistent:
+        return [{"strategy": "token-sign", "status": _INCONSISTENT}]
+    if enabled:
+        return [{"strategy": "token-sign", "status": "enabled"}]
+    return []
 
 
 def brief_user(user: UserInfo | Actor) -> dict[str, object]:

@@ -30,18 +30,27 @@ _MIN_PASSWORD_LENGTH = 6  # as keytool requires
 def stage_certificates(path: Path, source: Source, *, replace: bool) -> Iterator[Callable[[], None]]:
     """Write the updated keystore file under a temporary name, and yield a function that puts it in place.
 
-    The file need not exist. Without certificates, nothing is written and no password is needed. With ``replace``, new
-    certificates replace those of the same alias.
+    The file need not exist. Without certificates, nothing is written and no password is needed.
+
+    Args:
+        replace: new certificates replace those of the same alias.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the file cannot be read, or has an alias already; ``PIN_INCORRECT`` for a wrong
+            password; ``PIN_LEN_RANGE`` or ``PIN_INVALID`` for an unfit new one; ``FUNCTION_FAILED`` if the file is
+            unusable, or another program changes it meanwhile.
     """
     if not source.certificates:
         yield lambda: None
         return
+
     target = Path(os.path.realpath(path))
     before = _content(path)
     try:
         content = _merge(path, before, source, replace)
     except ValueError as error:
         raise _keystore_error(path, str(error)) from None
+
     with ExitStack() as stack:
         with _report_write_errors(path):
             put = stack.enter_context(staged_replacement(target, content))
@@ -69,10 +78,13 @@ def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> 
         present = file.chain(alias)
         # The same chain, or a longer one, is not a conflict: the source was imported before.
         if chain[: len(present)] != present and not replace:
-            remedy = "choose another file with --keystore, or give --replace. Nothing was changed."
-            why = f"The keystore file {path} has the alias {alias!r} already: {remedy}"
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD,
+                f"The keystore file {path} has the alias {alias!r} already: "
+                "choose another file with --keystore, or give --replace. Nothing was changed.",
+            )
         file.put(alias, chain, of_key=alias not in source.trusted)
+
     return file.content()
 
 
@@ -82,6 +94,7 @@ def _load(path: Path, content: bytes | None) -> KeyStoreFile:
     if content is None:
         password = ask_secret(_VARIABLE, f"New password for {path}", new=True, check=partial(_check_new_password, path))
         return KeyStoreFile(None, password)
+
     passwords = AskedPasswords(path, _VARIABLE)
     file = None
     while file is None:
@@ -91,6 +104,7 @@ def _load(path: Path, content: bytes | None) -> KeyStoreFile:
             if not passwords.strip_file_password():
                 why = f"Wrong password for {path}, or the file is damaged.{passwords.origin} Nothing was changed."
                 raise HsmError(ReturnCode.PIN_INCORRECT, why) from None
+
     if file.is_empty():
         # The JDK ignores certificates that are not marked as trusted, as OpenSSL writes them.
         for alias, certificate in read(path, passwords, lambda *_: None).trusted.items():
@@ -100,11 +114,17 @@ def _load(path: Path, content: bytes | None) -> KeyStoreFile:
 
 def _check_new_password(path: Path, password: str) -> None:
     if len(password) < _MIN_PASSWORD_LENGTH:
-        why = f"The password of {path} needs {_MIN_PASSWORD_LENGTH} characters or more; it has {len(password)}."
-        raise HsmError(ReturnCode.PIN_LEN_RANGE, f"{why} Nothing was changed.")
+        raise HsmError(
+            ReturnCode.PIN_LEN_RANGE,
+            f"The password of {path} needs {_MIN_PASSWORD_LENGTH} characters or more; it has {len(password)}. "
+            "Nothing was changed.",
+        )
     if not (password.isascii() and password.isprintable()):
-        why = f"The password of {path} must have ASCII characters only, or JDK 17 cannot open the file."
-        raise HsmError(ReturnCode.PIN_INVALID, f"{why} Nothing was changed.")
+        raise HsmError(
+            ReturnCode.PIN_INVALID,
+            f"The password of {path} must have ASCII characters only, or JDK 17 cannot open the file. "
+            "Nothing was changed.",
+        )
 
 
 @contextmanager

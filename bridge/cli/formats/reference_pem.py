@@ -27,6 +27,9 @@ from bridge.pem import REFERENCE_MARK, Block
 _UTF8_STRING = 12
 _VISIBLE_STRING = 26
 
+_RSA_VERSION = 0
+_EC_VERSION = 1
+
 
 def encode_pem(kind: str, der: bytes) -> bytes:
     """Return one PEM block."""
@@ -34,26 +37,32 @@ def encode_pem(kind: str, der: bytes) -> bytes:
 
 
 def reference_pem(key: KeyInfo) -> bytes:
-    """Return the reference PEM of an RSA or EC private key."""
+    """Return the reference PEM of an RSA or EC private key.
+
+    Raises:
+        HsmError: ``KEY_TYPE_INCONSISTENT`` for any other key.
+    """
     info = key.attributes.get(Attribute.PUBLIC_KEY_INFO)
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY or not isinstance(info, bytes):
         raise _key_error(key, "reference-pem is for private keys; --encoding pem writes a public one")
+
     public = load_der_public_key(info)
     placeholder = REFERENCE_MARK + key.handle.to_bytes(8, "big")
     if isinstance(public, RSAPublicKey):
-        numbers = public.public_numbers()
-        fields = [0, numbers.n, numbers.e, int.from_bytes(placeholder), 1, 1, 1, 1, 1]
-        return encode_pem("RSA PRIVATE KEY", DerSequence(fields).encode())
+        return encode_pem("RSA PRIVATE KEY", _rsa_placeholder(public, placeholder))
     if isinstance(public, EllipticCurvePublicKey):
         params = cast(bytes, key.attributes[Attribute.EC_PARAMS])
         return encode_pem("EC PRIVATE KEY", _ec_placeholder(public, placeholder, params))
-    raise _key_error(key, f"{KeyType(number(key.attributes, Attribute.KEY_TYPE)).title} keys have no reference-pem")
+
+    key_type = KeyType(number(key.attributes, Attribute.KEY_TYPE))
+    raise _key_error(key, f"{key_type.title} keys have no reference-pem")
 
 
 def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
     """Return the PEM for OpenSSL 3 with a provider, followed by the reference PEM for an RSA or EC key."""
     if key.attributes[Attribute.KEY_TYPE] not in (KeyType.RSA, KeyType.EC):
         return uri_pem(key)
+
     placeholder = reference_pem(key)
     has_name = key.attributes[Attribute.LABEL] or key.attributes.get(Attribute.ID)
     if has_name:
@@ -62,43 +71,64 @@ def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
 
 
 def uri_pem(key: KeyInfo) -> bytes:
-    """Return the PEM that pkcs11-provider uses to find a private key."""
+    """Return the PEM that pkcs11-provider uses to find a private key.
+
+    Raises:
+        HsmError: ``KEY_TYPE_INCONSISTENT`` for another class of key, or one with neither label nor ID.
+    """
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
         raise _key_error(key, "this encoding is for private keys")
-    name = key.attributes.get(Attribute.ID)
-    label = str(key.attributes[Attribute.LABEL])
-    parts = {
-        "id": "".join(f"%{byte:02X}" for byte in name) if isinstance(name, bytes) else "",
-        "object": quote(label, ""),
-    }
-    if not any(parts.values()):
+
+    parts = []
+    key_id = key.attributes.get(Attribute.ID)
+    if isinstance(key_id, bytes) and key_id:
+        parts.append("id=" + "".join(f"%{byte:02X}" for byte in key_id))
+    if label := str(key.attributes[Attribute.LABEL]):
+        parts.append("object=" + quote(label, safe=""))
+    if not parts:
         raise _key_error(key, "programs find it by its label or ID, and it has neither")
-    found = ";".join(f"{part}={value}" for part, value in parts.items() if value)
+
+    uri = f"pkcs11:{';'.join(parts)};type=private"
     mark = DerObject(_VISIBLE_STRING, b"PKCS#11 Provider URI v1.0")
-    content = DerSequence([mark, DerObject(_UTF8_STRING, f"pkcs11:{found};type=private".encode())])
+    content = DerSequence([mark, DerObject(_UTF8_STRING, uri.encode())])
     return encode_pem("PKCS#11 PROVIDER URI", content.encode())
 
 
 def ksp_reference(key: KeyInfo) -> bytes:
-    """Return the JSON that a key storage provider uses to find a private key."""
+    """Return the JSON that a key storage provider uses to find a private key.
+
+    Raises:
+        HsmError: ``KEY_TYPE_INCONSISTENT`` for another class of key.
+    """
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
         raise _key_error(key, "ksp-key-reference is for private keys")
+
     info = key.attributes[Attribute.PUBLIC_KEY_INFO]
+    if not isinstance(info, bytes):
+        info = b""
+
     value = {
         "provider": "Cavium Key Storage Provider",
         "container": reference(key.handle),
         "label": key.attributes[Attribute.LABEL],
         "key-reference": reference(key.handle),
-        "public-key": base64_text(info if isinstance(info, bytes) else b""),
+        "public-key": base64_text(info),
     }
     return f"{json.dumps(value, indent=2)}\n".encode()
+
+
+def _rsa_placeholder(public: RSAPublicKey, placeholder: bytes) -> bytes:
+    numbers = public.public_numbers()
+    private_exponent = int.from_bytes(placeholder)
+    crt_values = [1, 1, 1, 1, 1]  # two primes, their exponents, and the coefficient
+    return DerSequence([_RSA_VERSION, numbers.n, numbers.e, private_exponent, *crt_values]).encode()
 
 
 def _ec_placeholder(public: EllipticCurvePublicKey, placeholder: bytes, params: bytes) -> bytes:
     value = DerOctetString(placeholder.ljust((public.key_size + 7) // 8, b"\x00"))
     curve = DerObjectId(DerObjectId().decode(params).value, explicit=0)
     point = public.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
-    return DerSequence([1, value, curve, DerBitString(point, explicit=1)]).encode()
+    return DerSequence([_EC_VERSION, value, curve, DerBitString(point, explicit=1)]).encode()
 
 
 def _key_error(key: KeyInfo, why: str) -> HsmError:

@@ -29,31 +29,44 @@ def write_token(path: Path, service: Service, approval_data: bytes, key: int | N
     if service is Service.REGISTRATION:
         _write(path, {"tokens": [{"approval_data": encoded, "unsigned": digest, "signed": ""}]})
         return
-    of_key = {} if key is None else {"service": service.value, "key_reference": reference(key)}
+
+    of_key = {}
+    if key is not None:
+        of_key = {"service": service.value, "key_reference": reference(key)}
     _write(path, {**of_key, "approval_data": encoded, "token": digest, "signatures": []})
 
 
 def read_approval(path: Path) -> Approval:
-    """Return the token and the approvers' signatures from a file of :func:`write_token`."""
+    """Return the token and the approvers' signatures from a file of :func:`write_token`.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the file is unreadable, malformed or not signed.
+    """
     file = _read(path)
     if "approval_data" not in file:
         raise _token_error(path, _INVALID, "it has no approval_data, so it is not the token of a service")
+
     signatures = file.get("signatures")
     if not isinstance(signatures, list) or not signatures:
         raise _token_error(
             path, _NO_SIGNATURES, "its signatures are empty: each approver adds username, role, signature"
         )
-    return Approval(
-        _base64_field(path, file, "approval_data"), tuple(_parse_signature(path, each) for each in signatures)
-    )
+
+    approval_data = _base64_field(path, file, "approval_data")
+    return Approval(approval_data, tuple(_parse_signature(path, each) for each in signatures))
 
 
 def read_registration(path: Path) -> tuple[bytes, bytes]:
-    """Return the data and signature of a registration; the signature is in ``signed`` or first in ``signatures``."""
+    """Return the data and signature of a registration; the signature is in ``signed`` or first in ``signatures``.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the file is unreadable, malformed or not signed.
+    """
     file = _read(path)
     token = _first_entry(file, "tokens")
     if token is None:
         raise _token_error(path, _NO_SIGNATURES, "it has no tokens, so it is not the token of a registration")
+
     if token.get("signed"):
         return _base64_field(path, token, "approval_data"), _base64_field(path, token, "signed")
     if signature := _first_entry(file, "signatures"):
@@ -67,7 +80,11 @@ def write_mfa(path: Path, digest: bytes) -> None:
 
 
 def read_mfa(path: Path) -> bytes:
-    """Return the second factor's signature from a file of :func:`write_mfa`."""
+    """Return the second factor's signature from a file of :func:`write_mfa`.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the file is unreadable, malformed or not signed.
+    """
     token = _first_entry(_read(path), "tokens")
     if token is None or not token.get("signed"):
         raise _token_error(path, _NO_SIGNATURES, "`signed` of its token is empty")
@@ -75,7 +92,8 @@ def read_mfa(path: Path) -> bytes:
 
 
 def _write(path: Path, content: Mapping[str, object]) -> None:
-    write(path, f"{json.dumps({'version': _VERSION, **content}, indent=2)}\n".encode(), private=True)
+    text = json.dumps({"version": _VERSION, **content}, indent=2)
+    write(path, f"{text}\n".encode(), private=True)
 
 
 def _read(path: Path) -> Mapping[str, object]:
@@ -83,6 +101,7 @@ def _read(path: Path) -> Mapping[str, object]:
         value = json_value(read(path))
     except ValueError as error:
         raise _token_error(path, _INVALID, str(error)) from None
+
     if not isinstance(value, dict):
         raise _token_error(path, _INVALID, "it is not a JSON object")
     return value
@@ -98,14 +117,16 @@ def _first_entry(file: Mapping[str, object], name: str) -> Mapping[str, object] 
 def _parse_signature(path: Path, entry: object) -> Signature:
     if not isinstance(entry, dict) or not isinstance(entry.get("username"), str):
         raise _token_error(path, _INVALID, "a signature has no username")
-    role = str(entry.get("role") or "").strip().lower()
-    if role not in ("", Role.ADMIN.value, Role.CRYPTO_USER.value):
-        raise _token_error(
-            path, _INVALID, f"{role!r} is not a role: use {Role.ADMIN.value} or {Role.CRYPTO_USER.value}"
-        )
+
+    role = None
+    if text := str(entry.get("role") or "").strip().lower():
+        if text not in (Role.ADMIN.value, Role.CRYPTO_USER.value):
+            raise _token_error(path, _INVALID, f"{text!r} is not a role: use admin or crypto-user")
+        role = Role(text)
+
     if not entry.get("signature"):
         raise _token_error(path, _NO_SIGNATURES, f"the signature of {entry['username']!r} is empty")
-    return Signature(entry["username"], Role(role) if role else None, _base64_field(path, entry, "signature"))
+    return Signature(entry["username"], role, _base64_field(path, entry, "signature"))
 
 
 def _base64_field(path: Path, entry: Mapping[str, object], name: str) -> bytes:

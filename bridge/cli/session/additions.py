@@ -20,39 +20,62 @@ from bridge.store.disk.layout import home_strictness, require_home
 from bridge.store.home.use_counts import Uses
 
 _ADDITION_OF = {
-    **dict.fromkeys(("keys", "certificate", "audit"), "own-commands"),
-    **dict.fromkeys(("cluster list", "cluster add-hsm", "cluster remove-hsm"), "own-commands"),
-    **dict.fromkeys(("cluster backup", "cluster clone"), "backup-by-order"),
-    **dict.fromkeys(("quorum token-sign list-timeouts", "quorum token-sign set-timeout"), "token-timeouts"),
+    "keys": "own-commands",
+    "certificate": "own-commands",
+    "audit": "own-commands",
+    "cluster list": "own-commands",
+    "cluster add-hsm": "own-commands",
+    "cluster remove-hsm": "own-commands",
+    "cluster backup": "backup-by-order",
+    "cluster clone": "backup-by-order",
+    "quorum token-sign list-timeouts": "token-timeouts",
+    "quorum token-sign set-timeout": "token-timeouts",
     "import": "import-private-keys",
     "key import masked-object": "key-files",
-    **dict.fromkeys(("cluster create", "cluster restore", "cluster stop-hsm", "cluster start-hsm"), None),
+    "cluster create": None,
+    "cluster restore": None,
+    "cluster stop-hsm": None,
+    "cluster start-hsm": None,
 }
 """The addition for each command or whole verb. None: it only creates a test HSM or makes one fail."""
 
 
 def note_command(hsm: Session | Path) -> None:
-    """Record the current command in a session or a home, before it runs. Strict mode may refuse it."""
+    """Record the current command in a session or a home, before it runs.
+
+    Raises:
+        click.UsageError: if the strict mode refuses a command or an encoding that cloudhsm-cli lacks.
+        HsmError: with the addition's code, if the strict mode refuses another option.
+    """
     context = click.get_current_context()
     command = context.command_path.removeprefix(context.find_root().command_path).strip()
     verb = command.partition(" ")[0]
-    encoding = context.params.get("encoding")
+
     if name := _ADDITION_OF.get(command) or _ADDITION_OF.get(verb):
         _record(hsm, name, command, f"unrecognized subcommand '{context.info_name}'")
     elif verb in COMMANDS and command not in _ADDITION_OF:
-        if encoding in ("masked-object", "pkcs11-provider-pem"):
-            _record(
-                hsm, "key-files", f"--encoding {encoding}", f"invalid value '{encoding}' for '--encoding <ENCODING>'"
-            )
-        for option in ("home", "endpoint", "as_admin"):
-            if context.params.get(option) or f"{selection.__name__}.{option}" in context.meta:
-                _record(hsm, "own-options", f"--{option.replace('_', '-')}")
-        for use in additions_of_options(context):
-            _record(hsm, use.name, use.detail)
+        _note_options(hsm, context)
+
+
+def _note_options(hsm: Session | Path, context: click.Context) -> None:
+    encoding = context.params.get("encoding")
+    if encoding in ("masked-object", "pkcs11-provider-pem"):
+        _record(hsm, "key-files", f"--encoding {encoding}", f"invalid value '{encoding}' for '--encoding <ENCODING>'")
+
+    for option in ("home", "endpoint", "as_admin"):
+        if context.params.get(option) or f"{selection.__name__}.{option}" in context.meta:
+            _record(hsm, "own-options", f"--{option.replace('_', '-')}")
+
+    for use in additions_of_options(context):
+        _record(hsm, use.name, use.detail)
 
 
 def note_addition(session: Session, name: str, detail: str = "") -> None:
-    """Record an addition that a command finds while it runs. Strict mode may refuse it."""
+    """Record an addition that a command finds while it runs.
+
+    Raises:
+        HsmError: with the addition's code, if the strict mode refuses it.
+    """
     _record(session, name, detail)
 
 
@@ -64,7 +87,10 @@ def note_login(session: Session) -> None:
 
 def note_sdk3(cluster: Cluster) -> None:
     """Record the use of a client SDK 3 tool. Strict mode allows it only on hsm1.medium."""
-    name = "sdk3" if cluster.all()[0].profile.hsm_type is HsmType.HSM1_MEDIUM else "sdk3-tools"
+    if cluster.all()[0].profile.hsm_type is HsmType.HSM1_MEDIUM:
+        name = "sdk3"
+    else:
+        name = "sdk3-tools"
     _record(cluster.home, name, str(click.get_current_context().info_name))
 
 
@@ -74,13 +100,15 @@ def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") 
         if isinstance(hsm, Path):
             require_home(hsm)
             with closing(Uses(hsm)) as uses:
-                use_addition(uses, strictness_from_env().or_stricter(home_strictness(hsm)), name, detail)
+                strictness = strictness_from_env().or_stricter(home_strictness(hsm))
+                use_addition(uses, strictness, name, detail)
         else:
             hsm.use_addition(name, detail)
     except HsmError as error:
         is_refused = error.code is ADDITIONS[name].code
         if usage_error and is_refused:
             raise click.UsageError(f"{usage_error}. {error.message}") from None
+
         # A daemon of an older release records nothing, but still runs the command.
         if is_refused or isinstance(hsm, Path):
             raise

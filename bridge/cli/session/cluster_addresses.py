@@ -21,20 +21,24 @@ _LAST_REGION = "us-east-1"  # user guide, "configure-tool-params5"
 def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -> list[str]:
     """Ask DescribeClusters at the endpoint, by default that of the environment; empty if there is no endpoint.
 
-    Raises ``TOKEN_NOT_PRESENT`` if the cluster is unknown or has no HSM, and ``FUNCTION_FAILED`` if the request fails.
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if the cluster is unknown or has no HSM; ``FUNCTION_FAILED`` if the request
+            fails, or botocore is missing.
     """
     endpoint = endpoint or os.environ.get("AWS_ENDPOINT_URL_CLOUDHSM_V2") or os.environ.get("AWS_ENDPOINT_URL")
     if not endpoint:
         return []
+
     try:
         import botocore.session
         from botocore.exceptions import BotoCoreError, ClientError, NoCredentialsError
     except ImportError:
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            f"Looking up a cluster's addresses requires botocore. Install it with `{command_to_add('aws')}`, or give "
-            "the addresses with -a.",
+            "Looking up a cluster's addresses requires botocore. "
+            f"Install it with `{command_to_add('aws')}`, or give the addresses with -a.",
         ) from None
+
     try:
         session = botocore.session.get_session()
         # AWS's SDK for Java reads this variable; botocore reads another one, and the profile.
@@ -43,16 +47,23 @@ def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -
         client = session.create_client("cloudhsmv2", region, endpoint_url=endpoint)
         answer = client.describe_clusters(Filters={"clusterIds": [cluster]})
     except NoCredentialsError:
-        remedy = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, as `hsmbridge aws login` prints them"
-        raise HsmError(ReturnCode.FUNCTION_FAILED, f"Unable to locate credentials for {endpoint}: {remedy}.") from None
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            f"Unable to locate credentials for {endpoint}: "
+            "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, as `hsmbridge aws login` prints them.",
+        ) from None
     except (BotoCoreError, ClientError, ValueError) as error:
         raise HsmError(ReturnCode.FUNCTION_FAILED, f"{endpoint} does not describe {cluster}: {error}") from None
+
     # Several HSMs of a cluster can share the address that other machines reach.
-    found = dict.fromkeys(hsm["EniIp"] for each in answer["Clusters"] for hsm in each["Hsms"] if hsm.get("EniIp"))
+    hsms = [hsm for each in answer["Clusters"] for hsm in each["Hsms"]]
+    found = dict.fromkeys(hsm["EniIp"] for hsm in hsms if hsm.get("EniIp"))
     if not found:
         message = f"{endpoint} knows no HSM of the cluster {cluster}: name its --region, or create an HSM."
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
-    return _with_port(found, answer["ResponseMetadata"]["HTTPHeaders"].get("x-hsmbridge-ports"))
+
+    port = answer["ResponseMetadata"]["HTTPHeaders"].get("x-hsmbridge-ports")
+    return _with_port(found, port)
 
 
 def local_addresses(cluster: str) -> list[str]:
@@ -79,15 +90,20 @@ def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
 
 def real_address(address: str) -> str:
     """Translate the address that was requested for an HSM into the one that it has on this machine."""
-    return next((str(hsm["_address"]) for hsm in aws_records("hsm").values() if hsm.get("EniIp") == address), address)
+    for hsm in aws_records("hsm").values():
+        if hsm.get("EniIp") == address:
+            return str(hsm["_address"])
+    return address
 
 
 def customer_ca(cluster: str) -> Path | None:
     """Return the file of the CA that a cluster on this machine was initialised with."""
     home = _local_home(cluster)
-    if home and (file := home / IDENTITY / CUSTOMER_CA).exists():
-        return file
-    return None
+    if home is None:
+        return None
+
+    file = home / IDENTITY / CUSTOMER_CA
+    return file if file.exists() else None
 
 
 def has_only_a_socket(cluster: str) -> bool:
@@ -96,7 +112,9 @@ def has_only_a_socket(cluster: str) -> bool:
 
 
 def _with_port(addresses: Iterable[str], port: object) -> list[str]:
-    return [str(Address(address, int(str(port)))) if port else address for address in addresses]
+    if not port:
+        return list(addresses)
+    return [str(Address(address, int(str(port)))) for address in addresses]
 
 
 def _local_home(cluster: str) -> Path | None:

@@ -22,27 +22,39 @@ from bridge.store.disk.layout import SERVICE, option_for_home
 def find_home(identifier: str | None) -> Path:
     """Return the home of a cluster, or for None of the default HSM.
 
-    Raises as :func:`bridge.cluster.cluster_lookup.home_of`, and ``TOKEN_NOT_PRESENT`` for a cluster without an HSM.
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if there is no such cluster, or it has no HSM.
     """
     if identifier is None:
-        # In a container that has just started, `hsmbridge aws --ready` may still be creating the first cluster.
-        if os.access(folder := default_home() / SERVICE, os.R_OK):
-            with InterProcessLock(folder):
-                pass
+        _wait_for_first_cluster()
         warn_of_lost_cluster()
         return home_of(None)
+
     try:
         home = home_of(identifier)
     except HsmError as error:
         if error.code is ReturnCode.TOKEN_NOT_PRESENT:
             _refuse_empty_cluster(identifier)
         raise
+
     is_fallback = home == default_home() and identifier not in (clusters_from_environment() or ())
-    if is_fallback and (own := cluster_identifier(home)) != identifier:
+    if not is_fallback:
+        return home
+
+    own = cluster_identifier(home)
+    if own != identifier:
         _refuse_empty_cluster(identifier)
         if own is not None and not _is_configured(identifier):
             _warn_once(f"There is no cluster {identifier!r}: this is {own}, the only one in {home}.")
     return home
+
+
+def _wait_for_first_cluster() -> None:
+    """Wait while ``hsmbridge aws --ready`` creates the first cluster, as in a container that has just started."""
+    folder = default_home() / SERVICE
+    if os.access(folder, os.R_OK):
+        with InterProcessLock(folder):
+            pass
 
 
 def warn_of_lost_cluster() -> None:
@@ -51,11 +63,13 @@ def warn_of_lost_cluster() -> None:
         first = ConfigFile(config_path()).first_identifier()
         if not first or first in local_clusters() or first == cluster_identifier(default_home()):
             return
+
         if command := _create_hsm_command(first):
             hsm = default_hsm()
+            used = f"the HSM in {hsm.home}" if hsm.exists else "none"
             _warn_once(
-                f"The cluster {first}, which {config_path()} names first, has no HSM. Commands use "
-                f"{f'the HSM in {hsm.home}' if hsm.exists else 'none'}. To let programs do so too, run "
+                f"The cluster {first}, which {config_path()} names first, has no HSM. "
+                f"Commands use {used}. To let programs do so too, run "
                 f"`hsmbridge configure remove-cluster{option_for_home(default_home())} --cluster-id "
                 f"{for_shell(first)}`; for a new HSM of the cluster, {command}."
             )
@@ -78,13 +92,16 @@ def _create_hsm_command(identifier: str) -> str | None:
     cluster = aws_records("cluster").get(identifier)
     if cluster is None or cluster.get("State") in ("DELETE_IN_PROGRESS", "DELETED"):
         return None
+
     zone = next(iter(cluster.get("SubnetMapping", ())), "ZONE")
     return f"`aws cloudhsmv2 create-hsm --cluster-id {for_shell(identifier)} --availability-zone {for_shell(zone)}`"
 
 
 def _warn_once(text: str) -> None:
-    context = click.get_current_context(silent=True)
-    warnings = context.meta.setdefault(__name__, set()) if context else set()
-    if text not in warnings:
-        warnings.add(text)
-        click.echo(f"hsmbridge: {printable(text)}", err=True)
+    if context := click.get_current_context(silent=True):
+        shown = context.meta.setdefault(__name__, set())
+        if text in shown:
+            return
+        shown.add(text)
+
+    click.echo(f"hsmbridge: {printable(text)}", err=True)

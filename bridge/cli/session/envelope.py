@@ -23,9 +23,12 @@ _REFUSALS = {"bridge.jvm.jdk": "NoJdk", "bridge.aws.core.errors": "AwsError"}
 def message_of(error: Exception) -> str | None:
     """Return the message of a refusal, or None if the error is a bug in this program."""
     # If one of these was raised, its module is loaded. Importing it here would load JPype for every refusal.
-    others = (sys.modules.get(module) for module in _REFUSALS)
-    refusals = (HsmError, *(getattr(module, _REFUSALS[module.__name__]) for module in others if module))
-    if not isinstance(error, refusals):
+    refusals = [HsmError]
+    for module_name, class_name in _REFUSALS.items():
+        if module := sys.modules.get(module_name):
+            refusals.append(getattr(module, class_name))
+
+    if not isinstance(error, tuple(refusals)):
         return None
     return with_cli_names(str(error))
 
@@ -43,11 +46,13 @@ def refusals_in_json(enabled: bool = True) -> Iterator[None]:
     except HsmError as error:
         if not enabled:
             raise
+
         message = with_cli_names(error.message)
         if component := tree_cli():
             from bridge.cli.session.tree_refusals import log_refusal  # only a tree has a log
 
             message = log_refusal(component, message)
+
         print_envelope(message, 1)
         click.get_current_context().exit(1)
 

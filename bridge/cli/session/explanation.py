@@ -24,26 +24,37 @@ from bridge.text import setting
 
 def hsms_in_use() -> Mapping[str, str]:
     """Return, for each kind of program, its HSM and the reason."""
-    try:
-        hsm = default_hsm()
-        local = f"{f'the HSM in {hsm.home}' if hsm.exists else 'no HSM'}, because {hsm.reason}"
-    except HsmError as error:
-        local = f"no HSM: {error.message}"
+    local = _local_hsm()
     endpoint = setting(ENDPOINT)
     remote = f"the daemon at {endpoint}, because {ENDPOINT} names it"
+    commands = remote if endpoint else local
+
     applies_to_java = setting(RULES["java_endpoint.requires"]) and not setting(RULES["java_endpoint.unless"])
     if endpoint and applies_to_java and not endpoint.startswith(UNIX):
         java = _java_endpoint_error(endpoint) or remote
     else:
         java = _remote_servers(config_path()) or local
+
     c_programs = _remote_servers(c_config_path()) or local
-    return {"commands": remote if endpoint else local, "java-programs": java, "c-programs": c_programs}
+    return {"commands": commands, "java-programs": java, "c-programs": c_programs}
+
+
+def _local_hsm() -> str:
+    try:
+        hsm = default_hsm()
+        if hsm.exists:
+            return f"the HSM in {hsm.home}, because {hsm.reason}"
+        return f"no HSM, because {hsm.reason}"
+    except HsmError as error:
+        return f"no HSM: {error.message}"
 
 
 def _java_endpoint_error(endpoint: str) -> str:
+    """Say why Java programs cannot use an endpoint; empty if they can."""
     address = re.fullmatch(RULES["server.address"] % RULES["server.host"], endpoint)
     if not address or not 1 <= int(address[2]) <= MAX_PORT:
         return f"no HSM: {RULES['error.address'] % (ENDPOINT, endpoint)}"
+
     try:
         ca_data()
     except HsmError as error:
@@ -56,20 +67,28 @@ def _remote_servers(path: Path) -> str:
     file = ConfigFile(path)
     try:
         file.check()
-        servers = [] if file.first_identifier() in local_clusters() else enabled_servers(file.find(None) or {})
+        if file.first_identifier() in local_clusters():
+            return ""
+        servers = enabled_servers(file.find(None) or {})
     except HsmError as error:
         return f"no HSM: {error.message}"
     except ValueError as error:
         return f"no HSM: {path} {error}"
+
+    if not servers:
+        return ""
     addresses = ", ".join(str(Address(*server)) for server in servers)
-    return addresses and f"the servers {addresses}, because {path} names them first"
+    return f"the servers {addresses}, because {path} names them first"
 
 
 def sentences(hsms: Mapping[str, str]) -> Iterator[str]:
     """Format :func:`hsms_in_use` with one sentence for each HSM."""
     for hsm in dict.fromkeys(hsms.values()):
-        names = [name.capitalize().replace("-", " ") for name in hsms if hsms[name] == hsm]
-        yield f"{', '.join(names[:-1])}{' and ' if names[1:] else ''}{names[-1]} use {hsm}."
+        *others, last = [name.capitalize().replace("-", " ") for name in hsms if hsms[name] == hsm]
+        if others:
+            yield f"{', '.join(others)} and {last} use {hsm}."
+        else:
+            yield f"{last} use {hsm}."
 
 
 @contextmanager
@@ -79,24 +98,37 @@ def warn_if_hsm_changes() -> Iterator[None]:
     before = _existing_default()
     used_before = hsms_in_use()
     had_own = own.exists
+
     yield
+
     after = _existing_default()
     if before is None or after is None:
         return
-    now = f"the HSM in {after.home}, because {after.reason}."
+
     if before.home != after.home:
-        switch = _switch_commands(after, before)
-        _warn(f"Commands and programs now use {now} To go back to the one in {before.home}, run {switch}.")
+        _warn(
+            f"Commands and programs now use the HSM in {after.home}, because {after.reason}. "
+            f"To go back to the one in {before.home}, run {_switch_commands(after, before)}."
+        )
         return
+
     if own.exists and not had_own:
-        switch = _switch_commands(after, own)
-        _warn(f"Commands and programs still use {now} To use the new one in {own.home}, run {switch}.")
-    # A configuration file with servers redirects only Java or C programs.
+        _warn(
+            f"Commands and programs still use the HSM in {after.home}, because {after.reason}. "
+            f"To use the new one in {own.home}, run {_switch_commands(after, own)}."
+        )
+    _warn_of_redirected_programs(used_before)
+
+
+def _warn_of_redirected_programs(used_before: Mapping[str, str]) -> None:
+    """Warn if Java or C programs have left the commands' HSM, because their configuration file has servers now."""
     used = hsms_in_use()
     common = used["commands"]
     common_before = used_before["commands"]
-    if moved := {name: hsm for name, hsm in used.items() if hsm != common and used_before[name] == common_before}:
-        undo = _configure_command(" remove-cluster", ConfigFile(config_path()).first_identifier())
+
+    moved = {name: hsm for name, hsm in used.items() if hsm != common and used_before[name] == common_before}
+    if moved:
+        undo = _command_line("configure remove-cluster", ConfigFile(config_path()).first_identifier())
         _warn(f"{' '.join(sentences(moved))} Commands use {common}. To undo this, run {undo}.")
 
 
@@ -106,17 +138,24 @@ def _warn(text: str) -> None:
 
 def _existing_default() -> HsmChoice | None:
     with suppress(HsmError):
-        if (hsm := default_hsm()).exists:
+        hsm = default_hsm()
+        if hsm.exists:
             return hsm
-        return None
     return None
 
 
 def _switch_commands(old: HsmChoice, new: HsmChoice) -> str:
-    steps = ((" remove-cluster", old.cluster), ("", new.cluster))
-    return " and ".join(_configure_command(verb, cluster) for verb, cluster in steps if cluster)
+    steps = []
+    if old.cluster:
+        steps.append(_command_line("configure remove-cluster", old.cluster))
+    if new.cluster:
+        steps.append(_command_line("configure", new.cluster))
+    return " and ".join(steps)
 
 
-def _configure_command(verb: str, cluster: str | None) -> str:
-    home = option_for_home(default_home()) if has_home_option() else ""
-    return f"`hsmbridge configure{verb}{home}{f' --cluster-id {for_shell(cluster)}' if cluster else ''}`"
+def _command_line(command: str, cluster: str | None) -> str:
+    if has_home_option():
+        command += option_for_home(default_home())
+    if cluster:
+        command += f" --cluster-id {for_shell(cluster)}"
+    return f"`hsmbridge {command}`"

@@ -20,7 +20,11 @@ class AskedPasswords(Passwords):
     other_way = " Or run this on a terminal, which asks for them."
 
     def __init__(self, path: Path, variable: str = SOURCE_PASSWORD) -> None:
-        super().__init__(None, f" The password came from {variable}." if variable in os.environ else "")
+        origin = ""
+        if variable in os.environ:
+            origin = f" The password came from {variable}."
+        super().__init__(None, origin)
+
         self._name = path.name
         self._variable = variable
         self._typed: list[str] = []
@@ -35,6 +39,8 @@ class AskedPasswords(Passwords):
     def _candidates(self, alias: str) -> Iterator[str]:
         yield from super()._candidates(alias)
         yield from self._typed
+
         if alias and sys.stdin.isatty():
-            self._typed.append(click.prompt(f"Password of key {alias!r} in {self._name}", hide_input=True, err=True))
-            yield self._typed[-1]
+            password = click.prompt(f"Password of key {alias!r} in {self._name}", hide_input=True, err=True)
+            self._typed.append(password)
+            yield password

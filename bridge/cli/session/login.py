@@ -46,24 +46,40 @@ class Credentials:
     saved_in: Path | None = None
 
     def log_in(self, session: Session, mfa_signature: bytes | None = None) -> None:
-        """Log in. If the password is wrong, the error names the variable that it came from."""
+        """Log in. A saved password that is refused is not tried again.
+
+        Raises:
+            HsmError: as :meth:`Session.login`. With ``PIN_INCORRECT``, the message says where the password came from.
+        """
         try:
             session.login(self.role, self.name, self.password, mfa_signature)
         except HsmError as error:
             source = self.saved_in or _variable_of(self.password)
             if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or source is None:
                 raise
+
             if self.saved_in:
-                login_file.disable_password(self.saved_in, PASSWORD_VARIABLES[self.role])
-                source = f"the cluster's first start, and is not tried again: set {PASSWORD_VARIABLES[self.role]}"
+                variable = PASSWORD_VARIABLES[self.role]
+                login_file.disable_password(self.saved_in, variable)
+                raise HsmError(
+                    error.code,
+                    f"{error.message} "
+                    f"The password came from the cluster's first start, and is not tried again: set {variable}.",
+                ) from None
             raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
 
 
 def _variable_of(password: bytes) -> str | None:
     """Return the variable that holds a password, alone or after ``user:``; None if the password was typed."""
     text = password.decode("utf-8", "surrogateescape")
-    values = ((name, os.environ.get(name, "")) for name in _PASSWORDS)
-    return next((name for name, value in values if text and text in (value, value.partition(":")[2])), None)
+    if not text:
+        return None
+
+    for name in _PASSWORDS:
+        value = os.environ.get(name, "")
+        if text in (value, value.partition(":")[2]):
+            return name
+    return None
 
 
 class InteractiveSession:
@@ -79,6 +95,7 @@ class InteractiveSession:
         self.role: Role | None = None
         self._stack = stack
         self._sessions: dict[Target | None, Session] = {}
+
         if where.config is None or where.cluster is not None or len(ConfigFile(where.config).clusters()) < 2:
             self.session_at(None)
 
@@ -120,10 +137,16 @@ def open_cluster(home: Path) -> closing[Cluster]:
 
 
 def tree_target(where: Connection) -> Target | None:
-    """Return the cluster that a tree's file names; None outside a tree. Raises if the file has no such cluster."""
+    """Return the cluster that a tree's file names; None outside a tree.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the file lacks the cluster, or has several and none is named;
+            ``FUNCTION_FAILED`` if the file is missing or unusable.
+    """
     component = tree_cli()
     if component is None:
         return None
+
     from bridge.client.configuration import Configuration  # other commands need not load it
 
     return Configuration(component, where.config).target(where.cluster)
@@ -142,7 +165,9 @@ def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
     repeats = True
     with suppress(HsmError):  # an unusable configuration file leaves these defaults
         file = ConfigFile(config_path())
-        min_hsms, repeats = file.min_hsms(where.cluster), file.repeats(where.cluster)
+        min_hsms = file.min_hsms(where.cluster)
+        repeats = file.repeats(where.cluster)
+
     if where.endpoint is not None:
         from bridge.server.client import connect  # local commands need not load it
 
@@ -158,6 +183,7 @@ def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
             note_command(remote)
             yield remote
         return
+
     with open_cluster(find_home(where.cluster)) as cluster:
         session = cluster.open_session(SessionRules(min_hsms=min_hsms, repeats=repeats, as_aws=strictness_from_env()))
         note_command(session)
@@ -168,7 +194,6 @@ def session_without_login() -> AbstractContextManager[Session]:
     """Provide the interactive session, or else a new one."""
     if interactive := interactive_session():
         note_command(interactive.session)
-    if interactive:
         return nullcontext(interactive.session)
     return open_session(connection())
 
@@ -181,8 +206,10 @@ def session_with_login(default: Role, *, only: bool = False) -> Iterator[Session
     """
     with session_without_login() as session:
         if not interactive_session():
-            ignore_pin = only and setting(_ROLE).lower() != default.value
-            login = _own_credentials(default) if ignore_pin else credentials(default)
+            if only and setting(_ROLE).lower() != default.value:
+                login = _own_credentials(default)
+            else:
+                login = credentials(default)
             login.log_in(session)
             note_login(session)
         yield session
@@ -211,20 +238,33 @@ def login_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None
 def credentials(default: Role, prefix: str = "") -> Credentials:
     """Return the login from ``CLOUDHSM_ROLE`` and ``CLOUDHSM_PIN``, or else from hsmbridge's variables or a prompt.
 
-    The role is ``default`` if none is set. ``prefix`` is ``DESTINATION_`` for the target of a replication.
+    Args:
+        default: the role if none is set.
+        prefix: of both variables; ``DESTINATION_`` for the target of a replication.
+
+    Raises:
+        click.UsageError: if a variable is malformed, or a prompt is needed and there is no terminal.
+        HsmError: ``USER_NOT_LOGGED_IN`` in a tree, without ``CLOUDHSM_PIN``.
     """
-    text = setting(prefix + _ROLE) or default.value
+    role_variable = prefix + _ROLE
+    text = setting(role_variable) or default.value
     if text.lower() not in (Role.ADMIN.value, Role.CRYPTO_USER.value):
-        raise click.UsageError(f"{prefix + _ROLE} must be admin or crypto-user, not {text!r}.")
+        raise click.UsageError(f"{role_variable} must be admin or crypto-user, not {text!r}.")
     role = Role(text.lower())
-    if not (pin := os.environ.get(prefix + _PIN)):
+
+    pin_variable = prefix + _PIN
+    pin = os.environ.get(pin_variable)
+    if not pin:
         if tree_cli():  # AWS's cloudhsm-cli knows no other variable, and asks only in interactive mode
-            remedy = f"set {prefix + _ROLE}, and {prefix + _PIN} to user:password"
-            raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, f"This command needs a login: {remedy}.")
+            raise HsmError(
+                ReturnCode.USER_NOT_LOGGED_IN,
+                f"This command needs a login: set {role_variable}, and {pin_variable} to user:password.",
+            )
         return _own_credentials(role)
+
     name, colon, password = pin.partition(":")
     if not name or not colon:
-        raise click.UsageError(f"{prefix + _PIN} must be a user name, a colon, and the password.")
+        raise click.UsageError(f"{pin_variable} must be a user name, a colon, and the password.")
     return Credentials(role, name, encode_password(password))
 
 
@@ -232,14 +272,27 @@ def _own_credentials(role: Role, where: Connection | None = None) -> Credentials
     """Return the login of admin, or of the crypto user ``HSM_USER``, from variables or a prompt."""
     home = home_of(where) if where else local_home()
     variable = PASSWORD_VARIABLES[role]
+
     # `hsmbridge aws --ready` generates the passwords of its cluster, so the user cannot type them.
-    known = login_file.first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
-    name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")
+    known = {}
+    if home and home.parent == default_home().resolve() / CLUSTERS:
+        known = login_file.first_login(home)
+
+    if role is Role.ADMIN:
+        name = "admin"
+        prompt = "Password of admin"
+    else:
+        name = known.get(USER) or ask(USER, "Crypto user")
+        prompt = f"Password of crypto user {name}"
+
+    saved_in = None
     if home and variable in known and not os.environ.get(variable):
-        is_saved = login_file.read_login(home / LOGIN).get(variable) == known[variable]
-        return Credentials(role, name, encode_password(known[variable]), home / LOGIN if is_saved else None)
-    who = name if role is Role.ADMIN else f"crypto user {name}"
-    return Credentials(role, name, encode_password(ask_secret(variable, f"Password of {who}")))
+        password = known[variable]
+        if login_file.read_login(home / LOGIN).get(variable) == password:
+            saved_in = home / LOGIN
+    else:
+        password = ask_secret(variable, prompt)
+    return Credentials(role, name, encode_password(password), saved_in)
 
 
 def new_password(name: str, option: str | None) -> bytes:
@@ -250,7 +303,11 @@ def new_password(name: str, option: str | None) -> bytes:
 
 
 def login_password(role: Role, name: str, option: str | None) -> bytes:
-    """Return the password for a login: from an option, from this user's variables, or typed."""
+    """Return the password for a login: from an option, from this user's variables, or typed.
+
+    Raises:
+        click.UsageError: if it has to be typed, and there is no terminal.
+    """
     password = option or _password_from_environment(role, name.lower())
     if password is None:
         if not sys.stdin.isatty():
@@ -263,7 +320,11 @@ def _password_from_environment(role: Role, name: str) -> str | None:
     user, _, password = os.environ.get(_PIN, "").partition(":")
     if user.lower() == name and (setting(_ROLE) or role.value).lower() == role.value:
         return password
-    own = "admin" if role is Role.ADMIN else setting(USER).lower()
+
+    if role is Role.ADMIN:
+        own = "admin"
+    else:
+        own = setting(USER).lower()
     if name != own:
         return None
     return os.environ.get(PASSWORD_VARIABLES.get(role, PASSWORD))

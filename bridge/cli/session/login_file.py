@@ -20,7 +20,10 @@ from bridge.store.disk.layout import LOGIN
 from bridge.store.disk.private_files import replace_file, write_new
 from bridge.text import decode_text, file_bytes, path_setting, setting, strip_bom_and_newline
 
-ADMIN_PASSWORD, USER, PASSWORD = LOGIN_VARIABLES = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"
+ADMIN_PASSWORD = "HSMBRIDGE_ADMIN_PASSWORD"  # noqa: S105 - the name of a variable
+USER = "HSM_USER"
+PASSWORD = "HSM_PASSWORD"  # noqa: S105 - likewise
+LOGIN_VARIABLES = (ADMIN_PASSWORD, USER, PASSWORD)
 
 PASSWORD_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
 
@@ -29,13 +32,17 @@ _VALUE = r"""((?:'[^']*'|"[^"]*"|[^\s'"])*)$"""
 
 
 def write_login(path: Path, variables: Mapping[str, str]) -> None:
-    """Write variables for POSIX shells to a new private file; raises OSError.
+    """Write variables for POSIX shells to a new private file.
 
     If a shell does not find ``hsmbridge``, the file puts its folder first on the ``PATH``, with ``pip`` and ``python``.
+
+    Raises:
+        OSError: if the file exists, or cannot be written.
     """
     lines = [f"export {name}={shlex.quote(value)}" for name, value in variables.items()]
     if program := _installed_program():
         lines.append(f'command -v hsmbridge >/dev/null || export PATH={shlex.quote(str(program.parent))}:"$PATH"')
+
     write_new(path, "".join(f"{line}\n" for line in lines).encode("utf-8", "surrogateescape"))
 
 
@@ -43,6 +50,7 @@ def read_login(path: Path) -> dict[str, str]:
     """Return the variables that :func:`write_login` wrote; none if there is no such file."""
     if not path.exists():
         return {}
+
     text = read(path).decode("utf-8", "surrogateescape")
     found = re.findall(rf"^export (\w+)={_VALUE}", text, re.MULTILINE)
     return {name: "".join(shlex.split(value)) for name, value in found}
@@ -50,52 +58,66 @@ def read_login(path: Path) -> dict[str, str]:
 
 def first_login(home: Path | None = None) -> dict[str, str]:
     """Return the logins for ``hsmbridge aws --ready``: from ``NAME_FILE`` (secrets), else variables, else the home."""
-    files = {
-        name: strip_bom_and_newline(decode_text(read(file)))
-        for name in LOGIN_VARIABLES
-        if (file := path_setting(f"{name}_FILE"))
-    }
+    files = {}
+    for name in LOGIN_VARIABLES:
+        if file := path_setting(f"{name}_FILE"):
+            # A secret that `echo` made ends with a line break, which is no part of a password.
+            files[name] = strip_bom_and_newline(decode_text(read(file)))
+
     saved = read_login(home / LOGIN) if home else {}
-    user = setting(USER)
-    # A secret that `echo` made ends with a line break, which is no part of a password.
-    variables = {name: setting(name) for name in LOGIN_VARIABLES}
+    found = {name: files.get(name) or setting(name) or saved.get(name) for name in LOGIN_VARIABLES}
+
     # Never try the saved password for another user: that could lock the account.
-    own = (USER, PASSWORD) if user and user.lower() != (saved | files).get(USER, user).lower() else ()
-    found = {
-        name: variables[name] if name in own else files.get(name) or variables[name] or saved.get(name)
-        for name in variables
-    }
+    user = setting(USER)
+    known_user = (saved | files).get(USER, user)
+    if user and user.lower() != known_user.lower():
+        found[USER] = user
+        found[PASSWORD] = setting(PASSWORD)
+
     return {name: value for name, value in found.items() if value}
 
 
 def disable_password(file: Path, variable: str) -> None:
     """Rename the variable of a refused password in a saved login, so that it cannot lock the account."""
     with suppress(OSError):
-        replace_file(file, file.read_bytes().replace(f"export {variable}=".encode(), f"REFUSED_{variable}=".encode()))
+        content = file.read_bytes().replace(f"export {variable}=".encode(), f"REFUSED_{variable}=".encode())
+        replace_file(file, content)
 
 
 def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> None:
     """Update the saved login of a local home after its user's password has changed, and report that."""
-    if home is None or not (file := home / LOGIN).is_file():
+    if home is None:
         return
+    file = home / LOGIN
+    if not file.is_file():
+        return
+
     variable = PASSWORD_VARIABLES.get(role, PASSWORD)
     try:
         old = file_bytes(file).decode("utf-8", "surrogateescape")
-        user = "admin" if role is Role.ADMIN else read_login(file).get(USER, "")
+        if role is Role.ADMIN:
+            user = "admin"
+        else:
+            user = read_login(file).get(USER, "")
         if user.lower() != name.lower():
             return
+
         line = f"export {variable}={shlex.quote(password.decode('utf-8', 'surrogateescape'))}"
         new = re.sub(f"^export {variable}={_VALUE}", lambda _: line, old, flags=re.MULTILINE)
         if new == old:
             return
         replace_file(file, new.encode("utf-8", "surrogateescape"))
     except OSError as error:
-        why = f"{printable(file)} may still have the old password, since it cannot be changed ({error.strerror})."
-        click.echo(f"hsmbridge: {why} Change {variable} there yourself.", err=True)
+        click.echo(
+            f"hsmbridge: {printable(file)} may still have the old password, since it cannot be changed "
+            f"({error.strerror}). Change {variable} there yourself.",
+            err=True,
+        )
         return
+
     click.echo(
-        f"hsmbridge: {printable(file)} has the new password now. Terminals that have the old one get it with "
-        f"`. {for_shell(file)}`.",
+        f"hsmbridge: {printable(file)} has the new password now. "
+        f"Terminals that have the old one get it with `. {for_shell(file)}`.",
         err=True,
     )
 
@@ -111,5 +133,6 @@ def _installed_program() -> Path | None:
         files = metadata.files("hsmbridge") or []
     except metadata.PackageNotFoundError:
         return None
+
     programs = (Path(os.path.normpath(file.locate())) for file in files if file.name == "hsmbridge")
     return next(filter(Path.is_file, programs), None)

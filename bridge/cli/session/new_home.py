@@ -68,7 +68,8 @@ new_home_options = options(
     ),
     click.option("--hsms", type=click.IntRange(1, MAX_HSMS), metavar="N", help="Number of HSMs."),
     file_option(
-        *("--twin", "files"),
+        "--twin",
+        "files",
         multiple=True,
         text="Copy users, keys, type, mode and HSM count from the output of `cloudhsm-cli user list`, "
         "`key list --verbose` and `aws cloudhsmv2 describe-clusters`, KMS keys from `aws kms describe-key` and "
@@ -85,8 +86,13 @@ new_home_options = options(
 )
 
 NEW_HOME = (
-    *("HSMBRIDGE_HOME", "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"),
-    *("HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_KEYSTORE_PASSWORD", "HSMBRIDGE_AS_AWS"),
+    "HSMBRIDGE_HOME",
+    "HSMBRIDGE_ADMIN_PASSWORD",
+    "HSM_USER",
+    "HSM_PASSWORD",
+    "HSMBRIDGE_PASSPHRASE",
+    "HSMBRIDGE_KEYSTORE_PASSWORD",
+    "HSMBRIDGE_AS_AWS",
     *PASSWORD_VARIABLES,
 )
 """The variables that :func:`make_home` reads."""
@@ -95,52 +101,97 @@ NEW_HOME = (
 def make_home(
     home: Path, default_hsms: int, *, sealed: bool, keep_login: bool | None, unactivated: bool, **options: Any
 ) -> NewHome:
-    """Create a home from the values of :data:`new_home_options`."""
+    """Create a home from the values of :data:`new_home_options`.
+
+    Args:
+        default_hsms: the number of HSMs, unless an option, a twin or the strict mode sets it.
+        sealed: protect the master key with a passphrase.
+        keep_login: whether to save the passwords in the home. None asks the user, if there is a terminal.
+        unactivated: set no password, and create no crypto user.
+
+    Raises:
+        click.UsageError: if options contradict each other, or a prompt is needed and there is no terminal.
+        HsmError: ``ACTION_PROHIBITED`` if the folder is not empty; ``FUNCTION_FAILED`` if the HSM was created, but
+            its login cannot be saved.
+    """
     require_no_home(home)
     plan = plan_of(**options)
     if plan.kms_keys:
         plan = _with_possible_kms_keys(plan)
+
     strictness = strictness_from_env()
-    plan = replace(plan, hsms=plan.hsms or (default_hsms if strictness is Strictness.OFF else MIN_KEY_COPIES))
-    # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
-    new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin
-    if new_hsm1:
+    if strictness is not Strictness.OFF:
+        default_hsms = MIN_KEY_COPIES
+    plan = replace(plan, hsms=plan.hsms or default_hsms)
+    if _is_new_hsm1(plan):
         use_addition(NO_TALLY, strictness, "hsm1-new")
-    if unactivated:
-        if keep_login:
-            raise click.UsageError("--keep-login has nothing to keep with --unactivated: nobody has a password yet.")
-        if plan.users or plan.keys:
-            raise click.UsageError("An HSM has no users and keys with --unactivated: leave it out for this twin.")
-        passphrase = new_passphrase(sealed)
-        create_unactivated_home(home, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
-        with closing(Cluster(home, lambda: passphrase)) as cluster:
-            grow(cluster, plan)
-        _finish(home, strictness, new_hsm1)
-        _add_kms_keys(plan, passphrase)
-        return NewHome(home, plan, None, passphrase)
+
+    if not unactivated:
+        return _make_activated(home, plan, strictness, sealed=sealed, keep_login=keep_login)
+    if keep_login:
+        raise click.UsageError("--keep-login has nothing to keep with --unactivated: nobody has a password yet.")
+    return _make_unactivated(home, plan, strictness, sealed=sealed)
+
+
+def _is_new_hsm1(plan: Plan) -> bool:
+    # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
+    return plan.hsm_type is HsmType.HSM1_MEDIUM and not plan.is_twin
+
+
+def _make_unactivated(home: Path, plan: Plan, strictness: Strictness, *, sealed: bool) -> NewHome:
+    if plan.users or plan.keys:
+        raise click.UsageError("An HSM has no users and keys with --unactivated: leave it out for this twin.")
+
+    passphrase = new_passphrase(sealed)
+    create_unactivated_home(home, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
+    with closing(Cluster(home, lambda: passphrase)) as cluster:
+        grow(cluster, plan)
+
+    _finish(home, plan, strictness)
+    _add_kms_keys(plan, passphrase)
+    return NewHome(home, plan, None, passphrase)
+
+
+def _make_activated(
+    home: Path, plan: Plan, strictness: Strictness, *, sealed: bool, keep_login: bool | None
+) -> NewHome:
     admin_password = ask_secret(
         "HSMBRIDGE_ADMIN_PASSWORD", "New password for admin", new=True, check=password_rule(FIRST_ADMIN)
     )
-    user = (not setting("HSM_USER") and plan.user) or ask("HSM_USER", "Name of the first crypto user", require_name)
+    if not setting("HSM_USER") and plan.user:
+        user = plan.user
+    else:
+        user = ask("HSM_USER", "Name of the first crypto user", require_name)
     password = ask_secret("HSM_PASSWORD", f"New password for crypto user {user}", new=True, check=password_rule(user))
     passphrase = new_passphrase(sealed)
+
     login = {"HSMBRIDGE_ADMIN_PASSWORD": admin_password, "HSM_USER": user, "HSM_PASSWORD": password}
     variables = _login_to_save(home, login, passphrase, keep_login)
-    passwords = {"admin_password": encode_password(admin_password), "password": encode_password(password)}
+
     with exit_on_signals(), progress_line() as progress:
         shown = progress if sys.stderr.isatty() else None
-        create(home, plan, progress=shown, user=user, passphrase=passphrase, **passwords)
-    _finish(home, strictness, new_hsm1)
+        create(
+            home,
+            plan,
+            progress=shown,
+            user=user,
+            passphrase=passphrase,
+            admin_password=encode_password(admin_password),
+            password=encode_password(password),
+        )
+    _finish(home, plan, strictness)
     _add_kms_keys(plan, passphrase)
+
     if not variables:
         return NewHome(home, plan, user, passphrase)
+
     file = home / LOGIN
     try:
         write_login(file, variables)
     except OSError as error:
         why = f"The HSM was created, but {file} cannot be written ({error.strerror}): keep the passwords yourself."
         raise HsmError(ReturnCode.FUNCTION_FAILED, why) from None
-    return NewHome(home, plan, user, passphrase, file, _PASSPHRASE in variables)
+    return NewHome(home, plan, user, passphrase, login=file, keeps_passphrase=_PASSPHRASE in variables)
 
 
 def _with_possible_kms_keys(plan: Plan) -> Plan:
@@ -162,31 +213,32 @@ def _add_kms_keys(plan: Plan, passphrase: str | None) -> None:
         add_kms_keys(default_home(), plan, passphrase)
 
 
-def _finish(home: Path, strictness: Strictness, new_hsm1: bool) -> None:
+def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
     write_command(home)
     with translate_errors(home), closing(Uses(home)) as uses:
         set_strictness(home, strictness)
-        if new_hsm1:
+        if _is_new_hsm1(plan):
             use_addition(uses, strictness, "hsm1-new")
 
 
 def new_passphrase(sealed: bool) -> str | None:
-    """Return the passphrase for a new home, or None."""
+    """Return the passphrase for a new home; None unless ``sealed`` asks for one, or the variable has one."""
     if sealed or os.environ.get(_PASSPHRASE):
         return ask_secret(_PASSPHRASE, "New passphrase for the master key", new=True)
     return None
 
 
 def _login_to_save(home: Path, login: dict[str, str], passphrase: str | None, keep: bool | None) -> dict[str, str]:
-    file = home / LOGIN
-    if keep is None:
-        question = f"Keep the login in {file}, for other terminals? Only you can read that file."
-        keep = _can_ask() and click.confirm(question, default=passphrase is None, err=True)
+    if keep is None and _can_ask():
+        question = f"Keep the login in {home / LOGIN}, for other terminals? Only you can read that file."
+        keep = click.confirm(question, default=passphrase is None, err=True)
     if not keep:
         return {}
+
     variables = {HOME: str(home), **login}
     if keystore_password := os.environ.get(_KEYSTORE_PASSWORD):
         variables[_KEYSTORE_PASSWORD] = keystore_password
+
     if passphrase is not None and _can_ask():
         question = "Keep the passphrase there too? Anybody who gets the folder can then use the keys."
         if click.confirm(question, default=False, err=True):
@@ -196,4 +248,8 @@ def _login_to_save(home: Path, login: dict[str, str], passphrase: str | None, ke
 
 def _can_ask() -> bool:
     """Return whether a person can answer. Input that is already waiting is pasted commands, not answers."""
-    return sys.stdin.isatty() and not select.select([sys.stdin], [], [], 0)[0]
+    if not sys.stdin.isatty():
+        return False
+
+    waiting, _, _ = select.select([sys.stdin], [], [], 0)
+    return not waiting

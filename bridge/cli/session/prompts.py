@@ -26,8 +26,11 @@ Check = Callable[[str], object]
 def ask(variable: str, prompt: str, check: Check = str) -> str:
     """Return the value of a variable, or prompt for it if the variable is empty or not set.
 
-    An invalid variable raises the check's HsmError; invalid input is asked for again. Without a terminal, this raises
-    click.UsageError.
+    Input that fails the check is asked for again.
+
+    Raises:
+        HsmError: the check's, if the variable fails it.
+        click.UsageError: if a prompt is needed, and there is no terminal.
     """
     if value := setting(variable):
         check(value)
@@ -40,8 +43,10 @@ def ask_secret(
 ) -> str:
     """Return a secret as :func:`ask` does, without echo.
 
-    A ``new`` secret is typed twice (a string is the second prompt), and loses stray characters such as a trailing
-    newline. An empty variable counts as not set, unless ``may_be_empty``.
+    Args:
+        new: the secret is typed twice; a string is the second prompt. From a variable, a new secret loses stray
+            characters such as a trailing newline.
+        may_be_empty: accept an empty secret. Otherwise an empty variable counts as not set.
     """
     value = os.environ.get(variable)
     if value and new:
@@ -49,12 +54,15 @@ def ask_secret(
     if value or (may_be_empty and value is not None):
         check(value)
         return value
+
     empty = "" if may_be_empty else None
     return _prompt(variable, prompt, check, hide_input=True, confirmation_prompt=new, default=empty, show_default=False)
 
 
 def _prompt(variable: str, prompt: str, check: Check, **settings: Any) -> str:
-    hint = _saved_login_hint() if variable in LOGIN_VARIABLES else ""
+    hint = ""
+    if variable in LOGIN_VARIABLES:
+        hint = _saved_login_hint()
     if not sys.stdin.isatty():
         raise click.UsageError(f"{variable} is not set, and standard input is not a terminal. {hint}".rstrip())
     _show_hint_once(hint)
@@ -71,7 +79,11 @@ def _prompt(variable: str, prompt: str, check: Check, **settings: Any) -> str:
 
 
 def _show_hint_once(hint: str) -> None:
-    if hint and __name__ not in (meta := click.get_current_context().meta):
+    if not hint:
+        return
+
+    meta = click.get_current_context().meta
+    if __name__ not in meta:
         meta[__name__] = True
         click.echo(hint, err=True)
 
@@ -102,10 +114,12 @@ def ask_passphrase(home: Path | None = None) -> str:
 def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:
     """Prompt for a crypto user's name and password, for a tool that reads the environment itself.
 
-    Return None if the environment has both, if there is no terminal, or if ``may_be_nobody`` and the name is empty.
+    Returns:
+        None if the environment has both, if there is no terminal, or if ``may_be_nobody`` and the name is empty.
     """
     if (os.environ.get("HSM_USER") and os.environ.get("HSM_PASSWORD")) or not sys.stdin.isatty():
         return None
+
     if may_be_nobody and not os.environ.get("HSM_USER"):
         _show_hint_once(_saved_login_hint())
         question = "Crypto user (empty if the program logs in itself)"
@@ -114,15 +128,22 @@ def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:
             return None
     else:
         name = ask("HSM_USER", "Crypto user")
+
     return name, ask_secret("HSM_PASSWORD", f"Password of crypto user {name}")
 
 
 def ask_path(prompt: str, default: Path | None = None) -> Path:
-    """Prompt for a path, or read it from standard input. An empty line selects the default, if there is one."""
+    """Prompt for a path, or read it from standard input. An empty line selects the default.
+
+    Raises:
+        click.UsageError: if the line is empty, and there is no default.
+    """
     if sys.stdin.isatty():
-        text = click.prompt(prompt, default="" if default else None, show_default=False, prompt_suffix=":", err=True)
+        empty = "" if default else None
+        text = click.prompt(prompt, default=empty, show_default=False, prompt_suffix=":", err=True)
     else:
         text = sys.stdin.readline(MAX_TEXT_BYTES)
+
     if text := str(text).strip():
         return Path(text)
     if default is None:

@@ -59,7 +59,11 @@ def tree_cli() -> Component | None:
 
 
 def cluster_id(value: str) -> str:
-    """Parse a cluster identifier; an empty one is refused, because it would select another HSM."""
+    """Parse a cluster identifier.
+
+    Raises:
+        ValueError: if it is empty, because that would select another HSM.
+    """
     if not value:
         raise ValueError("it is empty. Is it a variable that this shell does not have?")
     return value
@@ -67,16 +71,24 @@ def cluster_id(value: str) -> str:
 
 def _store_option(context: click.Context, parameter: click.Parameter, value: Any) -> None:
     is_for_one_command = parameter.name == "cluster_id" and tree_cli() is not None
-    if value is not None and context.find_root().obj is not None and not is_for_one_command:
+    is_interactive = context.find_root().obj is not None
+    if value is not None and is_interactive and not is_for_one_command:
         program = "cloudhsm-cli" if tree_cli() else "hsmbridge"
         raise click.UsageError(
             f"{parameter.opts[0]} is given to `{program} interactive` itself; its session stays where it is."
         )
-    if parameter.name == "home" and (home := absolute_path(value) if value else path_setting(HOME)):
-        # Daemons, JVMs and the programs that they start read this variable too, some from other folders.
-        os.environ[HOME] = str(home)
+
+    if parameter.name == "home":
+        _export_home(value)
     if value is not None:
         context.meta[f"{__name__}.{parameter.name}"] = value
+
+
+def _export_home(option: str | None) -> None:
+    """Put the absolute home in its variable: daemons, JVMs and their children read it too, some from other folders."""
+    home = absolute_path(option) if option else path_setting(HOME)
+    if home:
+        os.environ[HOME] = str(home)
 
 
 def _stored_option(name: str) -> Any:
@@ -116,8 +128,13 @@ def set_strict_mode(option: str) -> None:
     """Apply one of :data:`STRICT_OPTIONS` to the variable that sessions and child processes read."""
     from bridge.engine.strict_mode import VARIABLE  # loads the engine, which the help does not need
 
-    if setting(VARIABLE).lower() != "limits":
-        os.environ[VARIABLE] = "limits" if option == "--aws-limits" else "true"
+    if setting(VARIABLE).lower() == "limits":
+        return
+
+    if option == "--aws-limits":
+        os.environ[VARIABLE] = "limits"
+    else:
+        os.environ[VARIABLE] = "true"
 
 
 def _strict_option(name: str) -> Decorator:
@@ -159,7 +176,11 @@ def has_home_option() -> bool:
 
 
 def hsm_home() -> Path:
-    """Return the folder of the local HSM that the options select; raises as ``cluster_home.find_home``."""
+    """Return the folder of the local HSM that the options select.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if ``--cluster-id`` names no cluster, or one without an HSM.
+    """
     from bridge.cli.session.cluster_home import find_home
 
     return find_home(named_cluster())
@@ -175,18 +196,28 @@ def daemon_home() -> Path:
 
 
 def connection() -> Connection:
-    """Return the HSM that options and variables select."""
+    """Return the HSM that options and variables select.
+
+    Raises:
+        click.UsageError: if they name both a daemon and a folder, or TLS files without a daemon.
+    """
     if component := tree_cli():
         return Connection(cluster=named_cluster(), config=_stored_option("config") or component.config)
 
-    home, cluster, endpoint, ca, certificate, key, *_ = (_stored_option(str(name)) for name in CONNECTION_OPTIONS)
-    in_folder = home is not None or cluster is not None
+    cluster = _stored_option("cluster_id")
+    endpoint = _stored_option("endpoint")
+    in_folder = has_home_option() or cluster is not None
     if endpoint is None and not in_folder:
         endpoint = setting(ENDPOINT) or None
     if endpoint is not None and in_folder:
         raise click.UsageError("--endpoint names a daemon, --home and --cluster-id a folder: give one of them.")
+
+    ca = _stored_option("hsm_ca_cert")
+    certificate = _stored_option("client_cert")
+    key = _stored_option("client_key")
     if endpoint is None and (ca or certificate or key):
         raise click.UsageError(f"--hsm-ca-cert, --client-cert and --client-key go with --endpoint or {ENDPOINT}.")
+
     return Connection(endpoint, ca, certificate, key, cluster)
 
 
@@ -200,7 +231,11 @@ def home_of(where: Connection) -> Path | None:
 
 
 def require_local_hsm() -> None:
-    """Refuse ``HSMBRIDGE_ENDPOINT``, for a tool that opens the folder of each HSM itself."""
+    """Check that the HSM is on this machine, for a tool that opens the folder of each HSM itself.
+
+    Raises:
+        click.UsageError: if ``HSMBRIDGE_ENDPOINT`` is set, and no option overrides it.
+    """
     if os.environ.get(ENDPOINT) and not has_home_option() and named_cluster() is None:
         raise click.UsageError(
             f"{click.get_current_context().info_name} works with HSMs in a folder on this machine, and not through the "

@@ -18,10 +18,11 @@ def log_refusal(component: Component, message: str) -> str:
     except HsmError:  # this may be the refusal itself
         log = default_log(component)
 
-    reworded = for_component(component.name, message)
     context = click.get_current_context()
     # A refusal of an option comes while the group still makes the command's context.
     path = f"{context.command_path} {context.invoked_subcommand or ''}"
     command = path.removeprefix(context.find_root().command_path).strip()
+
+    reworded = for_component(component.name, message)
     log.refusal(command, reworded)
     return reworded

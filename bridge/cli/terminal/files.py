@@ -17,7 +17,11 @@ from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, decode_tex
 
 
 def read(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
-    """Return a file's content, as :func:`bridge.text.file_bytes` does."""
+    """Return the whole content of a file, device or pipe.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if it cannot be read, or has more than ``largest`` bytes.
+    """
     try:
         return file_bytes(path, largest)
     except OSError as error:
@@ -25,7 +29,11 @@ def read(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
 
 
 def write(path: Path, data: bytes, *, private: bool = False) -> None:
-    """Create or replace a file. Only its owner can read a ``private`` one."""
+    """Create or replace a file. Only its owner can read a ``private`` one.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if it cannot be written.
+    """
     try:
         if is_device(path):
             path.write_bytes(data)
@@ -38,11 +46,18 @@ def write(path: Path, data: bytes, *, private: bool = False) -> None:
 
 
 def option_bytes(option: str, text: str | None, path: Path | None) -> bytes:
-    """Return the bytes of a Base64 option such as ``--data``, or of the file that ``--data-path`` names."""
+    """Return the bytes of a Base64 option such as ``--data``, or of the file that ``--data-path`` names.
+
+    Raises:
+        click.UsageError: unless exactly one of the two is given.
+        HsmError: ``ARGUMENTS_BAD`` if the text is not Base64, or the file cannot be read.
+    """
     if (text is None) is (path is None):
         raise click.UsageError(f"Give either {option} or {option}-path.")
+
     if path is not None:
         return read(path, MAX_FILE_BYTES)
+
     try:
         return base64_bytes(text or "")
     except ValueError:
@@ -61,9 +76,9 @@ def random_option_bytes(option: str, text: str | None, path: Path | None) -> Ran
 
     Such bytes never look like text by chance. So their file may also hold Base64, and both forms may be hexadecimal.
     """
-    if text is not None and path is None:
+    if text and path is None:
         with suppress(ValueError):
-            return RandomBytes(hex_bytes(text), f"{option} in hexadecimal digits" if text else "")
+            return RandomBytes(hex_bytes(text), f"{option} in hexadecimal digits")
 
     data = option_bytes(option, text, path)
     if path is not None and data:

@@ -21,6 +21,7 @@ _EXAMPLE = re.compile(r"Example:\n((?: +.*\n?)+)")
 
 _WIDTH = 90
 _LINE_CONTINUATION = " \\\n      "
+_NO_BREAK_SPACE = "\xa0"
 
 _VALUES = {
     "--certificate-reference": "0x01",
@@ -60,15 +61,27 @@ _COMMAND_VALUES: Mapping[str, Mapping[str, str]] = {
     "generate-asymmetric-pair ml-dsa": {"--public-label": "mldsa-pub", "--private-label": "mldsa-priv"},
     "wrap": {"--path": "data.wrapped"},
     "unwrap": {"--data": "", "--data-path": "data.wrapped", "--label": "copy"},
-    **{
-        f"{verb} {name}": {"--key-filter": f"attr.label={label}-{half}"}
-        for verb, half in (("sign", "priv"), ("verify", "pub"))
-        for name, label in (("ecdsa", "ec"), ("ed25519", "ed"), ("ed25519ph", "ed"), ("ml-dsa", "mldsa"))
-    },
+    "sign ecdsa": {"--key-filter": "attr.label=ec-priv"},
+    "sign ed25519": {"--key-filter": "attr.label=ed-priv"},
+    "sign ed25519ph": {"--key-filter": "attr.label=ed-priv"},
+    "sign ml-dsa": {"--key-filter": "attr.label=mldsa-priv"},
     "sign rsa-pkcs-pss": {"--key-filter": "attr.label=priv"},
-    **{f"verify {name}": {"--key-filter": "attr.label=pub"} for name in ("rsa-pkcs", "rsa-pkcs-pss")},
-    **{f"{verb} {name}": _RSA_KEKS for verb in ("wrap", "unwrap") for name in ("rsa-aes", "rsa-oaep", "rsa-pkcs")},
-    **{command: {"--username": "bob"} for command in ("user create", "user delete", "key share", "key unshare")},
+    "verify ecdsa": {"--key-filter": "attr.label=ec-pub"},
+    "verify ed25519": {"--key-filter": "attr.label=ed-pub"},
+    "verify ed25519ph": {"--key-filter": "attr.label=ed-pub"},
+    "verify ml-dsa": {"--key-filter": "attr.label=mldsa-pub"},
+    "verify rsa-pkcs": {"--key-filter": "attr.label=pub"},
+    "verify rsa-pkcs-pss": {"--key-filter": "attr.label=pub"},
+    "wrap rsa-aes": _RSA_KEKS,
+    "wrap rsa-oaep": _RSA_KEKS,
+    "wrap rsa-pkcs": _RSA_KEKS,
+    "unwrap rsa-aes": _RSA_KEKS,
+    "unwrap rsa-oaep": _RSA_KEKS,
+    "unwrap rsa-pkcs": _RSA_KEKS,
+    "user create": {"--username": "bob"},
+    "user delete": {"--username": "bob"},
+    "key share": {"--username": "bob"},
+    "key unshare": {"--username": "bob"},
 }
 """Example values for one group or command, so that each example finds its key or user. An empty value is omitted."""
 
@@ -89,7 +102,9 @@ class HelpGroup(click.Group):
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        return super().parse_args(ctx, [*args[1:], "--help"] if args[:1] == ["help"] else args)
+        if args[:1] == ["help"]:
+            args = [*args[1:], "--help"]
+        return super().parse_args(ctx, args)
 
 
 class Command(click.Command):
@@ -107,27 +122,37 @@ class Command(click.Command):
         """Return the indented lines of the example. A group uses that of its first command."""
         if found := _EXAMPLE.search(inspect.cleandoc(self.help or "")):
             return found[1]
+
         if isinstance(self, click.Group) and not self.invoke_without_command:
             name = _GROUP_EXAMPLES.get(str(self.name)) or self.list_commands(ctx)[0]
             first = self.commands[name]
             if not isinstance(first, Command):
                 return ""
             return first.example(click.Context(first, ctx, name))
+
         # An option stays on one line with its value.
-        words = " ".join(part.replace(" ", "\xa0") for part in (f"  {ctx.command_path}", *self._example_arguments(ctx)))
-        return _LINE_CONTINUATION.join(textwrap.wrap(words, _WIDTH, break_on_hyphens=False)).replace("\xa0", " ")
+        parts = [f"  {ctx.command_path}", *self._example_arguments(ctx)]
+        words = " ".join(part.replace(" ", _NO_BREAK_SPACE) for part in parts)
+        lines = textwrap.wrap(words, _WIDTH, break_on_hyphens=False)
+        return _LINE_CONTINUATION.join(lines).replace(_NO_BREAK_SPACE, " ")
 
     def _example_arguments(self, ctx: click.Context) -> Iterator[str]:
         group, command = ("", *ctx.command_path.split())[-2:]
         own = {**_COMMAND_VALUES.get(group, {}), **_COMMAND_VALUES.get(f"{group} {command}", {})}
+
         for parameter in self.params:
-            name = parameter.opts[0] if isinstance(parameter, click.Option) else ""
-            if own.get(name, parameter.required or name in _EXAMPLE_OPTIONS):
-                word = parameter.make_metavar(ctx)
-                value = own.get(name) or _VALUES.get(name or word, word)
-                if isinstance(parameter.type, click.Choice) and value not in parameter.type.choices:
-                    value = parameter.type.choices[0]
-                yield f"{name} {value}".lstrip()
+            name = ""
+            if isinstance(parameter, click.Option):
+                name = parameter.opts[0]
+            is_shown_by_default = parameter.required or name in _EXAMPLE_OPTIONS
+            if not own.get(name, is_shown_by_default):
+                continue
+
+            placeholder = parameter.make_metavar(ctx)
+            value = own.get(name) or _VALUES.get(name or placeholder, placeholder)
+            if isinstance(parameter.type, click.Choice) and value not in parameter.type.choices:
+                value = parameter.type.choices[0]
+            yield f"{name} {value}".lstrip()
 
 
 class CommandGroup(click.Group):
@@ -170,4 +195,5 @@ _MEANINGS = {
 def environment(*names: str) -> str:
     """Return the last section of a help page, which explains these variables."""
     width = max(map(len, names))
-    return "\n".join(["", "Environment:", *(f"  {name:{width}}  {_MEANINGS[name]}" for name in names)])
+    rows = [f"  {name:{width}}  {_MEANINGS[name]}" for name in names]
+    return "\n".join(["", "Environment:", *rows])

@@ -25,9 +25,9 @@ def options(*decorators: Decorator) -> Decorator:
     return add
 
 
-def file_option(*names: str, text: str, **attributes: Any) -> Decorator:
-    """Add an option that names a file."""
-    return click.option(*names, type=click.Path(path_type=Path), **{"metavar": "FILE", **attributes}, help=text)
+def file_option(*names: str, text: str, metavar: str = "FILE", **attributes: Any) -> Decorator:
+    """Add an option that names a file. ``text`` is its help."""
+    return click.option(*names, type=click.Path(path_type=Path), metavar=metavar, help=text, **attributes)
 
 
 def choice_option(name: str, choices: Iterable[str], text: str) -> Decorator:
@@ -71,18 +71,20 @@ class VariadicOption(click.Option):
 def repeat_variadic_options(words: Sequence[str], names: Collection[str], commands: Collection[str] = ()) -> list[str]:
     """Rewrite ``--filter a b`` as ``--filter a --filter b`` for click, up to the first of a group's ``commands``."""
     result: list[str] = []
-    option = None
+    option = ""
     has_value = False
+
     for position, argument in enumerate(words):
         if argument == "--" or argument in commands:
             return [*result, *words[position:]]
-        name, equals, _ = argument.partition("=")
+
         if argument.startswith("-"):
-            option = name if name in names else None
+            option, equals, _ = argument.partition("=")
             has_value = bool(equals)
         else:
-            if option and has_value:
+            if option in names and has_value:
                 result.append(option)
             has_value = True
         result.append(argument)
+
     return result

@@ -47,8 +47,12 @@ class _Output(io.BufferedWriter):
 def _wrap_stream(stream: TextIO | None) -> TextIO | None:
     if stream is None:  # it was closed before the start
         return None
+
     # Escape characters that the terminal lacks, as Python does on standard error.
-    errors = "backslashreplace" if stream.errors == "strict" else stream.errors
+    errors = stream.errors
+    if errors == "strict":
+        errors = "backslashreplace"
+
     buffer = _Output(io.FileIO(stream.fileno(), "w", closefd=False))
     return io.TextIOWrapper(buffer, stream.encoding, errors, line_buffering=bool(stream.line_buffering))
 
@@ -61,15 +65,19 @@ def readable_usage() -> Iterator[None]:
     except click.exceptions.NoArgsIsHelpError:
         raise  # a whole page of help
     except click.UsageError as error:
-        # Subclasses quote it already.
-        text = message_line(error.message) if type(error) is click.UsageError else shorten(error.format_message())
+        if type(error) is click.UsageError:
+            text = message_line(error.message)
+        else:  # subclasses quote the argument already
+            text = shorten(error.format_message())
         raise click.UsageError(text, error.ctx) from None
 
 
 @contextmanager
 def watched_output() -> Iterator[None]:
     """Exit with code 74 if the block's output cannot be written. Report why, unless the pipe's reader has exited."""
-    sys.stdout, sys.stderr = cast(TextIO, _wrap_stream(sys.stdout)), cast(TextIO, _wrap_stream(sys.stderr))
+    sys.stdout = cast(TextIO, _wrap_stream(sys.stdout))
+    sys.stderr = cast(TextIO, _wrap_stream(sys.stderr))
+
     try:
         yield
     except _OutputError as error:
@@ -77,6 +85,7 @@ def watched_output() -> Iterator[None]:
             why = f"hsmbridge: The output cannot be written ({error.strerror}). The command may have succeeded."
             with suppress(_OutputError):
                 click.echo(why, err=True)
+
         # Discard buffered output, or Python would retry at exit and change the exit code.
         devnull = os.open(os.devnull, os.O_WRONLY)
         for stream in filter(None, (sys.stdout, sys.stderr)):

@@ -37,6 +37,7 @@ def exit_on_signals() -> Iterator[None]:
     """Raise SystemExit in the block on SIGTERM and SIGHUP, unless they are ignored. Call this in the main thread."""
     numbers = [getattr(signal, name) for name in ("SIGTERM", "SIGHUP") if hasattr(signal, name)]
     handled = [number for number in numbers if signal.getsignal(number) == signal.SIG_DFL]
+
     try:
         for number in handled:
             signal.signal(number, _raise_exit)

@@ -4,54 +4,62 @@ from __future__ import annotations
 
 import importlib
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 import click
 
 from bridge.cli.terminal.help import HelpGroup
 from bridge.typing_override import override
 
+
+class Verb(NamedTuple):
+    """A row of the table: where the command is, and its line in the help."""
+
+    location: str  # MODULE:NAME, below bridge.cli
+    summary: str
+
+
 COMMANDS = {
-    "login": ("cloudhsm_cli.login:login", "Log in to the HSM."),
-    "logout": ("cloudhsm_cli.login:logout", "Log out of the HSM."),
-    "interactive": ("cloudhsm_cli.interactive:interactive", "Run several commands in one session."),
-    "cluster": ("cloudhsm_cli.cluster:cluster", "Make clusters, add and remove HSMs, set mutual TLS."),
-    "user": ("cloudhsm_cli.user:user", "Manage users."),
-    "quorum": ("cloudhsm_cli.quorum:quorum", "Require several users to approve an operation."),
-    "key": ("cloudhsm_cli.key:key", "Make, use and manage keys."),
-    "crypto": ("cloudhsm_cli.crypto:crypto", "Sign and verify."),
+    "login": Verb("cloudhsm_cli.login:login", "Log in to the HSM."),
+    "logout": Verb("cloudhsm_cli.login:logout", "Log out of the HSM."),
+    "interactive": Verb("cloudhsm_cli.interactive:interactive", "Run several commands in one session."),
+    "cluster": Verb("cloudhsm_cli.cluster:cluster", "Make clusters, add and remove HSMs, set mutual TLS."),
+    "user": Verb("cloudhsm_cli.user:user", "Manage users."),
+    "quorum": Verb("cloudhsm_cli.quorum:quorum", "Require several users to approve an operation."),
+    "key": Verb("cloudhsm_cli.key:key", "Make, use and manage keys."),
+    "crypto": Verb("cloudhsm_cli.crypto:crypto", "Sign and verify."),
 }
 """The commands of cloudhsm-cli, also available in interactive mode (user guide, "cloudhsm_cli-reference")."""
 
 VERBS = {
-    "init": ("commands.init:init", "Create an HSM: its admin and its first crypto user."),
-    "configure": ("commands.configure:configure", "Show or change the settings of an HSM."),
-    "keys": ("commands.keys:keys", "List the keys that you can use."),
+    "init": Verb("commands.init:init", "Create an HSM: its admin and its first crypto user."),
+    "configure": Verb("commands.configure:configure", "Show or change the settings of an HSM."),
+    "keys": Verb("commands.keys:keys", "List the keys that you can use."),
     **COMMANDS,
-    "import": ("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
-    "certificate": ("commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."),
-    "serve": ("commands.serve:serve", "Serve the HSM to programs that plain java runs."),
-    "status": ("commands.status:status", "Show whether the daemon runs, and what it has done."),
-    "report": ("commands.report:report", "Show whether your tests would pass in production."),
-    "aws": ("commands.aws.command:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
-    "xks": ("commands.xks:xks", "Let AWS KMS use the HSM as an external key store."),
-    "audit": ("commands.audit:audit", "Show the audit log, or check that nobody changed it."),
-    "certs": ("commands.certs:certs", "Make TLS certificates for the daemon and its clients."),
-    "keytool": ("commands.jdk_tools:keytool", "Run the JDK's keytool with the provider registered."),
-    "jarsigner": ("commands.jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
-    "java": ("commands.jdk_tools:java", "Run a Java program with the provider registered."),
-    "jar": ("commands.jdk_tools:jar", "Print the path of the provider's jar."),
-    "pkcs11": ("commands.pkcs11.command:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
-    "install-client": ("client.install:install_client", "Install hsmbridge in the place of AWS's client."),
-    "cloudhsm_mgmt_util": (
+    "import": Verb("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
+    "certificate": Verb("commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."),
+    "serve": Verb("commands.serve:serve", "Serve the HSM to programs that plain java runs."),
+    "status": Verb("commands.status:status", "Show whether the daemon runs, and what it has done."),
+    "report": Verb("commands.report:report", "Show whether your tests would pass in production."),
+    "aws": Verb("commands.aws.command:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
+    "xks": Verb("commands.xks:xks", "Let AWS KMS use the HSM as an external key store."),
+    "audit": Verb("commands.audit:audit", "Show the audit log, or check that nobody changed it."),
+    "certs": Verb("commands.certs:certs", "Make TLS certificates for the daemon and its clients."),
+    "keytool": Verb("commands.jdk_tools:keytool", "Run the JDK's keytool with the provider registered."),
+    "jarsigner": Verb("commands.jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
+    "java": Verb("commands.jdk_tools:java", "Run a Java program with the provider registered."),
+    "jar": Verb("commands.jdk_tools:jar", "Print the path of the provider's jar."),
+    "pkcs11": Verb("commands.pkcs11.command:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
+    "install-client": Verb("client.install:install_client", "Install hsmbridge in the place of AWS's client."),
+    "cloudhsm_mgmt_util": Verb(
         "client_sdk3.cloudhsm_mgmt_util:cloudhsm_mgmt_util",
         "Manage each HSM with client SDK 3 commands.",
     ),
-    "key_mgmt_util": ("client_sdk3.key_mgmt_util:key_mgmt_util", "Make and use keys with client SDK 3 commands."),
-    "fault": ("commands.fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
-    "temporary": ("commands.temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
-    "speed": ("commands.speed:speed", "Benchmark hsmbridge and its alternatives."),
-    "demo": ("commands.demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
+    "key_mgmt_util": Verb("client_sdk3.key_mgmt_util:key_mgmt_util", "Make and use keys with client SDK 3 commands."),
+    "fault": Verb("commands.fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
+    "temporary": Verb("commands.temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
+    "speed": Verb("commands.speed:speed", "Benchmark hsmbridge and its alternatives."),
+    "demo": Verb("commands.demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
 }
 
 _SERVERS = ("aws", "serve")
@@ -78,7 +86,7 @@ _OTHER_WORDS = {
 class Verbs(HelpGroup):
     """A group that imports a verb's module when the verb is used."""
 
-    def __init__(self, verbs: Mapping[str, tuple[str, str]] = VERBS, **attributes: Any) -> None:
+    def __init__(self, verbs: Mapping[str, Verb] = VERBS, **attributes: Any) -> None:
         super().__init__(**attributes)
         self._verbs = verbs
 
@@ -90,7 +98,8 @@ class Verbs(HelpGroup):
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         if cmd_name not in self._verbs:
             return None
-        module, _, name = self._verbs[cmd_name][0].partition(":")
+
+        module, _, name = self._verbs[cmd_name].location.partition(":")
         command: click.Command = getattr(importlib.import_module(f"bridge.cli.{module}"), name)
         return command
 
@@ -98,16 +107,19 @@ class Verbs(HelpGroup):
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         # Read the table, so that help imports no verb.
         with formatter.section("Commands"):
-            formatter.write_dl([(name, summary) for name, (_, summary) in self._verbs.items()])
+            formatter.write_dl([(name, verb.summary) for name, verb in self._verbs.items()])
 
     @override
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        if self._verbs is VERBS and args[0] in _OTHER_WORDS:
-            raise click.UsageError(f"No such command {args[0]!r}. {_OTHER_WORDS[args[0]]}", ctx)
-        if self._verbs is VERBS and args[0] in _SERVERS and args[1:] and args[1] in _SERVER_WORDS:
-            raise click.UsageError(f"No such command '{args[0]} {args[1]}'. {_SERVER_WORDS[args[1]]}", ctx)
-        if not args[0].startswith("-") and args[0] not in self._verbs:
-            raise click.exceptions.NoSuchCommand(args[0], possibilities=self._verbs, ctx=ctx)
+        word, *rest = args
+        if self._verbs is VERBS:
+            if word in _OTHER_WORDS:
+                raise click.UsageError(f"No such command {word!r}. {_OTHER_WORDS[word]}", ctx)
+            if word in _SERVERS and rest and rest[0] in _SERVER_WORDS:
+                raise click.UsageError(f"No such command '{word} {rest[0]}'. {_SERVER_WORDS[rest[0]]}", ctx)
+        if not word.startswith("-") and word not in self._verbs:
+            raise click.exceptions.NoSuchCommand(word, possibilities=self._verbs, ctx=ctx)
+
         return super().resolve_command(ctx, args)

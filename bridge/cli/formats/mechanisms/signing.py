@@ -48,9 +48,13 @@ def _digest(data: bytes, hash_name: str, data_type: str) -> bytes:
     if data_type == RAW:
         algorithm.update(data)
         return algorithm.digest()
+
     if len(data) != algorithm.digest_size:
-        why = f"A digest of {hash_name} has {algorithm.digest_size} bytes; {len(data)} were given."
-        raise HsmError(ReturnCode.DATA_LEN_RANGE, f"{why} For raw data, give --data-type raw.")
+        raise HsmError(
+            ReturnCode.DATA_LEN_RANGE,
+            f"A digest of {hash_name} has {algorithm.digest_size} bytes; {len(data)} were given. "
+            "For raw data, give --data-type raw.",
+        )
     return data
 
 
@@ -59,9 +63,8 @@ def _ecdsa(data: bytes, hash_name: str, data_type: str) -> Operation:
 
 
 def _rsa_pkcs(data: bytes, hash_name: str, data_type: str) -> Operation:
-    return Operation(
-        MechanismType.RSA_PKCS, signature_encodings.digest_info(hash_name, _digest(data, hash_name, data_type))
-    )
+    digest = _digest(data, hash_name, data_type)
+    return Operation(MechanismType.RSA_PKCS, signature_encodings.digest_info(hash_name, digest))
 
 
 def _rsa_pss(data: bytes, hash_name: str, data_type: str, mgf: str, salt_length: int) -> Operation:
@@ -70,15 +73,17 @@ def _rsa_pss(data: bytes, hash_name: str, data_type: str, mgf: str, salt_length:
 
 
 def _ed25519(data: bytes, data_type: str) -> Operation:
-    return Operation(MechanismType.EDDSA, data, Eddsa(0))
+    return Operation(MechanismType.EDDSA, data, Eddsa(prehashed=0))
 
 
 def _ed25519ph(data: bytes, hash_name: str, data_type: str) -> Operation:
-    return Operation(MechanismType.EDDSA, _digest(data, hash_name, data_type), Eddsa(1))
+    return Operation(MechanismType.EDDSA, _digest(data, hash_name, data_type), Eddsa(prehashed=1))
 
 
 def _ml_dsa(data: bytes, hash_name: str, data_type: str) -> Operation:
-    return Operation(MechanismType.ML_DSA if data_type == RAW else MechanismType.ML_DSA_EXTERNAL_MU, data)
+    if data_type == RAW:
+        return Operation(MechanismType.ML_DSA, data)
+    return Operation(MechanismType.ML_DSA_EXTERNAL_MU, data)
 
 
 _HASH_AND_TYPE = options(hash_option(), _type_option(RAW, DIGEST))
@@ -100,7 +105,11 @@ def ecdsa_to_raw(session: Session, handle: int, signature: bytes) -> bytes:
 
 
 def ecdsa_to_der(session: Session, handle: int, signature: bytes) -> bytes:
-    """Convert an ECDSA signature from r and s to DER; refuse a wrong length."""
+    """Convert an ECDSA signature from r and s to DER.
+
+    Raises:
+        HsmError: ``SIGNATURE_LEN_RANGE`` for a wrong length; ``KEY_TYPE_INCONSISTENT`` if the key has no curve.
+    """
     size = _order_bytes(session, handle)
     if len(signature) != 2 * size:
         why = f"A signature with this key has {2 * size} bytes, not {len(signature)}."
