@@ -9,6 +9,7 @@ import click
 from bridge.cli.cloudhsm_cli import cluster_backups, cluster_hsms
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
+from bridge.cli.formats.json import coverage_text
 from bridge.cli.session.additions import note_addition
 from bridge.cli.session.login import aws_login_role, new_password, session_with_login, session_without_login
 from bridge.cli.terminal.files import read
@@ -19,8 +20,15 @@ from bridge.engine.model.settings import MtlsEnforcement, TrustAnchor
 from bridge.engine.model.users import FIRST_ADMIN
 
 mtls = group("mtls", "Set mutual TLS between client and HSM.")
-_COMMANDS = *cluster_hsms.COMMANDS, cluster_backups.backup, cluster_backups.restore, cluster_backups.clone, mtls
-cluster = group("cluster", "Make clusters, add and remove HSMs, and set their mutual TLS.", *_COMMANDS)
+cluster = group(
+    "cluster",
+    "Make clusters, add and remove HSMs, and set their mutual TLS.",
+    *cluster_hsms.COMMANDS,
+    cluster_backups.backup,
+    cluster_backups.restore,
+    cluster_backups.clone,
+    mtls,
+)
 
 
 @cluster.command("activate")
@@ -28,7 +36,8 @@ cluster = group("cluster", "Make clusters, add and remove HSMs, and set their mu
 def activate(password: str | None) -> str:
     """Set the admin's first password. This makes a new HSM usable."""
     with session_without_login() as session:
-        session.activate(new_password(FIRST_ADMIN, password))
+        first_password = new_password(FIRST_ADMIN, password)
+        session.activate(first_password)
     return "Cluster activation successful"
 
 
@@ -45,7 +54,8 @@ def hsm_info() -> dict[str, object]:
 def register(path: Path, approval: Approval | None) -> dict[str, object]:
     """Register a CA that issues client certificates. At most two can be registered."""
     with session_with_login(Role.ADMIN) as session:
-        return {"trust_anchor": _anchor_json(session, session.register_trust_anchor(read(path), approval=approval))}
+        anchor = session.register_trust_anchor(read(path), approval=approval)
+        return {"trust_anchor": _anchor_json(session, anchor)}
 
 
 @mtls.command("deregister-trust-anchor")
@@ -58,6 +68,7 @@ def deregister(certificate_reference: str, approval: Approval | None) -> dict[st
     except ValueError:
         why = f"{certificate_reference!r} is not a certificate reference; list-trust-anchors shows them."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, why) from None
+
     with session_with_login(Role.ADMIN) as session:
         session.deregister_trust_anchor(number, approval=approval)
     return {"message": f"Trust anchor with reference 0x{number:02x} deregistered successfully"}
@@ -93,5 +104,5 @@ def _anchor_json(session: Session, anchor: TrustAnchor) -> dict[str, str]:
     return {
         "certificate-reference": f"0x{anchor.reference:02x}",
         "certificate": anchor.certificate,
-        "cluster-coverage": "inconsistent" if anchor in session.partial_anchors() else "full",
+        "cluster-coverage": coverage_text(anchor not in session.partial_anchors()),
     }

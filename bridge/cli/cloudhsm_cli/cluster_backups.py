@@ -54,6 +54,7 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
         if not os.path.exists(key_file):
             write(key_file, f"{secrets.token_urlsafe(32)}\n".encode(), private=True)
         passphrase = _read_key_file(key_file)
+
     with open_cluster(home) as cluster, exit_on_signals(), progress_line() as progress:
         snapshot = backups.take(cluster)
         write(file, seal(snapshot, passphrase, progress), private=True)
@@ -78,15 +79,25 @@ def restore(file: Path, key_file: Path | None, mode: str | None, hsm_type: str |
     """
     home = new_home()
     require_no_home(home)
+
     data = read(file, MAX_BYTES)
-    passphrase = _read_key_file(key_file) if key_file else ask_secret(_PASSPHRASE, f"Passphrase of {file}")
+    if key_file:
+        passphrase = _read_key_file(key_file)
+    else:
+        passphrase = ask_secret(_PASSPHRASE, f"Passphrase of {file}")
     found = unseal(file, data, passphrase)
+
     settings = found.settings
     if mode not in (None, settings.mode.value) or hsm_type not in (None, settings.hsm_type.value):
-        why = f"The backup {file} is of an {settings.hsm_type} in {settings.mode} mode, which cannot be changed"
-        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{why}: leave out --mode and --hsm-type.")
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"The backup {file} is of an {settings.hsm_type} in {settings.mode} mode, which cannot be changed: "
+            "leave out --mode and --hsm-type.",
+        )
+
     with warn_if_hsm_changes():
-        return _restore_into(found, home, new_passphrase(sealed))
+        home_passphrase = new_passphrase(sealed)
+        return _restore_into(found, home, home_passphrase)
 
 
 @click.command("clone", cls=HomeCommand)
@@ -99,10 +110,16 @@ def clone(folder: Path, sealed: bool) -> dict[str, object]:
     """
     home = chosen_home()
     require_no_home(folder)
+
     ask = cache(partial(ask_passphrase, home))
     with closing(Cluster(home, ask)) as cluster:
         snapshot = backups.take(cluster)
-    return _restore_into(snapshot, folder, ask() if needs_passphrase(home / MASTER_KEY) else new_passphrase(sealed))
+
+    if needs_passphrase(home / MASTER_KEY):
+        passphrase: str | None = ask()
+    else:
+        passphrase = new_passphrase(sealed)
+    return _restore_into(snapshot, folder, passphrase)
 
 
 def _restore_into(snapshot: Backup, home: Path, passphrase: str | None) -> dict[str, object]:

@@ -31,17 +31,26 @@ if TYPE_CHECKING:
 
 
 def chosen_home() -> Path:
-    """Return the command's home; raises ``ARGUMENTS_BAD`` if options or variables name a daemon."""
+    """Return the command's home, and record the command there.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if options or variables name a daemon.
+    """
     home = local_home()
     if home is None:
         why = "This command needs the cluster's folder, not a daemon: run it where the folder is, and give --home."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
+
     note_command(home)
     return home
 
 
 def new_home() -> Path:
-    """Return the folder for a new cluster; raises as :func:`chosen_home`."""
+    """Return the folder for a new cluster.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if options or variables name a daemon.
+    """
     if interactive_session() or connection() != DEFAULT_HSM:
         return chosen_home()
     return default_home()
@@ -53,6 +62,7 @@ def _aws_hooks(cluster: Cluster) -> AbstractContextManager[CliHooks | None]:
     file = home.parent.parent / SERVICE / "state.db"
     if home.parent.name != CLUSTERS or not file.exists():
         return nullcontext()
+
     try:
         from bridge.aws.cloudhsm.cli_hooks import cli_hooks  # slow to load, and few clusters need it
     except ImportError:
@@ -69,13 +79,14 @@ _hsm_argument = click.argument("hsm", metavar="HSM")
 def create(**options: Any) -> dict[str, object]:
     """Create a cluster. This is `hsmbridge init`, with two HSMs by default."""
     with warn_if_hsm_changes():
-        created = make_home(new_home(), 2, **options)
+        created = make_home(new_home(), default_hsms=2, **options)
     log_summary(created.plan, created.user)
+
     with closing(Cluster(created.home, lambda: created.passphrase)) as cluster:
         result = {"home": str(created.home), "mode": created.plan.mode.value, **_list_hsms(cluster)}
-    if created.login is None:
-        return result
-    return {**result, "login-file": str(created.login)}
+    if created.login is not None:
+        result["login-file"] = str(created.login)
+    return result
 
 
 @click.command("add-hsm", cls=HomeCommand)
@@ -87,8 +98,11 @@ def add(address: str) -> dict[str, object]:
     gets a subnet address and a backup is made first, as with CreateHsm.
     """
     with open_cluster(chosen_home()) as cluster, _aws_hooks(cluster) as aws:
-        with aws.add_hsm(address) if aws else nullcontext(Membership(address=address)) as new:
-            created = hsm_lifecycle.add(cluster, new.address, new.identifier)
+        if aws:
+            with aws.add_hsm(address) as new:
+                created = hsm_lifecycle.add(cluster, new.address, new.identifier)
+        else:
+            created = hsm_lifecycle.add(cluster, address)
         return _hsm_result(cluster, created)
 
 
@@ -102,7 +116,8 @@ def remove(hsm: str) -> dict[str, object]:
     """
     with open_cluster(chosen_home()) as cluster, _aws_hooks(cluster) as aws:
         found = hsm_lifecycle.membership_of(hsm_lifecycle.find(cluster, hsm)).identifier
-        with aws.remove_hsm(found) if aws else nullcontext():
+        aws_update = aws.remove_hsm(found) if aws else nullcontext()
+        with aws_update:
             removed = hsm_lifecycle.remove(cluster, found)
     return {"message": f"HSM {removed.identifier} removed successfully"}
 
@@ -115,7 +130,8 @@ def stop(hsm: str) -> dict[str, object]:
     HSM is its identifier or address from `hsmbridge cluster list`.
     """
     with open_cluster(chosen_home()) as cluster:
-        return _hsm_result(cluster, hsm_lifecycle.stop(cluster, hsm))
+        stopped = hsm_lifecycle.stop(cluster, hsm)
+        return _hsm_result(cluster, stopped)
 
 
 @click.command("start-hsm", cls=HomeCommand)
@@ -127,7 +143,8 @@ def start(hsm: str) -> dict[str, object]:
     identifier or address from `hsmbridge cluster list`.
     """
     with open_cluster(chosen_home()) as cluster:
-        return _hsm_result(cluster, hsm_lifecycle.start(cluster, hsm))
+        started = hsm_lifecycle.start(cluster, hsm)
+        return _hsm_result(cluster, started)
 
 
 @click.command("list", cls=HomeCommand)
@@ -156,9 +173,9 @@ def _hsm_json(member: Device) -> dict[str, object]:
         "keys": counts.keys,
         "users": counts.users,
     }
-    faults = describe_faults(member.membership.faults)
-    if faults:
-        return {**fields, "faults": faults}
+
+    if faults := describe_faults(member.membership.faults):
+        fields["faults"] = faults
     return fields
 
 

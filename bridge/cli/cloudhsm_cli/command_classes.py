@@ -14,9 +14,17 @@ from bridge.contract.remedies import for_component
 from bridge.typing_override import override
 
 _ENVIRONMENT = environment(
-    *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_TLS_CA_DATA", "HSMBRIDGE_AS_AWS"),
-    *("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSM_USER", "HSM_PASSWORD"),
-    *("HSMBRIDGE_ADMIN_PASSWORD", "HSMBRIDGE_NEW_PASSWORD"),
+    "HSMBRIDGE_HOME",
+    "HSMBRIDGE_PASSPHRASE",
+    "HSMBRIDGE_ENDPOINT",
+    "HSMBRIDGE_TLS_CA_DATA",
+    "HSMBRIDGE_AS_AWS",
+    "CLOUDHSM_ROLE",
+    "CLOUDHSM_PIN",
+    "HSM_USER",
+    "HSM_PASSWORD",
+    "HSMBRIDGE_ADMIN_PASSWORD",
+    "HSMBRIDGE_NEW_PASSWORD",
 )
 _TREE_ENVIRONMENT = environment("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSMBRIDGE_AS_AWS")
 
@@ -40,7 +48,11 @@ class ConnectedCommand(Command):
         parameters = super().get_params(ctx)
         if tree_cli() is None:
             return parameters
-        return [*(each for each in parameters if each.name not in _OWN_OPTIONS), *(TREE_OPTIONS if self.where else ())]
+
+        parameters = [each for each in parameters if each.name not in _OWN_OPTIONS]
+        if self.where:
+            parameters += TREE_OPTIONS
+        return parameters
 
     @override
     def get_help(self, ctx: click.Context) -> str:
@@ -51,13 +63,20 @@ class ConnectedCommand(Command):
 
     @override
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        own = list[tuple[str, str]]()
-        connection = list[tuple[str, str]]()
+        own = []
+        connection = []
         for parameter in self.get_params(ctx):
-            if isinstance(parameter, click.Option) and (record := parameter.get_help_record(ctx)):
-                (connection if parameter.name in CONNECTION_OPTIONS or parameter in TREE_OPTIONS else own).append(
-                    record
-                )
+            if not isinstance(parameter, click.Option):
+                continue
+            record = parameter.get_help_record(ctx)
+            if record is None:
+                continue
+
+            if parameter.name in CONNECTION_OPTIONS or parameter in TREE_OPTIONS:
+                connection.append(record)
+            else:
+                own.append(record)
+
         with formatter.section("Options"):
             formatter.write_dl(own)
         if isinstance(self, click.Group):
@@ -70,6 +89,7 @@ class ConnectedCommand(Command):
     def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         if ctx.find_root().obj is not None:
             return
+
         if tree_cli():
             with formatter.indentation():
                 formatter.write_text(_TREE_ENVIRONMENT)

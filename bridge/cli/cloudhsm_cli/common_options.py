@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import click
@@ -15,6 +16,7 @@ from bridge.cli.terminal.options import Decorator, VariadicOption, file_option, 
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
 from bridge.engine.keys.attributes import Attributes, Value
 from bridge.engine.model.objects import describe
+from bridge.engine.model.quorum import Approval
 from bridge.engine.operations.search import describe_keys
 
 _MAX_LISTED = 5
@@ -50,11 +52,17 @@ def _parse_template(terms: Sequence[str]) -> Attributes:
 def approval_option(name: str = "--approval", what: str = "the operation") -> Decorator:
     """Add ``--approval FILE`` or a similar option, whose value is the signed token, or None."""
     text = f"Signed quorum token file that approves {what}."
-    return file_option(name, text=text, callback=_callback(lambda path: path and read_approval(path)))
+    return file_option(name, text=text, callback=_callback(_optional_approval))
+
+
+def _optional_approval(path: Path | None) -> Approval | None:
+    if path is None:
+        return None
+    return read_approval(path)
 
 
 def role_option(*roles: Role) -> Decorator:
-    """Add ``--role``, whose value is a :class:`Role`."""
+    """Add ``--role``, whose value is a :class:`Role`: one of these, by default admin or crypto user."""
     names = [role.value for role in roles or (Role.ADMIN, Role.CRYPTO_USER)]
     return click.option(
         "--role", required=True, type=click.Choice(names), callback=_callback(Role), help="The user's role."
@@ -81,12 +89,14 @@ class KeyFilter(NamedTuple):
     def all(self, session: Session, *, session_keys_by_reference: bool = False) -> list[int]:
         """Return the handles of the keys that match, in ascending order.
 
-        ``session_keys_by_reference`` is for the one command with which AWS can select them so (user guide,
-        "ki-cli-sdk"). In other commands that is an addition.
+        Args:
+            session_keys_by_reference: true in the one command with which AWS can select a session key by its
+                reference (user guide, "ki-cli-sdk"). In other commands that is an addition.
         """
         found = session.find(self.template)
         if self.template.get(Attribute.KEY_TYPE) == KeyType.EC:  # for AWS, Ed25519 keys have this type too
-            found = sorted({*found, *session.find({**self.template, Attribute.KEY_TYPE: KeyType.EC_EDWARDS})})
+            edwards = session.find({**self.template, Attribute.KEY_TYPE: KeyType.EC_EDWARDS})
+            found = sorted({*found, *edwards})
         if not self.handles:
             return found
 
@@ -98,43 +108,68 @@ class KeyFilter(NamedTuple):
         return matching
 
     def one(self, session: Session, *, session_keys_by_reference: bool = False) -> int:
-        """Return the handle of the only matching key, as :meth:`all` finds it; refuse if there are none or several."""
+        """Return the handle of the only matching key, as :meth:`all` finds it.
+
+        Raises:
+            HsmError: ``OBJECT_HANDLE_INVALID`` if no key matches; ``ARGUMENTS_BAD`` if several do.
+        """
         matching = self.all(session, session_keys_by_reference=session_keys_by_reference)
         if len(matching) == 1:
             return matching[0]
+
         wanted = " ".join(self.terms)
         if not matching:
             raise HsmError(
                 ReturnCode.OBJECT_HANDLE_INVALID,
                 f"No key of this user matches {wanted}; `hsmbridge key list` lists them.",
             )
-        names = [
-            describe(handle, str(session.attributes(handle)[Attribute.LABEL])) for handle in matching[:_MAX_LISTED]
-        ]
-        rest = f" and {len(matching) - _MAX_LISTED} more" if len(matching) > _MAX_LISTED else ""
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"Key selection criteria matched {len(matching)} keys. Refine selection criteria to select a single key. "
-            f"{wanted} matches {', '.join(names)}{rest}: add a term, such as attr.class=private-key, or give the "
-            "key-reference of a persistent key.",
+            f"{wanted} matches {_key_names(session, matching)}: "
+            "add a term, such as attr.class=private-key, or give the key-reference of a persistent key.",
         )
 
 
+def _key_names(session: Session, handles: Sequence[int]) -> str:
+    names = []
+    for handle in handles[:_MAX_LISTED]:
+        label = str(session.attributes(handle)[Attribute.LABEL])
+        names.append(describe(handle, label))
+
+    text = ", ".join(names)
+    if len(handles) > _MAX_LISTED:
+        text += f" and {len(handles) - _MAX_LISTED} more"
+    return text
+
+
 def parse_filter(terms: Sequence[str]) -> KeyFilter:
-    """Parse the terms of a filter, each ``key-reference=0x...`` or ``attr.NAME=VALUE``."""
-    handles = list[int]()
-    template = dict[Attribute, Value]()
+    """Parse the terms of a filter, each ``key-reference=0x...`` or ``attr.NAME=VALUE``.
+
+    Raises:
+        click.UsageError: if a term is malformed.
+    """
+    handles: list[int] = []
+    template: dict[Attribute, Value] = {}
     for term in terms:
         name, equals, text = term.partition("=")
         if name == "key-reference" and equals:
-            try:
-                # Without 0x it may be decimal (inferred from the user guide, "cloudhsm_cli-key-set-attribute").
-                handles = [int(text, 16), *([int(text)] if text.isdecimal() and text[0] != "0" else [])]
-            except ValueError:
-                raise click.UsageError(f"{text!r} is not a key reference; `hsmbridge key list` lists them.") from None
+            handles = _possible_handles(text)
         elif name.startswith("attr.") and equals:
             attribute, value = parse_value(name.removeprefix("attr."), text)
             template[attribute] = value
         else:
             raise click.UsageError(f"{term!r} is not a filter; write key-reference=0x40000 or attr.label=NAME.")
+
     return KeyFilter(terms, handles, template)
+
+
+def _possible_handles(text: str) -> list[int]:
+    try:
+        handles = [int(text, 16)]
+        # Without 0x it may be decimal (inferred from the user guide, "cloudhsm_cli-key-set-attribute").
+        if text.isdecimal() and not text.startswith("0"):
+            handles.append(int(text))
+    except ValueError:
+        raise click.UsageError(f"{text!r} is not a key reference; `hsmbridge key list` lists them.") from None
+    return handles

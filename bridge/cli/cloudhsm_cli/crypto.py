@@ -26,6 +26,7 @@ def _add_commands(name: str, signing: Signing) -> None:
         key_filter: KeyFilter, data: str | None, data_path: Path | None, approval: Approval | None, **values: Any
     ) -> dict[str, str]:
         operation = signing.operation(option_bytes("--data", data, data_path), **values)
+
         with session_with_login(Role.CRYPTO_USER) as session:
             key = key_filter.one(session)
             signature = session.sign(key, *operation, approval=approval)
@@ -40,9 +41,11 @@ def _add_commands(name: str, signing: Signing) -> None:
         path = values.pop("signature_path")
         mechanism, message, parameter = signing.operation(option_bytes("--data", data, data_path), **values)
         signature, own_notation = random_option_bytes("--signature", text, path)
+
         with session_with_login(Role.CRYPTO_USER) as session:
             if own_notation:
                 note_addition(session, "other-notations", own_notation)
+
             key = key_filter.one(session)
             try:
                 if signing.raw_ecdsa:

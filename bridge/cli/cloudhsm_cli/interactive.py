@@ -36,12 +36,14 @@ def interactive() -> None:
     """
     # The connection options apply to all commands of the session.
     where = connection()
+
     read = lines(sys.stdin.buffer).__next__
     if sys.stdin.isatty():
         # Imported late: scripts do not need prompt_toolkit, which takes 100 ms to load.
         from bridge.cli.cloudhsm_cli.line_editor import line_reader
 
         read = line_reader()
+
     with ExitStack() as stack:
         shared = InteractiveSession(where, stack)
         for line in _read_commands(read):
@@ -78,6 +80,7 @@ def _read_commands(read: Callable[[], str]) -> Iterator[list[str]]:
         except ValueError as error:
             click.echo(f"Error: Line {number} was skipped: {error}.", err=True)
             continue
+
         if line:
             yield line
 

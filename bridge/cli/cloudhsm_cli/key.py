@@ -22,8 +22,13 @@ _PAGE_SIZE = 10
 key = group(
     "key",
     "Make, use and manage keys.",
-    *(key_generate.symmetric, key_generate.pair, key_wrap.wrap, key_wrap.unwrap),
-    *(key_files.import_, key_files.generate_file, replicate.key),
+    key_generate.symmetric,
+    key_generate.pair,
+    key_wrap.wrap,
+    key_wrap.unwrap,
+    key_files.import_,
+    key_files.generate_file,
+    replicate.key,
 )
 
 
@@ -41,13 +46,20 @@ def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose
     with session_with_login(Role.CRYPTO_USER) as session:
         if verbose and aws_login_role() is Role.ADMIN:
             note_addition(session, "details-for-admin")
+
         matching = filter.all(session)
         start = _page_start(starting_token, matching)
         page = matching[start : start + max_items]
+
         keys = describe_keys(session, page)
-        partial = session.partial_keys(page) if verbose else ()
+        if verbose:
+            partial = session.partial_keys(page)
+            described = [key_json(key, partial) for key in keys]
+        else:
+            described = [brief_key(key) for key in keys]
+
     data: dict[str, object] = {
-        "matched_keys": [key_json(key, partial) if verbose else brief_key(key) for key in keys],
+        "matched_keys": described,
         "total_key_count": len(matching),
         "returned_key_count": len(keys),
     }
@@ -65,6 +77,7 @@ def _page_start(token: str | None, matching: list[int]) -> int:
         return 0
     if re.fullmatch("[0-9]{1,9}", token):
         return int(token)
+
     try:
         last = int(token, 16)
     except ValueError:
@@ -100,7 +113,9 @@ def set_attribute(
           --filter attr.label=kek --name trusted --value true
     """
     attribute, new = parse_value(name, value)
-    with session_with_login(Role.ADMIN if as_admin else Role.CRYPTO_USER, only=as_admin) as session:
+    role = Role.ADMIN if as_admin else Role.CRYPTO_USER
+
+    with session_with_login(role, only=as_admin) as session:
         handle = filter.one(session, session_keys_by_reference=True)
         session.set_attributes(handle, {attribute: new}, approval=approval)
     return {"message": "Attribute set successfully"}

@@ -53,10 +53,12 @@ def import_pem(path: Path, label: str, key_type_class: str, attributes: Attribut
     info, key_type = _public_key(path, content, _TYPES[key_type_class])
     value: Attributes = {Attribute.PUBLIC_KEY_INFO: info, Attribute.KEY_TYPE: key_type}
     new = template(ObjectClass.PUBLIC_KEY, key_type, label, {**value, **attributes}, session=False)
+
     with session_with_login(Role.CRYPTO_USER) as session:
         if not any(block.kind.endswith("PUBLIC KEY") for block in blocks(content)):
             note_addition(session, "key-not-in-pem")
-        key = new_key_json(session, session.import_key(new))
+        handle = session.import_key(new)
+        key = new_key_json(session, handle)
     return {"key": key, "message": "Successfully imported key"}
 
 
@@ -69,7 +71,8 @@ def import_masked(path: Path) -> dict[str, object]:
     owner or an admin.
     """
     with session_with_login(Role.CRYPTO_USER) as session:
-        key = new_key_json(session, session.insert_masked(read(path)))
+        handle = session.insert_masked(read(path))
+        key = new_key_json(session, handle)
     return {"key": key, "message": "Successfully imported key"}
 
 
@@ -80,14 +83,16 @@ def _public_key(path: Path, content: bytes, expected: KeyType) -> tuple[bytes, K
     except UnsupportedAlgorithm:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"{path}: its key type is unknown. If it has explicit curve parameters, convert it with `openssl ec -pubin "
-            "-in FILE -param_enc named_curve`.",
+            f"{path}: its key type is unknown. "
+            "If it has explicit curve parameters, convert it with `openssl ec -pubin -in FILE -param_enc named_curve`.",
         ) from None
     except ValueError as error:
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{path}: {error}.") from None
-    edwards = expected is KeyType.EC and isinstance(key, Ed25519PublicKey)
+
     info = key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
-    return info, KeyType.EC_EDWARDS if edwards else expected
+    if expected is KeyType.EC and isinstance(key, Ed25519PublicKey):
+        return info, KeyType.EC_EDWARDS
+    return info, expected
 
 
 @click.command("generate-file", cls=HsmCommand)
@@ -116,8 +121,12 @@ def generate_file(encoding: str, path: Path, filter: KeyFilter, every: bool) -> 
     """
     if bool(filter.terms) is every or (every and encoding != _KSP):
         raise click.UsageError(f"Give --filter, or with {_KSP} --all.")
+
     with session_with_login(Role.CRYPTO_USER) as session:
-        handles = session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY}) if every else [filter.one(session)]
+        if every:
+            handles = session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY})
+        else:
+            handles = [filter.one(session)]
         for key in describe_keys(session, handles):
             _write_key_file(session, key, encoding, path)
     return {"message": "Successfully generated key file"}
@@ -133,8 +142,9 @@ def _write_key_file(session: Session, key: KeyInfo, encoding: str, path: Path) -
     elif key.attributes[Attribute.CLASS] == ObjectClass.PUBLIC_KEY:
         write(path, encode_pem("PUBLIC KEY", session.export(key.handle)))
     else:
-        why = (
-            f"Key {reference(key.handle)} is not a public key, as pem requires: use reference-pem for private keys of "
-            "RSA and EC, and cloudhsm-reference-pem for those of Ed25519 and ML-DSA."
+        raise HsmError(
+            ReturnCode.KEY_TYPE_INCONSISTENT,
+            f"Key {reference(key.handle)} is not a public key, as pem requires: "
+            "use reference-pem for private keys of RSA and EC, "
+            "and cloudhsm-reference-pem for those of Ed25519 and ML-DSA.",
         )
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, why)

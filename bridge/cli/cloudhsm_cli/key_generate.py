@@ -101,7 +101,8 @@ def rsa(bits: int, public_exponent: int, **values: Any) -> object:
           --public-attributes wrap=true --private-attributes unwrap=true \\
           --modulus-size-bits 2048 --public-exponent 65537
     """
-    exponent = public_exponent.to_bytes(max(1, (public_exponent.bit_length() + 7) // 8))
+    exponent_bytes = max(1, (public_exponent.bit_length() + 7) // 8)
+    exponent = public_exponent.to_bytes(exponent_bytes)
     size: Attributes = {Attribute.MODULUS_BITS: bits, Attribute.PUBLIC_EXPONENT: exponent}
     return _generate_pair(KeyType.RSA, MechanismType.RSA_PKCS_KEY_PAIR_GEN, size, values)
 
@@ -118,12 +119,10 @@ def ec(curve: str, **values: Any) -> object:
       hsmbridge key generate-asymmetric-pair ec --public-label ed-pub --private-label ed-priv \\
           --public-attributes verify=true --private-attributes sign=true --curve ed25519
     """
-    key_type = KeyType.EC
-    mechanism = MechanismType.EC_KEY_PAIR_GEN
+    size = dict([parse_value("curve", curve)])
     if curve == _ED25519:
-        key_type = KeyType.EC_EDWARDS
-        mechanism = MechanismType.EC_EDWARDS_KEY_PAIR_GEN
-    return _generate_pair(key_type, mechanism, dict([parse_value("curve", curve)]), values)
+        return _generate_pair(KeyType.EC_EDWARDS, MechanismType.EC_EDWARDS_KEY_PAIR_GEN, size, values)
+    return _generate_pair(KeyType.EC, MechanismType.EC_KEY_PAIR_GEN, size, values)
 
 
 @pair.command("ml-dsa")
@@ -142,15 +141,22 @@ def ml_dsa(mldsa_algorithm: str, **values: Any) -> object:
 
 def _generate_secret(key_type: KeyType, mechanism: MechanismType, values: _Values) -> dict[str, object]:
     new = options_template(ObjectClass.SECRET_KEY, key_type, values, "", {Attribute.VALUE_LEN: values["length"]})
+    users = values["share_crypto_users"]
+    quorum = KeyQuorum(values["manage"], values["use"])
+
     with session_with_login(Role.CRYPTO_USER) as hsm:
-        return {"key": new_key_json(hsm, hsm.generate_key(mechanism, new, **_sharing_arguments(values)))}
+        handle = hsm.generate_key(mechanism, new, shared_with=users, quorum=quorum)
+        return {"key": new_key_json(hsm, handle)}
 
 
 def _generate_pair(key_type: KeyType, mechanism: MechanismType, size: Attributes, values: _Values) -> object:
     public = options_template(ObjectClass.PUBLIC_KEY, key_type, values, "public_", size)
     private = options_template(ObjectClass.PRIVATE_KEY, key_type, values, "private_", {})
+    users = values["share_crypto_users"]
+    quorum = KeyQuorum(values["manage"], values["use"])
+
     with session_with_login(Role.CRYPTO_USER) as hsm:
-        public_key, private_key = hsm.generate_key_pair(mechanism, public, private, **_sharing_arguments(values))
+        public_key, private_key = hsm.generate_key_pair(mechanism, public, private, shared_with=users, quorum=quorum)
         return {"public_key": new_key_json(hsm, public_key), "private_key": new_key_json(hsm, private_key)}
 
 
@@ -160,7 +166,3 @@ def options_template(
     """Return a new key's template from ``size`` and from the options whose names begin with ``prefix``."""
     attributes = {**size, **values[f"{prefix}attributes"]}
     return template(kind, key_type, values[f"{prefix}label"], attributes, session=values["session"])
-
-
-def _sharing_arguments(values: _Values) -> Any:
-    return {"shared_with": values["share_crypto_users"], "quorum": KeyQuorum(values["manage"], values["use"])}

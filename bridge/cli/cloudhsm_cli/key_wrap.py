@@ -15,6 +15,7 @@ from bridge.cli.session.additions import note_addition
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import base64_text, random_option_bytes, write
 from bridge.cli.terminal.options import bytes_options, choice_option, file_option, options
+from bridge.contract.released_daemons import lacks_arguments
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, Role
 from bridge.engine.model.quorum import KeyQuorum
 
@@ -55,36 +56,47 @@ _IV_OPTION = click.option("--iv", metavar="HEX", required=True, help="The iv fro
 def _wrap(wrapping: Wrapping, payload_filter: KeyFilter, wrapping_filter: KeyFilter, **values: Any) -> dict[str, str]:
     parameter = wrapping.parameter(**values)
     approvals = values["payload_approval"], values["wrapping_approval"]
+
     with session_with_login(Role.CRYPTO_USER) as session:
         wrapping_key = wrapping_filter.one(session)
         key = payload_filter.one(session)
         result = session.wrap(wrapping_key, wrapping.mechanism, key, parameter, *approvals)
+
     iv = result[: wrapping.iv_bytes]
     wrapped = result[wrapping.iv_bytes :]
     if values["path"] is not None:
         write(values["path"], wrapped, private=True)
+
     data = {"payload_key_reference": reference(key), "wrapping_key_reference": reference(wrapping_key)}
-    data |= {"iv": f"0x{iv.hex()}"} if iv else {}
-    return data | {"wrapped_key_data": base64_text(wrapped)}
+    if iv:
+        data["iv"] = f"0x{iv.hex()}"
+    data["wrapped_key_data"] = base64_text(wrapped)
+    return data
 
 
 def _unwrap(wrapping: Wrapping, filter: KeyFilter, **values: Any) -> dict[str, object]:
     parameter = wrapping.parameter(**values)
     wrapped, own_notation = random_option_bytes("--data", values["data"], values["data_path"])
+
     kind, key_type = _KINDS[values["key_type_class"]]
     template = options_template(kind, key_type, values, "", {Attribute.CLASS: kind, Attribute.KEY_TYPE: key_type})
     users = values["share_crypto_users"]
     quorum = KeyQuorum(values["manage"], values["use"])
+
     with session_with_login(Role.CRYPTO_USER) as session:
         if own_notation:
             note_addition(session, "other-notations", own_notation)
+
         arguments = filter.one(session), wrapping.mechanism, wrapped, template, parameter, values["approval"]
         try:
             handle = session.unwrap(*arguments, users, quorum)
         except HsmError as error:
-            if any(quorum) or not error.message.startswith("The arguments have another number"):
+            if any(quorum) or not lacks_arguments(error):
                 raise
-            share_with(session, handle := session.unwrap(*arguments), users)  # an older daemon needs two steps
+            # An older daemon needs two steps.
+            handle = session.unwrap(*arguments)
+            share_with(session, handle, users)
+
         return {"key": new_key_json(session, handle)}
 
 
@@ -94,8 +106,12 @@ def _add_commands(name: str, wrapping: Wrapping) -> None:
     def wrap_key(**values: Any) -> object:
         return _wrap(wrapping, **values)
 
+    unwrap_options = [_UNWRAP_OPTIONS, wrapping.options]
+    if wrapping.iv_bytes:
+        unwrap_options.append(_IV_OPTION)
+
     @unwrap.command(name, short_help=f"Unwrap with {wrapping.title}.", help=_UNWRAP_HELP.format(wrapping))
-    @options(_UNWRAP_OPTIONS, wrapping.options, *([_IV_OPTION] if wrapping.iv_bytes else []))
+    @options(*unwrap_options)
     def unwrap_key(**values: Any) -> object:
         return _unwrap(wrapping, **values)
 

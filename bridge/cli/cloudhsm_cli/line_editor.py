@@ -24,10 +24,15 @@ _PROMPT = "aws-cloudhsm > "
 
 _BUILT_IN = {"help": "Show help.", "quit": "Leave.", "exit": "Leave."}
 _ATTRIBUTES = tuple(f"{field}=" for field in FIELDS)
-_FILTERS = ("--filter", "--key-filter", "--payload-filter", "--wrapping-filter")
+_FILTER_TERMS = ("key-reference=0x", *(f"attr.{attribute}" for attribute in _ATTRIBUTES))
 _VALUES = {
-    **dict.fromkeys(_FILTERS, ("key-reference=0x", *(f"attr.{attribute}" for attribute in _ATTRIBUTES))),
-    **dict.fromkeys(("--attributes", "--public-attributes", "--private-attributes"), _ATTRIBUTES),
+    "--filter": _FILTER_TERMS,
+    "--key-filter": _FILTER_TERMS,
+    "--payload-filter": _FILTER_TERMS,
+    "--wrapping-filter": _FILTER_TERMS,
+    "--attributes": _ATTRIBUTES,
+    "--public-attributes": _ATTRIBUTES,
+    "--private-attributes": _ATTRIBUTES,
     "--name": tuple(FIELDS),
     "--value": ("true", "false"),
 }
@@ -41,7 +46,8 @@ class History(FileHistory):
 
     def __init__(self, path: Path) -> None:
         path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-        os.close(os.open(path, os.O_CREAT | os.O_WRONLY, 0o600))
+        descriptor = os.open(path, os.O_CREAT | os.O_WRONLY, 0o600)
+        os.close(descriptor)
         os.chmod(path, 0o600)
         super().__init__(str(path))
 
@@ -60,7 +66,7 @@ class _Completer(Completer):
     @override
     def get_completions(self, document: Document, complete_event: CompleteEvent) -> Iterable[Completion]:
         before = document.text_before_cursor
-        word = "" if not before or before[-1].isspace() else before.split()[-1]
+        _, word = _split_at_cursor(before)
         for text, meaning in completions(before):
             yield Completion(text, start_position=-len(word), display_meta=meaning)
 
@@ -72,45 +78,76 @@ def line_reader() -> Callable[[], str]:
         history = History(platformdirs.user_state_path("hsmbridge", appauthor=False) / "history")
     except (OSError, RuntimeError):  # a user without a home, or a read-only one
         history = InMemoryHistory()
+
     return PromptSession[str](_PROMPT, history=history, completer=_Completer(), complete_while_typing=False).prompt
 
 
 def completions(line: str) -> list[tuple[str, str]]:
     """Return the words that complete a line up to the cursor, each with its meaning or an empty string."""
-    words = line.split()
-    word = "" if not line or line[-1].isspace() else words.pop()
+    words, word = _split_at_cursor(line)
     if words[:1] == ["help"]:
         words = words[1:]
     return [(text, meaning) for text, meaning in _candidates(words) if text.startswith(word)]
 
 
+def _split_at_cursor(line: str) -> tuple[list[str], str]:
+    """Return the finished words, and the word that is being typed, which may be empty."""
+    words = line.split()
+    if not line or line[-1].isspace():
+        return words, ""
+    return words[:-1], words[-1]
+
+
 def _candidates(words: Sequence[str]) -> Iterator[tuple[str, str]]:
     command, rest = _resolve_command(words)
-    context = click.Context(command)
     if isinstance(command, click.Group) and not rest:
-        for name in command.list_commands(context):
-            found = command.get_command(context, name)
-            yield name, found.get_short_help_str(100) if found else ""
+        yield from _subcommands(command)
         if not words:
             yield from _BUILT_IN.items()
+    yield from _option_candidates(command, rest)
+
+
+def _subcommands(group: click.Group) -> Iterator[tuple[str, str]]:
+    context = click.Context(group)
+    for name in group.list_commands(context):
+        if command := group.get_command(context, name):
+            yield name, command.get_short_help_str(limit=100)
+
+
+def _option_candidates(command: click.Command, typed: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield the values that the last option takes, and then the unused options if one of them may follow."""
     # Connection options do not apply within a session.
     own = (each for each in command.params if isinstance(each, click.Option) and each.name not in CONNECTION_OPTIONS)
     options = {name: known for known in own for name in known.opts}
-    last = next((word for word in reversed(rest) if word.startswith("-")), "")
+
+    last = next((word for word in reversed(typed) if word.startswith("-")), "")
     option = options.get(last)
-    takes_value = option is not None and not option.is_flag and (isinstance(option, VariadicOption) or rest[-1] == last)
-    if option is not None and takes_value:
-        choices = option.type.choices if isinstance(option.type, click.Choice) else ()
-        yield from ((str(value), "") for value in (*choices, *_VALUES.get(last, ())))
-    if not takes_value or isinstance(option, VariadicOption):
-        yield from ((name, known.help or "") for name, known in options.items() if name not in rest)
+    if isinstance(option, VariadicOption):
+        yield from _values(option, last)
+    elif option is not None and not option.is_flag and typed[-1] == last:
+        yield from _values(option, last)
+        return
+
+    for name, known in options.items():
+        if name not in typed:
+            yield name, known.help or ""
+
+
+def _values(option: click.Option, name: str) -> Iterator[tuple[str, str]]:
+    if isinstance(option.type, click.Choice):
+        for choice in option.type.choices:
+            yield str(choice), ""
+    for value in _VALUES.get(name, ()):
+        yield value, ""
 
 
 def _resolve_command(words: Sequence[str]) -> tuple[click.Command, Sequence[str]]:
     """Return the command that the words name, and the remaining words."""
     command: click.Command = Verbs(COMMANDS)
     for position, word in enumerate(words):
-        found = command.get_command(click.Context(command), word) if isinstance(command, click.Group) else None
+        found = None
+        if isinstance(command, click.Group):
+            found = command.get_command(click.Context(command), word)
         if found is None:
             return command, words[position:]
         command = found

@@ -28,8 +28,10 @@ class _Login(HsmGroup, JsonCommand):
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         # Help about the second factor needs no user.
-        asks_for_help = "--help" in args and any(name in args[: args.index("--help")] for name in self.commands)
-        ctx.resilient_parsing = ctx.resilient_parsing or asks_for_help
+        if "--help" in args:
+            before_help = args[: args.index("--help")]
+            if any(name in before_help for name in self.commands):
+                ctx.resilient_parsing = True
         return super().parse_args(ctx, args)
 
 
@@ -44,8 +46,10 @@ def login(context: click.Context, username: str, role: Role, password: str | Non
     """
     if context.invoked_subcommand is not None:
         return None
+
     with session_without_login() as session:
-        credentials = Credentials(role, username, login_password(role, username, password))
+        secret = login_password(role, username, password)
+        credentials = Credentials(role, username, secret)
         credentials.log_in(session)
     return _complete_login(credentials)
 
@@ -61,22 +65,28 @@ def mfa_token_sign(context: click.Context, token: Path) -> dict[str, str]:
     Example:
       hsmbridge login --username alice --role crypto-user mfa-token-sign --token login.json
     """
-    role, name, password = (
-        cast(click.Context, context.parent).params[option] for option in ("role", "username", "password")
-    )
+    login_options = cast(click.Context, context.parent).params
+    role = login_options["role"]
+    name = login_options["username"]
+
     with session_without_login() as session:
-        credentials = Credentials(role, name, login_password(role, name, password))
+        secret = login_password(role, name, login_options["password"])
+        credentials = Credentials(role, name, secret)
+
         write_mfa(token, session.mfa_token())
-        credentials.log_in(session, read_mfa(ask_path(SIGNED_FILE, default=token)))
+        signed = ask_path(SIGNED_FILE, default=token)
+        credentials.log_in(session, read_mfa(signed))
     return _complete_login(credentials)
 
 
 @click.command("logout", cls=HsmCommand)
 def logout() -> str:
     """Log out of interactive mode. This deletes your session keys."""
-    if not (interactive := interactive_session()):
+    interactive = interactive_session()
+    if interactive is None:
         why = "Nobody is logged in: a single command logs in and out by itself. Use `hsmbridge interactive`."
         raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, why)
+
     interactive.session.logout()
     interactive.role = None
     return "Logout successful"

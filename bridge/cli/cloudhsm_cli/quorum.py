@@ -36,9 +36,14 @@ def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
     of_key = bool(filter.terms)
     if (chosen in KEY_SERVICES) is not of_key:
         raise click.UsageError(f"--filter is required for {' and '.join(KEY_SERVICES)}, and not allowed otherwise.")
-    with session_with_login(Role.CRYPTO_USER if of_key else Role.ADMIN) as session:
-        key = filter.one(session) if of_key else None
-        write_token(token, chosen, session.generate_token(chosen, key), key)
+
+    role = Role.CRYPTO_USER if of_key else Role.ADMIN
+    with session_with_login(role) as session:
+        key = None
+        if of_key:
+            key = filter.one(session)
+        approval_data = session.generate_token(chosen, key)
+        write_token(token, chosen, approval_data, key)
     return {"path": str(token)}
 
 
@@ -47,6 +52,7 @@ def list_() -> dict[str, object]:
     """List the tokens that have not expired."""
     with session_with_login(Role.ADMIN) as session:
         found = session.tokens()
+
     of_keys = Counter((token.name, token.service, token.key) for token in found if token.key is not None)
     keyed = [
         {"username": name, "service": service.value, "key-reference": reference(key), "minimum-token-count": count}
@@ -114,6 +120,7 @@ def set_timeout(generated: int | None, approved: int | None) -> str:
     """
     if generated is None and approved is None:
         raise click.UsageError("Give --generated, --approved, or both.")
+
     with session_with_login(Role.ADMIN) as session:
         session.set_timeouts(generated, approved)
     return "Set token timeout successful"

@@ -52,7 +52,9 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
           --source-cluster-id cluster-1 --destination-cluster-id cluster-2
     """
     with _clone_sessions(source, destination, Role.CRYPTO_USER) as (origin, target):
-        copy = new_key_json(target, target.insert_masked(origin.extract_masked(filter.one(origin))))
+        masked = origin.extract_masked(filter.one(origin))
+        handle = target.insert_masked(masked)
+        copy = new_key_json(target, handle)
     return {"key": copy, "message": "Successfully replicated key"}
 
 
@@ -77,7 +79,9 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
     with _clone_sessions(source, destination, Role.ADMIN) as (origin, target):
         if origin.settings.hsm_type is HsmType.HSM2M_MEDIUM and target.settings.hsm_type is HsmType.HSM1_MEDIUM:
             note_addition(target, "replicate-user-to-hsm1")
-        copy = target.insert_masked_user(origin.extract_masked_user(role, username), approval)
+
+        masked = origin.extract_masked_user(role, username)
+        copy = target.insert_masked_user(masked, approval)
         return {"user": user_json(copy, target.partial_users(), {}), "message": "Successfully replicated user"}
 
 
@@ -91,26 +95,39 @@ def _log_in(cluster: str, session: Session, login: Credentials) -> None:
 
 @contextmanager
 def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tuple[Session, Session]]:
-    """Yield logged-in sessions on two clusters. Refuse clusters that are not clones of each other."""
+    """Yield logged-in sessions on two clusters.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if they are the same; ``ACTION_PROHIBITED`` if they are not clones of each other.
+    """
     interactive = interactive_session()
     where = interactive.where if interactive else connection()
     if where.cluster is not None and not interactive:
         raise click.UsageError("--cluster-id does not apply: use --source-cluster-id and --destination-cluster-id.")
-    sides = [where._replace(cluster=identifier) for identifier in (source, destination)]
-    homes = [home_of(side) for side in sides]
-    if source == destination or (homes[0] is not None and homes[0] == homes[1]):
+
+    at_source = where._replace(cluster=source)
+    at_destination = where._replace(cluster=destination)
+    source_home = home_of(at_source)
+    destination_home = home_of(at_destination)
+    if source == destination or (source_home is not None and source_home == destination_home):
         why = f"Clusters {source} and {destination} are the same home: name the home of each in HSMBRIDGE_CLUSTERS."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
-    with _reuse_or_open(sides[0]) as origin, _reuse_or_open(sides[1]) as target:
+
+    with _reuse_or_open(at_source) as origin, _reuse_or_open(at_destination) as target:
         if origin.lineage != target.lineage:
-            rule = "one must be made from a backup of the other, or both from one backup"
-            raise HsmError(ReturnCode.ACTION_PROHIBITED, f"Clusters {source} and {destination} are not clones: {rule}.")
+            raise HsmError(
+                ReturnCode.ACTION_PROHIBITED,
+                f"Clusters {source} and {destination} are not clones: "
+                "one must be made from a backup of the other, or both from one backup.",
+            )
+
         # The user logs in to the interactive session with `login`.
         login = None
         if not (interactive and interactive.has(origin)):
             login = credentials(default)
             _log_in(source, origin, login)
             note_login(origin)
+
         if not (interactive and interactive.has(target)):
             # Clones start with the same users, so reuse the login unless variables name another.
             has_own_login = any(name.startswith(_DESTINATION) and os.environ[name] for name in os.environ)
@@ -119,6 +136,7 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
             if has_own_login or login is None:
                 login = credentials(default, _DESTINATION)
             _log_in(destination, target, login)
+
         yield origin, target
 
 
@@ -126,7 +144,6 @@ def _reuse_or_open(where: Connection) -> AbstractContextManager[Session]:
     interactive = interactive_session()
     if interactive and where.config:
         return nullcontext(interactive.session_at(where.cluster))
-    same = interactive and interactive.home is not None and interactive.home == home_of(where)
-    if interactive and same:
+    if interactive and interactive.home is not None and interactive.home == home_of(where):
         return nullcontext(interactive.session)
     return open_session(where)

@@ -48,7 +48,8 @@ def create(username: str, role: Role, password: str | None, approval: Approval |
 def delete(username: str, role: Role, approval: Approval | None) -> dict[str, object]:
     """Delete a user. You must be an admin, and the user must own no keys and not be logged in."""
     with session_with_login(Role.ADMIN) as session:
-        return brief_user(session.delete_user(role, username, approval=approval))
+        deleted = session.delete_user(role, username, approval=approval)
+        return brief_user(deleted)
 
 
 @user.command("list")
@@ -108,17 +109,23 @@ def change_mfa(
     """
     if (token is None) is not deregister:
         raise click.UsageError("Give either --token or --deregister.")
+
     with session_with_login(Role.ADMIN) as session:
         if token is None and change_password is None:
-            return brief_user(session.deregister_mfa(role, username, approval, change_quorum))
+            deregistered = session.deregister_mfa(role, username, approval, change_quorum)
+            return brief_user(deregistered)
+
         password = new_password(username, change_password)
         if token is None:
             changed = session.change_password(role, username, password, approval, change_quorum)
         else:
             write_mfa(token, session.mfa_token())
-            signature = read_mfa(ask_path(SIGNED_FILE, default=token))
-            public_key = read(ask_path("Enter public key PEM file path"))
+            signed_file = ask_path(SIGNED_FILE, default=token)
+            signature = read_mfa(signed_file)
+            key_file = ask_path("Enter public key PEM file path")
+            public_key = read(key_file)
             changed = session.change_mfa(role, username, password, public_key, signature, approval=approval)
+
         renew_login(local_home(), role, username, password)
         return brief_user(changed)
 
@@ -132,6 +139,7 @@ def register(public_key: Path, signed_token: Path) -> dict[str, object]:
     `hsmbridge quorum token-sign generate --service registration` writes the token. Signing it proves that you have the
     private key.
     """
-    signed = read_registration(signed_token)
+    approval_data, signature = read_registration(signed_token)
     with session_with_login(Role.ADMIN) as session:
-        return brief_user(session.register_approver_key(read(public_key), *signed))
+        approver = session.register_approver_key(read(public_key), approval_data, signature)
+        return brief_user(approver)

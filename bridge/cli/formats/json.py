@@ -90,7 +90,7 @@ def new_key_json(session: Session, handle: int) -> dict[str, object]:
 def key_json(key: KeyInfo, partial: Collection[int]) -> dict[str, object]:
     """Return the full description of a key. ``partial`` lists the keys that are missing on some HSMs."""
     quorum = key.quorum
-    coverage = _coverage(key.handle not in partial)
+    coverage = coverage_text(key.handle not in partial)
     return {
         "key-reference": reference(key.handle),
         "key-info": {
@@ -103,7 +103,8 @@ def key_json(key: KeyInfo, partial: Collection[int]) -> dict[str, object]:
     }
 
 
-def _coverage(full: bool) -> str:
+def coverage_text(full: bool) -> str:
+    """Return cloudhsm-cli's word for something that all HSMs have, or only some."""
     return "full" if full else _INCONSISTENT
 
 
@@ -121,7 +122,7 @@ def user_json(user: UserInfo, partial: Collection[str], unequal: Mapping[str, An
         "locked": str(user.locked).lower(),
         "mfa": _strategy(user.mfa, "mfa" in fields),
         "quorum": _strategy(user.quorum, "quorum" in fields),
-        "cluster-coverage": _coverage(name not in partial),
+        "cluster-coverage": coverage_text(name not in partial),
     }
 
     for field in ("role", "locked"):
