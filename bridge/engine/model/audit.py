@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from bridge.engine.errors import ReturnCode
 from bridge.engine.keys.attributes import ObjectClass
@@ -128,8 +128,7 @@ class Event:
     @property
     def command_type(self) -> CommandType:
         """The kind of command."""
-        certificates = self.opcode.name.startswith("CERT_AUTH_")
-        if certificates:
+        if self.opcode.name.startswith("CERT_AUTH_"):
             return CommandType.CERT_AUTH_CMD
         return CommandType.MGMT_CMD
 
@@ -141,6 +140,13 @@ class Record:
     sequence: int
     reboots: int
     event: Event
+
+
+class _Handles(NamedTuple):
+    """The handles of a private or secret key and of a public one, each 0 if there is none."""
+
+    key: int
+    public_key: int
 
 
 class Entry:
@@ -158,8 +164,8 @@ class Entry:
         self._session = session
         self._actor = actor
         self._by = by
-        self._key = key, 0
-        self._new_keys: list[tuple[int, int]] = []
+        self._key = _Handles(key, 0)
+        self._new_keys: list[_Handles] = []
 
     def set_key(self, obj: HsmObject) -> None:
         """Set the key that the operation works on."""
@@ -167,29 +173,32 @@ class Entry:
 
     def set_new_keys(self, objects: Sequence[HsmObject]) -> None:
         """Set the new keys; each imported key gets its own record."""
-        separate = self.opcode is Opcode.CREATE_OBJECT
-        self._new_keys = [_handles([obj]) for obj in objects] if separate else [_handles(objects)]
+        if self.opcode is Opcode.CREATE_OBJECT:
+            self._new_keys = [_handles([obj]) for obj in objects]
+        else:
+            self._new_keys = [_handles(objects)]
 
     def events(self, time: int) -> list[Event]:
         """Return the events of a success at a time in microseconds; none for AWS's own logins."""
         if self.opcode is Opcode.LOGIN and self.user is not None and self.user.role is Role.APPLIANCE_USER:
             return []
-        return [self._event(time, *handles, 0) for handles in self._new_keys or [self._key]]
+        return [self._event(time, handles, response=0) for handles in self._new_keys or [self._key]]
 
     def refusal(self, time: int, code: ReturnCode) -> Event:
         """Return the event of a refusal, which names no new keys."""
-        return self._event(time, *self._key, code)
+        return self._event(time, self._key, response=code)
 
-    def _event(self, time: int, key: int, public_key: int, response: ReturnCode | Literal[0]) -> Event:
+    def _event(self, time: int, handles: _Handles, response: ReturnCode | Literal[0]) -> Event:
+        key, public_key = handles
         return Event(self.opcode, time, self._session, self._actor, key, public_key, self._by, self.user, response)
 
 
-def _handles(objects: Iterable[HsmObject]) -> tuple[int, int]:
-    """Return the handles of the private or secret key and of the public one, each 0 if there is none."""
-    key = public_key = 0
+def _handles(objects: Iterable[HsmObject]) -> _Handles:
+    key = 0
+    public_key = 0
     for obj in objects:
         if obj.object_class is ObjectClass.PUBLIC_KEY:
             public_key = obj.handle
         else:
             key = obj.handle
-    return key, public_key
+    return _Handles(key, public_key)

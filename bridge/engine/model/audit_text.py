@@ -50,6 +50,7 @@ def _lines(record: Record) -> Iterator[str]:
     yield f"Session Handle : 0x{event.session:x}"
     yield f"Response : {_response(event)}"
     yield f"Log type : {event.opcode.log_type.name} ({event.opcode.log_type:d})"
+
     if event.opcode.log_type is LogType.MGMT_KEY_DETAILS_LOG:
         yield f"Priv/Secret Key Handle : {event.key}"
         yield f"Public Key Handle : {event.public_key}"

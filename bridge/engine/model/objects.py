@@ -100,7 +100,11 @@ def is_visible(obj: HsmObject, user: str) -> bool:
 
 
 def require_owner(obj: HsmObject, user: str) -> None:
-    """Refuse to manage, wrap or derive from a key that somebody else owns: ``ACTION_PROHIBITED``."""
+    """Refuse to manage, wrap or derive from a key that somebody else owns.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED``.
+    """
     if obj.owner != user:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,

@@ -18,6 +18,19 @@ from bridge.text import strip_bom_and_newline
 
 _SURROGATES = re.compile("[\ud800-\udfff]")
 
+_SALT_BYTES = 16
+_DIGEST_BYTES = 32
+_MARK_BYTES = 8
+_CONCURRENT_HASHES = 2
+
+# The minimum that OWASP's Password Storage Cheat Sheet recommends, about 30 ms: every keytool run logs in once.
+_MEMORY_KIB = 19 * 1024
+_ITERATIONS = 2
+
+# The least that Argon2 allows, for passwords that cannot be guessed.
+_FAST_MEMORY_KIB = 8
+_FAST_ITERATIONS = 1
+
 
 @dataclass(frozen=True)
 class PasswordHash:
@@ -31,16 +44,18 @@ class PasswordHash:
     @property
     def mark(self) -> str:
         """An identifier of this hash, equal on HSMs that got the same password change; it reveals no password."""
-        return self.salt[:8].hex()
+        return self.salt[:_MARK_BYTES].hex()
 
     def matches(self, password: bytes) -> bool:
         """Return whether a password is right, in constant time."""
-        right = hmac.compare_digest(_derive(password, self.salt, self.memory_kib, self.iterations), self.digest)
-        if right:
-            if len(_cached_passwords) >= _MAX_CACHED_PASSWORDS:
-                _cached_passwords.clear()
-            _cached_passwords[self.digest] = self._fast_hash(password)
-        return right
+        digest = _derive(password, self.salt, self.memory_kib, self.iterations)
+        if not hmac.compare_digest(digest, self.digest):
+            return False
+
+        if len(_cached_passwords) >= _MAX_CACHED_PASSWORDS:
+            _cached_passwords.clear()
+        _cached_passwords[self.digest] = self._fast_hash(password)
+        return True
 
     def matches_cached(self, password: bytes) -> bool:
         """Return quickly whether this password was right before in this process."""
@@ -59,24 +74,27 @@ Hundreds of clients log in at once when a daemon restarts. Whoever can read this
 """
 
 
-# The minimum that OWASP's Password Storage Cheat Sheet recommends, 31 ms here: every keytool run logs in once.
-_MEMORY_KIB = 19 * 1024
-_ITERATIONS = 2
-
-
-def _derive(password: bytes, salt: bytes, memory_kib: int, iterations: int, is_new: bool = False) -> bytes:
+def _derive(password: bytes, salt: bytes, memory_kib: int, iterations: int, queue: str = "logins") -> bytes:
     # One lane: with more, two threads that derive at once hang in OpenSSL's thread pool.
-    argon2 = Argon2id(salt=salt, length=32, iterations=iterations, lanes=1, memory_cost=memory_kib)
+    argon2 = Argon2id(salt=salt, length=_DIGEST_BYTES, iterations=iterations, lanes=1, memory_cost=memory_kib)
+
     # Each takes much memory. New passwords do not queue with logins, since the cluster is locked meanwhile.
-    with semaphore(f"Argon2 of {'new passwords' if is_new else 'logins'} with {memory_kib} KiB", 2):
+    with semaphore(f"Argon2 of {queue} with {memory_kib} KiB", _CONCURRENT_HASHES):
         return argon2.derive(password)
 
 
 def hash_password(password: bytes, *, random: bool = False) -> PasswordHash:
     """Hash a password with a new salt; a ``random`` one cannot be guessed, and gets a fast hash."""
-    salt = secrets.token_bytes(16)
-    cost = (8, 1) if random else (_MEMORY_KIB, _ITERATIONS)
-    return PasswordHash(salt, *cost, _derive(password, salt, *cost, True))
+    if random:
+        memory_kib = _FAST_MEMORY_KIB
+        iterations = _FAST_ITERATIONS
+    else:
+        memory_kib = _MEMORY_KIB
+        iterations = _ITERATIONS
+
+    salt = secrets.token_bytes(_SALT_BYTES)
+    digest = _derive(password, salt, memory_kib, iterations, "new passwords")
+    return PasswordHash(salt, memory_kib, iterations, digest)
 
 
 class PasswordHasher:
@@ -95,15 +113,21 @@ class PasswordHasher:
         self.matches.cache_clear()
 
 
-_NOBODY = PasswordHash(bytes(16), _MEMORY_KIB, _ITERATIONS, bytes(32))
+_NOBODY = PasswordHash(bytes(_SALT_BYTES), _MEMORY_KIB, _ITERATIONS, bytes(_DIGEST_BYTES))
 
 
 def require_password(name: str, password: bytes) -> None:
-    """Refuse an invalid password: ``PIN_LEN_RANGE`` or ``PIN_INVALID``; ``name`` is for the message."""
+    """Refuse an invalid password; ``name`` is for the message.
+
+    Raises:
+        HsmError: ``PIN_LEN_RANGE`` if it has too few or too many characters.
+        HsmError: ``PIN_INVALID`` if it is not UTF-8, or has a colon.
+    """
     try:
         text = strip_bom_and_newline(password.decode())
     except UnicodeDecodeError:
         raise HsmError(ReturnCode.PIN_INVALID, "A password is text in UTF-8.") from None
+
     if not MIN_PASSWORD_LENGTH <= len(text) <= MAX_PASSWORD_LENGTH:
         raise HsmError(
             ReturnCode.PIN_LEN_RANGE,
@@ -113,8 +137,8 @@ def require_password(name: str, password: bytes) -> None:
     if ":" in text:
         raise HsmError(
             ReturnCode.PIN_INVALID,
-            f"A password has no colon, which ends the name in a login such as `user:password`; the one for {name!r} "
-            "has one.",
+            "A password has no colon, which ends the name in a login such as `user:password`; "
+            f"the one for {name!r} has one.",
         )
 
 
@@ -123,7 +147,9 @@ def password_is_right(stored: PasswordHash | None, password: bytes, hasher: Pass
     known = stored or _NOBODY
     forms = [password, *_other_forms(password)]
     matches = hasher.matches if hasher else PasswordHash.matches
-    return (any(map(known.matches_cached, forms)) or any(matches(known, form) for form in forms)) and bool(stored)
+
+    is_match = any(known.matches_cached(form) for form in forms) or any(matches(known, form) for form in forms)
+    return is_match and stored is not None
 
 
 def _other_forms(password: bytes) -> list[bytes]:
@@ -134,7 +160,11 @@ def _other_forms(password: bytes) -> list[bytes]:
     """
     text = password.decode("utf-8", "surrogateescape")
     plain = strip_bom_and_newline(text)
-    forms = [plain if plain != text else f"{plain}\n"]
+    if plain == text:
+        forms = [f"{plain}\n"]
+    else:
+        forms = [plain]
+
     if not plain.isascii():
         given = plain.encode("utf-8", "surrogateescape")
         for charset in ("latin-1", "cp1252"):
@@ -142,9 +172,10 @@ def _other_forms(password: bytes) -> list[bytes]:
                 forms.append(given.decode(charset))
             with suppress(UnicodeError):
                 forms.append(plain.encode(charset).decode())
-    # A password that is not UTF-8 was never set.
-    return [
-        form.encode()
-        for form in dict.fromkeys(forms)
-        if form != text and MIN_PASSWORD_LENGTH <= len(form) <= MAX_PASSWORD_LENGTH and not _SURROGATES.search(form)
-    ]
+
+    return [form.encode() for form in dict.fromkeys(forms) if form != text and _could_be_set(form)]
+
+
+def _could_be_set(password: str) -> bool:
+    """Return whether a password has a valid length, and came from UTF-8."""
+    return MIN_PASSWORD_LENGTH <= len(password) <= MAX_PASSWORD_LENGTH and not _SURROGATES.search(password)

@@ -64,7 +64,7 @@ PROFILES: Mapping[HsmType, Profile] = {
         asymmetric_keys=MAX_KEYS_HSM1,
         users=MAX_USERS_HSM1,
         modes=(Mode.FIPS,),
-        key_bans=({**_ONLY_IN_KMS, KeyType.ML_DSA: "ML-DSA exists on hsm2m.medium only"}),
+        key_bans={**_ONLY_IN_KMS, KeyType.ML_DSA: "ML-DSA exists on hsm2m.medium only"},
         fixed=frozenset({Attribute.ID, Attribute.EXTRACTABLE}),
         fixed_on_rsa=frozenset({Attribute.DERIVE}),
         services=(Service.USER, Service.QUORUM),
@@ -75,7 +75,7 @@ PROFILES: Mapping[HsmType, Profile] = {
         asymmetric_keys=MAX_ASYMMETRIC_KEYS,
         users=MAX_USERS,
         modes=(Mode.NON_FIPS, Mode.FIPS),
-        key_bans=(_ONLY_IN_KMS),
+        key_bans=_ONLY_IN_KMS,
         fixed=frozenset(),
     ),
 }
@@ -86,11 +86,18 @@ FIPS_KEY_BANS: Mapping[KeyType, str] = {KeyType.EC_EDWARDS: "Ed25519 exists in n
 
 
 def mode_of(hsm_type: HsmType, mode: Mode | None) -> Mode:
-    """Return the requested mode, or the type's default; raises ``ARGUMENTS_BAD`` if the type lacks it."""
+    """Return the requested mode, or the type's default for None.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the type lacks the mode.
+    """
     modes = PROFILES[hsm_type].modes
-    if mode is not None and mode not in modes:
+    if mode is None:
+        return modes[0]
+
+    if mode not in modes:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"An HSM of the type {hsm_type} does not exist in the mode {mode}: it has {', '.join(modes)}.",
         )
-    return modes[0] if mode is None else mode
+    return mode

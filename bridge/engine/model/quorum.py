@@ -20,14 +20,19 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import APPROVER_KEY_BITS, MAX_QUORUM, MAX_TOKEN_SECONDS, MIN_QUORUM, MIN_TOKEN_SECONDS
-from bridge.engine.model.users import Actor, Role
+from bridge.engine.model.users import Actor, Role, User
 from bridge.pem import public_key
 
 OFF = 1
 """The quorum value of a service that needs no approval."""
 
+NO_KEY = 0
+"""The key of a token whose service takes none."""
+
 _RECORD = struct.Struct(">HHIQ16s32sQQ")
 _VERSION = 1
+_NUMBER_BITS = 32
+_NONCE_BYTES = 16
 _DEFAULT_SECONDS = 600
 
 
@@ -54,8 +59,15 @@ ADMIN_SERVICES = (Service.USER, Service.QUORUM, Service.CLUSTER)
 KEY_SERVICES = (Service.KEY_USAGE, Service.KEY_MANAGEMENT)
 """Each key has its own quorum values for these."""
 
-# Services are numbered in their order. 3 and 4 are CloudHSM's; its other numbers are not published.
-_NUMBERS = {service: number for number, service in enumerate(Service, 3)}
+# 3 and 4 are CloudHSM's; its other numbers are not published.
+_NUMBERS = {
+    Service.USER: 3,
+    Service.QUORUM: 4,
+    Service.CLUSTER: 5,
+    Service.REGISTRATION: 6,
+    Service.KEY_USAGE: 7,
+    Service.KEY_MANAGEMENT: 8,
+}
 
 
 class KeyQuorum(NamedTuple):
@@ -75,7 +87,11 @@ class Timeouts(NamedTuple):
     approved: int = _DEFAULT_SECONDS
 
     def changed(self, generated: int | None, approved: int | None) -> Timeouts:
-        """Return new lifetimes, where None keeps a value; raises ``ATTRIBUTE_VALUE_INVALID``."""
+        """Return new lifetimes, where None keeps a value.
+
+        Raises:
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` if one is out of range.
+        """
         for seconds in (generated, approved):
             if seconds is not None and not MIN_TOKEN_SECONDS <= seconds <= MAX_TOKEN_SECONDS:
                 raise HsmError(
@@ -85,7 +101,7 @@ class Timeouts(NamedTuple):
         return Timeouts(generated or self.generated, approved or self.approved)
 
     def seconds_left(self, created: int, now_ms: int) -> int:
-        """Return the time until a token expires; negative afterwards."""
+        """Return the time until a token expires, negative afterwards; ``created`` is seconds since 1970."""
         return created + self.generated - now_ms // 1000
 
 
@@ -105,7 +121,12 @@ class Approval(NamedTuple):
 
 
 class TokenInfo(NamedTuple):
-    """The description of a token; ``approvals`` is always 0, because they arrive with the operation."""
+    """The description of a token.
+
+    Attributes:
+        approvals: always 0, because they arrive with the operation.
+        expires_in: seconds.
+    """
 
     role: Role
     name: str
@@ -117,14 +138,21 @@ class TokenInfo(NamedTuple):
 
 
 def approval_of(approval_data: bytes, signatures: Iterable[object]) -> Approval:
-    """Build an approval from a door's tuples of name, role or None, and signature; raises ``ARGUMENTS_BAD``."""
+    """Build an approval from a door's tuples of name, role or None, and signature.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if a signature has another form.
+    """
     return Approval(approval_data, tuple(_signature(each) for each in signatures))
 
 
 def _signature(given: object) -> Signature:
     match given:
-        case (str(name), None | "admin" | "crypto-user" as role, bytes(signature)):
-            return Signature(name, None if role is None else Role(role), signature)
+        case (str(name), None, bytes(signature)):
+            return Signature(name, None, signature)
+        case (str(name), "admin" | "crypto-user" as role, bytes(signature)):
+            return Signature(name, Role(role), signature)
+
     raise HsmError(
         ReturnCode.ARGUMENTS_BAD,
         f"A signature is the approver's name, its role ({Role.ADMIN}, {Role.CRYPTO_USER} or none), and bytes.",
@@ -144,6 +172,10 @@ class Token:
     nonce: bytes
     created: int
 
+    def belongs_to(self, user: Actor | User) -> bool:
+        """Return whether this user created it, in any login."""
+        return self.role == user.role and self.name == user.name
+
     @property
     def approval_data(self) -> bytes:
         """The 80 bytes that approvers sign: version, service, number, key, nonce, user name, time, zero; big-endian."""
@@ -155,20 +187,27 @@ class Token:
 def new_token(service: Service, actor: Actor, key: int, now: int, tokens: Iterable[Token]) -> Token:
     """Create a token at a time in seconds; ``key`` is 0 for none, ``tokens`` are the existing ones."""
     taken = {token.number for token in tokens}
-    number = secrets.randbits(32)
+    number = secrets.randbits(_NUMBER_BITS)
     while number in taken:
-        number = secrets.randbits(32)
-    return Token(number, service, actor.role, actor.name, actor.login, key, secrets.token_bytes(16), now)
+        number = secrets.randbits(_NUMBER_BITS)
+
+    nonce = secrets.token_bytes(_NONCE_BYTES)
+    return Token(number, service, actor.role, actor.name, actor.login, key, nonce, now)
 
 
 def approver_key(encoded: bytes) -> bytes:
-    """Parse an approver's RSA public key, and return its SubjectPublicKeyInfo; raises ``PUBLIC_KEY_INVALID``."""
+    """Parse an approver's RSA public key, and return its SubjectPublicKeyInfo.
+
+    Raises:
+        HsmError: ``PUBLIC_KEY_INVALID`` unless it is an RSA key of 2048 bits.
+    """
     try:
         key = public_key(encoded)
         why = ""
     except (ValueError, UnsupportedAlgorithm) as error:
         key = None
         why = f" The file cannot be used: {error}."
+
     if not isinstance(key, rsa.RSAPublicKey) or key.key_size != APPROVER_KEY_BITS:
         raise HsmError(
             ReturnCode.PUBLIC_KEY_INVALID,
@@ -183,6 +222,7 @@ def is_signed(public_key: bytes, digest: bytes, signature: bytes) -> bool:
     key = load_der_public_key(public_key)
     if not isinstance(key, rsa.RSAPublicKey):
         raise AssertionError("approvers have RSA keys")
+
     try:
         key.verify(signature, digest, padding.PKCS1v15(), Prehashed(SHA256()))
     except InvalidSignature:
@@ -191,9 +231,14 @@ def is_signed(public_key: bytes, digest: bytes, signature: bytes) -> bool:
 
 
 def require_key_quorum(quorum: KeyQuorum, users: int) -> None:
-    """Refuse invalid quorum values for a key with this many users, its owner included."""
+    """Refuse invalid quorum values for a key with this many users, its owner included.
+
+    Raises:
+        HsmError: ``ATTRIBUTE_VALUE_INVALID`` if only one is set, or one is out of range or above the number of users.
+    """
     if quorum == NO_QUORUM:
         return
+
     if min(quorum) < MIN_QUORUM:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
@@ -203,8 +248,8 @@ def require_key_quorum(quorum: KeyQuorum, users: int) -> None:
         raise invalid_value(f"a quorum value is {MIN_QUORUM} to {MAX_QUORUM}, and not {max(quorum)}")
     if max(quorum) > users:
         raise invalid_value(
-            f"the key would need {max(quorum)} approvals, but has only {users} users, its owner included; share it "
-            "with more crypto users"
+            f"the key would need {max(quorum)} approvals, but has only {users} users, its owner included; "
+            "share it with more crypto users"
         )
 
 

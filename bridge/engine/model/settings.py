@@ -83,6 +83,7 @@ class Settings:
         """Return the settings without the private keys that old stored anchors may hold: anybody can read them."""
         if not self.trust_anchors:
             return self
+
         anchors = tuple(
             anchor._replace(certificate=certificates(anchor.certificate.encode())) for anchor in self.trust_anchors
         )

@@ -28,7 +28,11 @@ IMPORTED = UNWRAPPED._replace(in_template=True)
 
 def derived_provenance(base: HsmObject) -> Provenance:
     """Return the provenance of a derived key (PKCS#11 v3.1, section 5.18.5)."""
-    return Provenance(False, Attribute.ALWAYS_SENSITIVE in base.allowed, Attribute.NEVER_EXTRACTABLE in base.allowed)
+    return Provenance(
+        local=False,
+        always_sensitive=Attribute.ALWAYS_SENSITIVE in base.allowed,
+        never_extractable=Attribute.NEVER_EXTRACTABLE in base.allowed,
+    )
 
 
 def complete(
@@ -41,7 +45,15 @@ def complete(
 ) -> dict[Attribute, Value]:
     """Return all attributes of a new key except its secret value.
 
-    ``facts`` follow from the key's value. ``defaults`` are the session's, and replace the table's.
+    Args:
+        given: the caller's template.
+        facts: the attributes that follow from the key's value.
+        defaults: the session's, which replace those of the table.
+
+    Raises:
+        HsmError: ``TEMPLATE_INCONSISTENT`` if a given attribute contradicts the facts, or this kind of key lacks it.
+        HsmError: ``ATTRIBUTE_READ_ONLY`` if only the HSM sets a given attribute.
+        HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid label, flag or inner template.
     """
     object_class = ObjectClass(number(facts, Attribute.CLASS))
     for attribute, value in given.items():
@@ -51,6 +63,7 @@ def complete(
                 f"A key that is not imported takes no {attribute.name}; leave it out.",
             )
         _check_given(attribute, value, object_class, facts)
+
     attributes = {
         attribute: rule.default
         for attribute, rule in RULES.items()
@@ -59,6 +72,7 @@ def complete(
     attributes |= {name: value for name, value in defaults.items() if object_class in RULES[name].classes}
     attributes |= {name: value for name, value in given.items() if name not in SECRET_VALUES}
     attributes |= facts
+
     attributes |= {Attribute.LOCAL: provenance.local, Attribute.CREATED: now_ms}
     if object_class is not ObjectClass.PUBLIC_KEY:
         attributes[Attribute.NEVER_EXTRACTABLE] = provenance.never_extractable and not attributes[Attribute.EXTRACTABLE]
@@ -67,7 +81,11 @@ def complete(
 
 
 def apply_template(given: Attributes, obj: HsmObject, name: Attribute) -> dict[Attribute, Value]:
-    """Add a key's ``UNWRAP_TEMPLATE`` or ``DERIVE_TEMPLATE``; a conflict is ``TEMPLATE_INCONSISTENT``."""
+    """Add a key's ``UNWRAP_TEMPLATE`` or ``DERIVE_TEMPLATE`` to the given attributes.
+
+    Raises:
+        HsmError: ``TEMPLATE_INCONSISTENT`` if they conflict.
+    """
     prescribed = template(obj.attributes, name)
     for attribute, value in prescribed:
         if given.get(attribute, value) != value:
@@ -82,6 +100,7 @@ def _check_given(attribute: Attribute, value: Value, object_class: ObjectClass, 
     rule = RULES[attribute]
     if rule.origin is Origin.ENGINE:
         raise HsmError(ReturnCode.ATTRIBUTE_READ_ONLY, f"Attribute {attribute.name} is set by the HSM; leave it out.")
+
     describes_the_value = rule.default is None and attribute not in SECRET_VALUES
     if object_class not in rule.classes or (describes_the_value and attribute not in facts):
         key_type = KeyType(number(facts, Attribute.KEY_TYPE)).title
@@ -89,11 +108,13 @@ def _check_given(attribute: Attribute, value: Value, object_class: ObjectClass, 
             ReturnCode.TEMPLATE_INCONSISTENT,
             f"Attribute {attribute.name} does not exist on a {class_name(object_class)} of type {key_type}.",
         )
+
     if attribute in facts and not _values_match(attribute, facts[attribute], value):
         raise HsmError(
             ReturnCode.TEMPLATE_INCONSISTENT,
             f"Attribute {attribute.name} contradicts the key's value; leave it out or give the right one.",
         )
+
     _check_value(attribute, value, object_class)
     if isinstance(value, tuple):
         _check_template(attribute, value)
@@ -129,7 +150,11 @@ def _values_match(attribute: Attribute, fact: Value, given: Value) -> bool:
 
 
 def check_label(label: str) -> None:
-    """Refuse a label that is too long, or not valid Unicode: ``ATTRIBUTE_VALUE_INVALID``."""
+    """Refuse a label that is too long, or not valid Unicode.
+
+    Raises:
+        HsmError: ``ATTRIBUTE_VALUE_INVALID``.
+    """
     if any("\ud800" <= character <= "\udfff" for character in label):
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID, "The LABEL holds half a surrogate pair: it is not valid Unicode."
@@ -146,12 +171,21 @@ def change(
 ) -> Mapping[Attribute, Value]:
     """Return a key's attributes after a change; setting the current value is always allowed.
 
-    An admin changes only ``TRUSTED``, and ``fixed`` attributes never change. Raises ``ACTION_PROHIBITED``,
-    ``ATTRIBUTE_TYPE_INVALID`` or ``ATTRIBUTE_READ_ONLY``.
+    Args:
+        by_admin: whether an admin asks, who changes only ``TRUSTED``; otherwise the owner does.
+        fixed: attributes that never change on this type of HSM.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` if the key is not modifiable, or an admin changes another attribute than
+            ``TRUSTED``.
+        HsmError: ``ATTRIBUTE_TYPE_INVALID`` for a secret value, or an attribute that the key's class lacks.
+        HsmError: ``ATTRIBUTE_READ_ONLY`` if the attribute's rule forbids this change.
+        HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid label, flag or inner template.
     """
     changes = {name: value for name, value in given.items() if obj.attributes.get(name) != value}
     if changes and Attribute.MODIFIABLE not in obj.allowed:
         raise HsmError(ReturnCode.ACTION_PROHIBITED, f"The attribute MODIFIABLE of {obj} is false: it cannot change.")
+
     for attribute, value in changes.items():
         rule = RULES[attribute]
         if obj.object_class not in rule.classes or attribute in SECRET_VALUES:
@@ -159,6 +193,7 @@ def change(
                 ReturnCode.ATTRIBUTE_TYPE_INVALID,
                 f"{obj} is a {class_name(obj.object_class)} and has no attribute {attribute.name} to set.",
             )
+
         if by_admin and rule.change is not Change.BY_ADMIN:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
@@ -166,19 +201,32 @@ def change(
             )
         if not by_admin:
             allowed = Change.NEVER if attribute in fixed else rule.change
-            one_way = (allowed is Change.TO_TRUE and value is True) or (allowed is Change.TO_FALSE and value is False)
-            is_first = allowed is Change.ONCE and not obj.attributes.get(attribute)
-            if allowed is not Change.FREELY and not one_way and not is_first:
+            if not _owner_may_change(allowed, obj.attributes.get(attribute), value):
                 raise _refused_change(obj, attribute, value, allowed)
+
         _check_value(attribute, value, obj.object_class)
         if isinstance(value, tuple):
             _check_template(attribute, value)
+
     return {**obj.attributes, **changes}
+
+
+def _owner_may_change(rule: Change, old: Value | None, new: Value) -> bool:
+    if rule is Change.TO_TRUE:
+        return new is True
+    if rule is Change.TO_FALSE:
+        return new is False
+    if rule is Change.ONCE:
+        return not old
+    return rule is Change.FREELY
 
 
 def _refused_change(obj: HsmObject, attribute: Attribute, value: Value, rule: Change) -> HsmError:
     name = attribute.name.lower().replace("_", "-")
-    shown = str(value).lower() if isinstance(value, bool) else "given"
+    shown = "given"
+    if isinstance(value, bool):
+        shown = str(value).lower()
+
     return HsmError(
         ReturnCode.ATTRIBUTE_READ_ONLY,
         f"Attribute {name} cannot be set to the value {shown} by the user for this operation: "

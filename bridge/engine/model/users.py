@@ -33,9 +33,18 @@ class Actor(NamedTuple):
     name: str
     login: str = ""
 
+    def is_user(self, role: Role, name: str) -> bool:
+        """Return whether this is the user of that role and name, in any login."""
+        return self.role == role and self.name == name
+
     def with_login(self, login: str, admitted: Mapping[int, User]) -> Actor:
-        """Return the actor of a login that these HSMs admitted, each with its own copy of the user."""
-        marks = dict.fromkeys((*map(str, admitted), *(user.password.mark for user in admitted.values())))
+        """Return the actor of a login that these HSMs admitted, each with its own copy of the user.
+
+        The login becomes ``LOGIN!HSM!…!MARK!…!``, with the number of each HSM and each :attr:`PasswordHash.mark` once.
+        """
+        hsms = [str(number) for number in admitted]
+        passwords = [user.password.mark for user in admitted.values()]
+        marks = dict.fromkeys(hsms + passwords)
         return self._replace(login="!".join((login, *marks, "")))
 
     def is_admitted_by(self, hsm: int, user: User) -> bool:
@@ -103,28 +112,45 @@ def user_without_login(role: Role, name: str) -> User:
 def new_user(
     role: Role, name: str, password: bytes, *, random: bool = False, hasher: PasswordHasher | None = None
 ) -> User:
-    """Check a name and a password, and return a new user; see :func:`hash_password` for ``random``."""
+    """Check a name and a password, and return a new user; see :func:`hash_password` for ``random``.
+
+    Raises:
+        HsmError: as :func:`require_name` and :func:`require_password`.
+    """
     canonical = require_name(name)
     require_password(canonical, password)
+
+    plain = strip_bom_and_newline(password.decode()).encode()
     make_hash = hasher.hash if hasher else hash_password
-    return User(role, canonical, make_hash(strip_bom_and_newline(password.decode()).encode(), random=random))
+    return User(role, canonical, make_hash(plain, random=random))
 
 
 def require_name(name: str) -> str:
-    """Return a user name in lower case; raises ``ARGUMENTS_BAD`` if it is invalid."""
+    """Return a user name in lower case.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if it is empty, too long, or has other characters than letters, digits and
+            underscores.
+    """
     canonical = name.lower()
     if not _NAME.fullmatch(canonical):
-        odd = next((character for character in name if not _NAME.fullmatch(character.lower())), None)
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            f"A user name has 1 to {MAX_USER_NAME_LENGTH} letters, digits or underscores; "
-            f"{name!r} has {f'{len(name)} characters' if odd is None else repr(odd)}.",
+            f"A user name has 1 to {MAX_USER_NAME_LENGTH} letters, digits or underscores; {name!r} has {_flaw(name)}.",
         )
     return canonical
+
+
+def _flaw(name: str) -> str:
+    """Name the first wrong character of an invalid user name, or else its length."""
+    for character in name:
+        if not _NAME.fullmatch(character.lower()):
+            return repr(character)
+    return f"{len(name)} characters"
 
 
 def same_login(user: User | None, known: User | None) -> bool:
     """Return whether two users have the same credentials."""
     if user is None or known is None:
         return False
-    return (user.password, user.mfa, user.approver_key) == (known.password, known.mfa, known.approver_key)
+    return user.password == known.password and user.mfa == known.mfa and user.approver_key == known.approver_key
