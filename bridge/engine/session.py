@@ -42,8 +42,44 @@ class Session(
     parts define the same name. Session keys (``TOKEN`` false) are visible only in their session, and end with the
     login.
 
-    Refusals are HsmError. Besides the codes that a method names, each may raise ``USER_NOT_LOGGED_IN``,
-    ``SESSION_CLOSED`` and the errors of :class:`Storage`. One that takes an approval may raise ``QUORUM_REQUIRED`` or
-    ``QUORUM_FAILED``. One that uses a key may raise ``OBJECT_HANDLE_INVALID``, ``KEY_TYPE_INCONSISTENT``,
-    ``KEY_FUNCTION_NOT_PERMITTED``, ``MECHANISM_INVALID``, ``MECHANISM_PARAM_INVALID`` or ``DATA_LEN_RANGE``.
+    Each refusal is an :class:`HsmError`. A method names its own return codes; those that many share are listed here.
+
+    Any operation that reads or changes the HSM:
+
+    - ``DEVICE_REMOVED`` if the HSM is unreachable.
+    - The codes of :class:`Storage`; ``DEVICE_ERROR`` also for a stored key that was tampered with.
+    - The code of a row of ``ADDITIONS`` that the strict mode refuses.
+    - ``ACTION_PROHIBITED`` for a change of stored records while the HSM is in limited-write mode.
+
+    One that needs a login, as all do unless they or their part say otherwise:
+
+    - ``SESSION_CLOSED`` after :meth:`close`, and ``USER_NOT_LOGGED_IN`` without a login.
+    - ``DEVICE_REMOVED`` if mutual TLS is enforced, and the connection has no client certificate.
+    - ``USER_TYPE_INVALID`` if an admin calls an operation of crypto users.
+
+    One that takes an approval:
+
+    - ``QUORUM_REQUIRED`` if a quorum value asks for an approval, and there is none.
+    - ``QUORUM_FAILED`` if its token is not valid for this login, service and key, or its signatures are wrong or
+      too few.
+
+    One that takes the handle of a key:
+
+    - ``OBJECT_HANDLE_INVALID`` if there is no such key, or the user does not see it.
+
+    One that uses a key with a mechanism:
+
+    - ``MECHANISM_INVALID`` if the mechanism is unknown, lacks the operation, or is forbidden in FIPS mode.
+    - ``MECHANISM_PARAM_INVALID`` if the parameter is missing, needless or invalid.
+    - ``KEY_TYPE_INCONSISTENT`` if the mechanism does not work with the key's type.
+    - ``KEY_FUNCTION_NOT_PERMITTED`` unless the key's attribute for this use, such as ``SIGN``, is true.
+    - ``FUNCTION_FAILED`` in the strict mode, if a token key of a single HSM fails the key availability check.
+
+    One that generates, imports, unwraps or derives a key:
+
+    - ``TEMPLATE_INCOMPLETE`` if the template lacks an attribute that the method asks for.
+    - ``TEMPLATE_INCONSISTENT`` if an attribute contradicts the key's value, or this kind of key lacks it.
+    - ``ATTRIBUTE_READ_ONLY`` for an attribute that only the HSM sets, ``ATTRIBUTE_VALUE_INVALID`` for an invalid value.
+    - ``KEY_TYPE_INCONSISTENT``, ``KEY_SIZE_RANGE`` or ``CURVE_NOT_SUPPORTED`` for a kind of key that the HSM lacks.
+    - For a token key, ``DEVICE_MEMORY`` if the HSM is full, and ``FUNCTION_FAILED`` if too few HSMs would hold it.
     """

@@ -10,7 +10,7 @@ from typing import TypeVar
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.model.audit import Entry
 from bridge.engine.model.objects import HsmObject
-from bridge.engine.model.quorum import OFF, Approval, KeyQuorum, Service, Token, is_signed
+from bridge.engine.model.quorum import NO_KEY, OFF, Approval, KeyQuorum, Service, Token, is_signed
 from bridge.engine.model.users import Role, User
 from bridge.engine.operations.context import Context
 from bridge.engine.state.storage import Transaction
@@ -25,22 +25,30 @@ def approve(
     service: Service,
     obj: HsmObject | None = None,
 ) -> None:
-    """Consume the approval for an admin's change, or for a use of the key ``obj``, if one is required."""
+    """Consume the approval for an admin's change, or for a use of the key ``obj``, if one is required.
+
+    Raises:
+        HsmError: ``QUORUM_REQUIRED`` if one is required, and none is given.
+        HsmError: ``QUORUM_FAILED`` for a wrong signature, for too few, and as :func:`find_token`.
+    """
     users = context.hsm.users()
-    key = 0
     if obj is None:
         required: int = getattr(context.hsm.settings.quorum_values, service.value)
+        key = NO_KEY
     else:
         required = required_for(obj.quorum, service)
         key = obj.handle
         names = {obj.owner, *obj.shared_with}
         users = [user for user in users if user.name in names]
-    if required > OFF:
-        if approval is None:
-            raise _approval_required()
-        token = find_token(context, approval, service, key)
-        _require_approved(approval, required, service.role, users)
-        transaction.delete(token)
+
+    if required <= OFF:
+        return
+    if approval is None:
+        raise _approval_required()
+
+    token = find_token(context, approval, service, key)
+    _require_approved(approval, required, service.role, users)
+    transaction.delete(token)
 
 
 def with_approvals(
@@ -52,7 +60,12 @@ def with_approvals(
 ) -> _Result:
     """Run ``work`` and consume the approvals of its keys, both or neither.
 
-    ``work`` gets the transaction, or None if no approval is needed. If it changes the HSM, pass its audit ``entry``.
+    Args:
+        work: gets the transaction, or None if no approval is needed.
+        entry: the audit entry, if ``work`` changes the HSM. It is recorded only if there is a transaction.
+
+    Raises:
+        HsmError: as :func:`approve`.
     """
     needed = [(obj, approval) for obj, approval in approvals if required_for(obj.quorum, service)]
     if not needed:
@@ -60,11 +73,13 @@ def with_approvals(
     if any(approval is None for _, approval in needed):
         # Before the transaction, so that a refusal does not wait for the disk.
         raise _approval_required()
+
     name = context.actor().name
     with context.transaction(entry) as transaction:
         for obj, approval in needed:
             # Read the key again: its approvers may have changed.
-            approve(context, transaction, approval, service, context.key(obj.handle, name))
+            current = context.key(obj.handle, name)
+            approve(context, transaction, approval, service, current)
         return work(transaction)
 
 
@@ -76,7 +91,11 @@ def required_for(quorum: KeyQuorum, service: Service) -> int:
 
 
 def find_token(context: Context, approval: Approval, service: Service, key: int) -> Token:
-    """Return an approval's token; raises ``QUORUM_FAILED`` unless it is valid for this login, service and key."""
+    """Return an approval's token.
+
+    Raises:
+        HsmError: ``QUORUM_FAILED`` if it is unknown, used or expired, or is for another login, service or key.
+    """
     tokens = context.hsm.tokens()
     token = next((each for each in tokens if hmac.compare_digest(each.approval_data, approval.approval_data)), None)
     if token is None:
@@ -85,6 +104,7 @@ def find_token(context: Context, approval: Approval, service: Service, key: int)
             "Invalid username-signature pair for quorum authorization: the HSM has no such token, or it was used. "
             "Make a new one with `quorum token-sign generate`.",
         )
+
     timeouts = context.hsm.settings.timeouts
     if (token.role, token.name, token.login) != context.actor():
         raise _quorum_failure("the token was made in another login session; make one in this session")
@@ -102,19 +122,21 @@ def find_token(context: Context, approval: Approval, service: Service, key: int)
 def _require_approved(approval: Approval, required: int, role: Role, users: Collection[User]) -> None:
     if not approval.signatures:
         raise HsmError(ReturnCode.QUORUM_FAILED, "No token signatures provided. Approvers sign the token first.")
+
     digest = hashlib.sha256(approval.approval_data).digest()
     keys = {user.name: user.approver_key for user in users if user.role is role}
     names = set()
     for given in approval.signatures:
         name = given.username.lower()
-        key = keys.get(name) if given.role in (None, role) else None
-        if key is None or not is_signed(key, digest, given.signature):
+        key = keys.get(name)
+        if given.role not in (None, role) or key is None or not is_signed(key, digest, given.signature):
             raise HsmError(
                 ReturnCode.QUORUM_FAILED,
-                "Invalid username-signature pair for quorum authorization: a signature is not that of a "
-                f"{role.value} who may approve this and has registered a key.",
+                "Invalid username-signature pair for quorum authorization: "
+                f"a signature is not that of a {role.value} who may approve this and has registered a key.",
             )
         names.add(name)
+
     if len(names) < required:
         raise HsmError(
             ReturnCode.QUORUM_FAILED,
@@ -125,8 +147,8 @@ def _require_approved(approval: Approval, required: int, role: Role, users: Coll
 def _approval_required() -> HsmError:
     return HsmError(
         ReturnCode.QUORUM_REQUIRED,
-        "Quorum approval is required for this operation. Make a token with `quorum token-sign generate`, have the "
-        "approvers sign it, and give it with the operation.",
+        "Quorum approval is required for this operation. "
+        "Make a token with `quorum token-sign generate`, have the approvers sign it, and give it with the operation.",
     )
 
 

@@ -20,31 +20,44 @@ class Certificates(Part):
         return list(self._hsm.certificates().values())
 
     def put_certificate(self, certificate: Certificate) -> int:
-        """Add a certificate, or replace the one with its handle; return the handle.
+        """Add a certificate whose handle is 0, or replace the one with its handle; return the handle.
 
-        Raises ``TEMPLATE_INCOMPLETE``, ``ATTRIBUTE_VALUE_INVALID``, ``OBJECT_HANDLE_INVALID`` or ``DEVICE_MEMORY``.
+        Raises:
+            HsmError: ``TEMPLATE_INCOMPLETE`` if its value or subject is empty.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid label, or a field that is too long.
+            HsmError: ``OBJECT_HANDLE_INVALID`` if there is no certificate to replace.
+            HsmError: ``DEVICE_MEMORY`` if the HSM has no room for another certificate.
         """
-        opcode = Opcode.MODIFY_OBJECT if certificate.handle else Opcode.CREATE_OBJECT
+        is_new = not certificate.handle
+        opcode = Opcode.CREATE_OBJECT if is_new else Opcode.MODIFY_OBJECT
         with self._context.audit(opcode, key=certificate.handle) as entry:
             self._context.crypto_user()
             _check(certificate)
-            new = certificate if certificate.handle else replace(certificate, handle=self._hsm.next_handle())
+            if is_new:
+                certificate = replace(certificate, handle=self._hsm.next_handle())
+
             with self._context.transaction(entry) as transaction:
                 stored = self._hsm.certificates()
-                if certificate.handle and certificate.handle not in stored:
+                if not is_new and certificate.handle not in stored:
                     raise _not_found(certificate.handle)
-                if not certificate.handle and len(stored) >= MAX_CERTIFICATES:
+                if is_new and len(stored) >= MAX_CERTIFICATES:
                     raise HsmError(
                         ReturnCode.DEVICE_MEMORY, f"The HSM holds {MAX_CERTIFICATES} certificates: delete one."
                     )
-                transaction.put(new)
+                transaction.put(certificate)
+
             self._context.use_addition("hsm2m-only", "certificates")
-            return new.handle
+            return certificate.handle
 
     def delete_certificate(self, handle: int) -> None:
-        """Delete a certificate; raises ``OBJECT_HANDLE_INVALID``."""
+        """Delete a certificate.
+
+        Raises:
+            HsmError: ``OBJECT_HANDLE_INVALID`` if there is none with that handle.
+        """
         with self._context.audit(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
             self._context.crypto_user()
+
             with self._context.transaction(entry) as transaction:
                 certificate = self._hsm.certificates().get(handle)
                 if certificate is None:
@@ -54,9 +67,11 @@ class Certificates(Part):
 
 def _check(certificate: Certificate) -> None:
     check_label(certificate.label)
+
     for name in ("value", "subject"):
         if not getattr(certificate, name):
             raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, f"A certificate needs its {name.upper()}.")
+
     for name, limit in MAX_CERTIFICATE_FIELD_BYTES.items():
         if len(getattr(certificate, name)) > limit:
             raise HsmError(

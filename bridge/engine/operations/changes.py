@@ -16,7 +16,7 @@ from bridge.engine.operations.new_keys import put_keys, require_free_label
 
 
 class KeyChanges(Part):
-    """Only the owner changes a key (``ACTION_PROHIBITED``); quorum values need an approval for ``KEY_MANAGEMENT``."""
+    """The owner changes a key; one with quorum values needs an approval for ``KEY_MANAGEMENT``."""
 
     @operation(later=1)
     def set_attributes(self, handle: int, template: Attributes, approval: Approval | None = None) -> None:
@@ -24,15 +24,27 @@ class KeyChanges(Part):
 
         ``TOKEN`` true makes a session key persistent. An admin sets only ``TRUSTED``, on any token key and without an
         approval.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if the key is another crypto user's or is not modifiable, or if an admin
+                changes another attribute than ``TRUSTED``.
+            HsmError: ``ATTRIBUTE_TYPE_INVALID`` for a secret value, or an attribute that the key's class lacks.
+            HsmError: ``ATTRIBUTE_READ_ONLY`` if the attribute cannot change, or not to this value.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid value; with the rule ``unique_labels``, also if a key
+                becomes persistent under a label that is in use.
+            HsmError: ``DEVICE_MEMORY`` or ``FUNCTION_FAILED`` if a key cannot become persistent, as for a new token
+                key.
         """
         with self._context.audit(Opcode.MODIFY_OBJECT, key=handle) as entry:
             user = self._context.viewer()
+
             with self._context.session.key_lock():
                 own = self._context.session.get(handle)
                 if own is not None:
                     entry.set_key(own)
                     self._change_session_key(own, template, entry)
                     return
+
             with self._context.transaction(entry) as transaction:
                 obj = self._context.key(handle, user)
                 entry.set_key(obj)
@@ -46,15 +58,16 @@ class KeyChanges(Part):
 
     def _change_session_key(self, own: HsmObject, template: Attributes, entry: Entry) -> None:
         session = self._context.session
-        rules = self._context.rules
         attributes = change(own, template, fixed=self._hsm.profile.fixed_on(own.key_type))
         changed = replace(own, attributes=attributes)
+
         if not changed.attributes[Attribute.TOKEN]:
             self._hsm.record(entry)
             session.put(own.owner, [changed])
             return
+
         with self._context.transaction(entry) as transaction:
-            if rules.unique_labels:
+            if self._context.rules.unique_labels:
                 require_free_label(changed, self._hsm.keys_with_label(changed.label))
             put_keys(self._context, transaction, [changed])
         session.remove(own.handle)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
@@ -100,6 +100,7 @@ class Context:
         """See :func:`bridge.engine.strict_mode.use_addition`; a remote client's uses are recorded at its login."""
         if name == self.rules.exempt_from:
             return
+
         strictness = self.rules.as_aws
         if self.session.user is not None or self.rules.door.is_owner:
             use_addition(self.tally, strictness, name, detail, place)
@@ -114,6 +115,7 @@ class Context:
         self.tally.counter("login", "", COMPLETE)[0] += 1
         for use in self.session.before_login.drain():
             self.tally.counter(*use)[0] += 1
+
         if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
             self.use_addition("hsm1")
 
@@ -128,17 +130,22 @@ class Context:
         """Return the counter of an operation with this kind of key, and record the additions that the key needs."""
         if obj is None:
             return self.tally.counter(operation)
+
         self.record_key_kind(obj.attributes)
         self.session.withdraw_refusal(operation, is_secret=obj.object_class == ObjectClass.SECRET_KEY)
-        is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
-        return self.tally.counter(operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else ""))
+
+        kind = obj.key_type.title
+        if obj.key_type in (KeyType.RSA, KeyType.EC):
+            kind += f" {size_name(obj.attributes)}"
+        return self.tally.counter(operation, kind)
 
     def record_key_kind(self, attributes: Attributes) -> None:
         """Record the addition for a kind of key that some types or modes of HSM lack."""
         name = addition_of_kind(attributes)
-        if name is not None:
-            detail = "ML-DSA" if name == "hsm2m-only" else ""
-            self.use_addition(name, detail)
+        if name == "hsm2m-only":
+            self.use_addition(name, "ML-DSA")
+        elif name is not None:
+            self.use_addition(name)
 
     def record_forbidden(self, name: str, operation: str, *, is_secret: bool) -> None:
         """Record that the HSM's type or mode refuses an addition.
@@ -155,26 +162,55 @@ class Context:
         return self.hsm.transaction(entry, local=self.rules.local)
 
     def require_same_membership(self) -> None:
-        """Raise MembershipChanged in a cluster if the HSM's membership has changed, as of the last refresh."""
+        """Check that the HSM's place in its cluster is the one that this session began with.
+
+        Raises:
+            MembershipChanged: if it has changed, as of the last refresh; never for an HSM that is used alone.
+        """
         if self.hsm.membership is not self._membership and self.hsm.peers is not None:
             raise MembershipChanged
 
     def require_copies(self, owner: str) -> None:
-        """Refuse a new token key if too few HSMs would accept it: ``FUNCTION_FAILED``."""
-        others = 0 if self.hsm.peers is None else self.hsm.peers.count_accepting(owner)
-        require_room_for_copies(self._min_copies(), 1 + others)
+        """Refuse a new token key if too few HSMs would accept it.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED``.
+        """
+        accepting = 1
+        if self.hsm.peers is not None:
+            accepting += self.hsm.peers.count_accepting(owner)
+
+        minimum = self._min_copies()
+        require_room_for_copies(minimum, accepting)
 
     def filter_available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
-        """Return the token keys that still exist; raises ``FUNCTION_FAILED`` if one is on too few HSMs."""
-        peers = self.hsm.peers
-        if not keys or (minimum := self._min_copies()) <= 1:
+        """Return the token keys that still exist.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if one is on too few HSMs.
+        """
+        if not keys:
             return keys
-        copies = {key.handle: 1 for key in keys} if peers is None else peers.count_copies(keys, minimum)
+        minimum = self._min_copies()
+        if minimum <= 1:
+            return keys
+
+        peers = self.hsm.peers
+        copies: Mapping[int, int]
+        if peers is None:
+            copies = {key.handle: 1 for key in keys}
+        else:
+            copies = peers.count_copies(keys, minimum)
+
         require_available(minimum, min(copies.values(), default=minimum))
         return [key for key in keys if key.handle in copies]
 
     def check_copies(self, key: HsmObject) -> None:
-        """Apply the key availability check to the use of a token key, which may have been found long ago."""
+        """Apply the key availability check to the use of a token key, which may have been found long ago.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` in the strict mode, if the check is on and the cluster never had a second HSM.
+        """
         if self.rules.internal:
             return
         minimum = self._min_copies()
@@ -186,7 +222,10 @@ class Context:
             # The key never had a copy, so AWS's client has never accepted it.
             if self.rules.as_aws is not Strictness.OFF:
                 require_available(minimum, 1)
-        elif peers.count_copies([key], minimum).get(key.handle, minimum) < minimum:
+            return
+
+        copies = peers.count_copies([key], minimum)
+        if copies.get(key.handle, minimum) < minimum:
             self.use_addition("key-lost-its-copy")
 
     def _min_copies(self) -> int:
@@ -195,8 +234,10 @@ class Context:
         clustered = self.hsm.membership.clustered
         if requested is None or requested >= MIN_KEY_COPIES:
             self.count(AVAILABILITY_CHECK)
+
         if not clustered:
             self.use_addition("key-on-one-hsm")
+
         if requested is not None:
             return requested
         if clustered or self.rules.as_aws is not Strictness.OFF:
@@ -204,32 +245,51 @@ class Context:
         return 1
 
     def require_open(self) -> None:
-        """Raise ``SESSION_CLOSED`` in a closed session."""
+        """Refuse a closed session.
+
+        Raises:
+            HsmError: ``SESSION_CLOSED``.
+        """
         if self.session.closed:
             raise session_closed()
 
     def require_certificate(self) -> None:
-        """Refuse a connection without a client certificate if mutual TLS is enforced."""
+        """Refuse a connection without a client certificate if mutual TLS is enforced.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED``.
+        """
         if self.hsm.enforces_mtls and not self.rules.door.passes_mutual_tls:
             raise HsmError(
                 ReturnCode.DEVICE_REMOVED,
-                "HSM is disconnected: its mutual TLS enforcement is `cluster`, and this connection shows no client "
-                "certificate. Connect over TLS with one, which the console cannot, or have the admin set the "
-                "enforcement to `none` on the home itself, without a daemon.",
+                "HSM is disconnected: "
+                "its mutual TLS enforcement is `cluster`, and this connection shows no client certificate. "
+                "Connect over TLS with one, which the console cannot, "
+                "or have the admin set the enforcement to `none` on the home itself, without a daemon.",
             )
 
     def actor(self) -> Actor:
-        """Return the user who is logged in, or raise ``USER_NOT_LOGGED_IN``."""
+        """Return the user who is logged in.
+
+        Raises:
+            HsmError: ``SESSION_CLOSED`` or ``USER_NOT_LOGGED_IN`` if there is none.
+            HsmError: ``DEVICE_REMOVED`` if the HSM is unreachable, or asks for a client certificate that is missing.
+        """
         user = self.session.user
         # The check refreshes the HSM, which may end the login.
         if user is None or not self.hsm.is_valid_login(user) or self.session.user is not user:
             self.require_open()
             raise not_logged_in()
+
         self.require_certificate()
         return user
 
     def require_admin(self, what: str) -> Actor:
-        """Return the admin who is logged in; ``what`` names the action in the refusal."""
+        """Return the admin who is logged in; ``what`` names the action in the refusal.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` for another role, and as :meth:`actor`.
+        """
         actor = self.actor()
         if actor.role is not Role.ADMIN:
             raise HsmError(
@@ -238,7 +298,11 @@ class Context:
         return actor
 
     def crypto_user(self) -> str:
-        """Return the name of the crypto user who is logged in."""
+        """Return the name of the crypto user who is logged in.
+
+        Raises:
+            HsmError: ``USER_TYPE_INVALID`` for another role, and as :meth:`actor`.
+        """
         user = self.actor()
         if user.role is not Role.CRYPTO_USER:
             raise HsmError(
@@ -248,25 +312,34 @@ class Context:
         return user.name
 
     def viewer(self) -> str | None:
-        """Return the name of the crypto user, or None for an admin, who sees all token keys and uses none."""
+        """Return the name of the crypto user, or None for an admin, who sees all token keys and uses none.
+
+        Raises:
+            HsmError: as :meth:`actor`.
+        """
         user = self.actor()
         if user.role is not Role.CRYPTO_USER:
             return None
         return user.name
 
     def key(self, handle: int, viewer: str | None) -> HsmObject:
-        """Return a key of this session, or a token key that the viewer sees; raises ``OBJECT_HANDLE_INVALID``."""
+        """Return a key of this session, or a token key that the viewer sees; see :meth:`viewer`.
+
+        Raises:
+            HsmError: ``OBJECT_HANDLE_INVALID`` if there is none, ``DEVICE_ERROR`` if it was tampered with.
+        """
         obj = self.session.get(handle)
         if obj is not None:
             return obj
+
         self.hsm.refresh()
         obj = self.hsm.get(handle)
         if obj is None or not (viewer is None or is_visible(obj, viewer)):
             # The message does not reveal which case it is.
             raise HsmError(
                 ReturnCode.OBJECT_HANDLE_INVALID,
-                f"There is no key 0x{handle:016x} for this user: it was destroyed, its session ended, or it belongs to "
-                "somebody else.",
+                f"There is no key 0x{handle:016x} for this user: "
+                "it was destroyed, its session ended, or it belongs to somebody else.",
             )
         return obj
 
@@ -275,8 +348,15 @@ class Context:
         """Record the block's operation once, successful or refused, before the caller gets the result.
 
         A block that changes the HSM passes the entry to :meth:`transaction`, so that change and record are atomic.
-        Otherwise the entry is recorded at the end, unless the block has done so. If recording fails, this raises as
-        :class:`Storage`. A refusal names ``user`` only if that user exists: people type passwords as names.
+        Otherwise the entry is recorded at the end, unless the block has done so.
+
+        Args:
+            key: the handle of the key that the operation works on.
+            by: the handle of the wrapping, unwrapping or base key.
+            user: the target. A refusal names it only if that user exists: people type passwords as names.
+
+        Raises:
+            HsmError: as :class:`Storage`, if recording fails.
         """
         entry = Entry(opcode, self.session.number, self.session.user, key=key, by=by, user=user)
         try:

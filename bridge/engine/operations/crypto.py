@@ -31,8 +31,11 @@ _MAX_CACHED_USES = 1024
 class _CachedUse:
     """A use that passed all checks, and needs none until the HSM or the session changes.
 
-    ``shortest`` is the shortest data that it covers, because FIPS mode forbids short digests. ``generation`` is that of
-    the HSM's state, ``version`` that of the session's.
+    Attributes:
+        parameter: the class of the parameter that it covers.
+        shortest: the length of the shortest data that it covers, because FIPS mode forbids short digests.
+        generation: that of the HSM's state.
+        version: that of the session's state.
     """
 
     obj: ReferenceType[HsmObject]
@@ -65,6 +68,12 @@ class Crypto(Part):
 
         The data is a digest for ECDSA and PSS, and the bytes to pad for RSA PKCS#1 v1.5. A key with a quorum value
         needs an approval for ``KEY_USAGE``.
+
+        Raises:
+            HsmError: ``DATA_LEN_RANGE`` if the mechanism does not take data of this length.
+            HsmError: ``DATA_INVALID`` if the data of raw RSA is not below the modulus.
+            HsmError: ``KEY_SIZE_RANGE`` if the key is too long for HMAC.
+            HsmError: ``FUNCTION_NOT_SUPPORTED`` for ML-DSA with external mu, if ``cryptography`` is too old for it.
         """
         signature: bytes = self._use("sign", handle, number, parameter, data, approval=approval)
         return signature
@@ -73,7 +82,13 @@ class Crypto(Part):
     def verify(
         self, handle: int, number: int, data: bytes, signature: bytes, parameter: Parameter | None = None
     ) -> None:
-        """Verify a signature; raises ``SIGNATURE_INVALID`` or ``SIGNATURE_LEN_RANGE``."""
+        """Verify a signature or a MAC; data and signature are as for :meth:`sign`.
+
+        Raises:
+            HsmError: ``SIGNATURE_INVALID`` if it does not match data and key.
+            HsmError: ``SIGNATURE_LEN_RANGE`` if a signature has the wrong length, or for ECDSA is not DER.
+            HsmError: ``DATA_LEN_RANGE``, ``KEY_SIZE_RANGE`` or ``FUNCTION_NOT_SUPPORTED``, as :meth:`sign`.
+        """
         self._use("verify", handle, number, parameter, data, signature)
 
     @operation(quick=True)
@@ -81,47 +96,80 @@ class Crypto(Part):
         """Encrypt; ``CLOUDHSM_AES_GCM`` returns the HSM's 12-byte IV, the ciphertext and the tag.
 
         A mechanism that works in place also accepts writable memory, and returns it with the ciphertext.
+
+        Raises:
+            HsmError: ``DATA_LEN_RANGE`` if the mechanism does not take data of this length.
+            HsmError: ``DATA_INVALID`` if the data of raw RSA is not below the modulus.
+            HsmError: ``MECHANISM_PARAM_INVALID`` if ``AES_GCM`` gets anything but an unused IV from :meth:`make_iv`.
+            HsmError: ``QUORUM_REQUIRED`` if the key signs only with approvals, and the result could be a signature.
         """
         if number != MechanismType.AES_GCM:
             ciphertext: Data = self._use("encrypt", handle, number, parameter, data)
             return ciphertext
-        iv = parameter.iv if isinstance(parameter, Gcm) else b""
-        if iv not in self._ivs:
+
+        if not isinstance(parameter, Gcm) or parameter.iv not in self._ivs:
             raise HsmError(
                 ReturnCode.MECHANISM_PARAM_INVALID,
                 "AES_GCM encrypts with an IV that the HSM made for this one encryption; CLOUDHSM_AES_GCM makes one.",
             )
-        del self._ivs[iv]
+
+        del self._ivs[parameter.iv]
         try:
             ciphertext = self._use("encrypt", handle, number, parameter, data)
         except BaseException:
-            self._ivs[iv] = None  # nothing was encrypted with it
+            self._ivs[parameter.iv] = None  # nothing was encrypted with it
             raise
         return ciphertext
 
     @operation(quick=True)
     def decrypt(self, handle: int, number: int, data: Data, parameter: Parameter | None = None) -> Data:
-        """Undo :meth:`encrypt`; raises ``ENCRYPTED_DATA_INVALID``, ``…_LEN_RANGE`` or ``AEAD_DECRYPT_FAILED``."""
+        """Undo :meth:`encrypt`. RSA PKCS#1 v1.5 answers wrong padding with bytes that look random.
+
+        Raises:
+            HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` if no ciphertext of the mechanism has this length.
+            HsmError: ``DATA_LEN_RANGE`` if it is more than one operation takes.
+            HsmError: ``ENCRYPTED_DATA_INVALID`` for wrong padding, or an RSA ciphertext that is not below the modulus.
+            HsmError: ``AEAD_DECRYPT_FAILED`` if the tag of AES-GCM does not match.
+            HsmError: ``QUORUM_REQUIRED``, as :meth:`encrypt`.
+        """
         plaintext: Data = self._use("decrypt", handle, number, parameter, data)
         return plaintext
 
     @operation(quick=True)
     def make_iv(self) -> bytes:
-        """Create the IV for one ``AES_GCM`` encryption, for a caller that needs it in advance."""
+        """Create the IV for one ``AES_GCM`` encryption, for a caller that needs it in advance.
+
+        It needs no login. Beyond ``MAX_UNUSED_IVS`` unused ones, the oldest is no longer valid.
+        """
         if len(self._ivs) >= MAX_UNUSED_IVS:
-            del self._ivs[next(iter(self._ivs))]
+            oldest = next(iter(self._ivs))
+            del self._ivs[oldest]
+
         iv = secrets.token_bytes(IV_BYTES)
         self._ivs[iv] = None
         return iv
 
     @operation(quick=True)
     def check_use(self, operation: str, handle: int, number: int, parameter: Parameter | None, data: bytes) -> None:
-        """Check an operation's key, mechanism and parameter without running it; only the data's length matters."""
+        """Check a key, a mechanism and the class of its parameter, without running the operation.
+
+        Args:
+            operation: ``sign``, ``verify``, ``encrypt`` or ``decrypt``.
+            data: only its length matters, by which FIPS mode tells a weak hash.
+
+        Raises:
+            HsmError: the codes that :class:`Session` lists for the use of a key, and ``QUORUM_REQUIRED`` as
+                :meth:`encrypt`.
+        """
         self._use(operation, handle, number, parameter, data, check_only=True)
 
     @operation(quick=True)
     def random(self, count: int) -> bytes:
-        """Return random bytes, at most MAX_DATA_BYTES."""
+        """Return random bytes to a crypto user.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if ``count`` is negative, or above ``MAX_DATA_BYTES``.
+        """
         with self._context.audit_refusals(Opcode.GENERATE_RANDOM):
             self._context.crypto_user()
             self._context.require_same_membership()
@@ -129,6 +177,7 @@ class Crypto(Part):
                 raise HsmError(
                     ReturnCode.ARGUMENTS_BAD, f"One call gives 0 to {MAX_DATA_BYTES} random bytes, not {count}."
                 )
+
         self._context.record_use(Opcode.GENERATE_RANDOM)
         self._context.count("random")
         return secrets.token_bytes(count)
@@ -144,7 +193,10 @@ class Crypto(Part):
         approval: Approval | None = None,
         check_only: bool = False,
     ) -> Any:
-        """Check and use a key; audit each refusal, and the use if the settings ask for that."""
+        """Check and use a key; audit each refusal, and the use if the settings ask for that.
+
+        It is one long function on purpose: every signature passes here, and each further call would slow it down.
+        """
         hsm = self._hsm
         length = len(data)
         try:
@@ -161,19 +213,22 @@ class Crypto(Part):
                 counter = cached.counter
             else:
                 obj, function, counter = self._check_and_cache(operation, handle, number, parameter, data)
+
             if check_only:
                 return None
             if length > MAX_DATA_BYTES:
                 raise HsmError(
                     ReturnCode.DATA_LEN_RANGE,
-                    f"One operation takes at most {MAX_DATA_BYTES} bytes, not {length}: give it in pieces, or a hash "
-                    "of it, if the mechanism allows.",
+                    f"One operation takes at most {MAX_DATA_BYTES} bytes, not {length}: "
+                    "give it in pieces, or a hash of it, if the mechanism allows.",
                 )
+
             counter[0] += 1
             program = self._context.session.program
             program.operations += 1
             if program.watched:
                 program.count_served(handle)
+
             if signature is not None:
                 try:
                     result = function(obj.key, parameter, data, signature)
@@ -189,6 +244,7 @@ class Crypto(Part):
         except HsmError as error:
             self._context.record_refusal(Opcode[operation.upper()], error, handle)
             raise
+
         if hsm.audits_crypto:
             self._context.record_use(Opcode[operation.upper()], handle)
         return result
@@ -197,24 +253,32 @@ class Crypto(Part):
         self, operation: str, handle: int, number: int, parameter: Parameter | None, data: bytes | memoryview
     ) -> tuple[HsmObject, Function, memoryview]:
         """Run all checks, cache the result, and return the key, the mechanism's function and their counter."""
-        hsm = self._hsm
         # Read before the checks, so that a concurrent change invalidates the entry.
-        generation = hsm.generation
+        generation = self._hsm.generation
         version = self._context.session.version
+
         user = self._context.crypto_user()
         self._context.require_same_membership()
         obj = self._context.key(handle, user)
         function = check_usage(self._context, obj, Attribute[operation.upper()], number, parameter, data)
         entry = mechanism(number)
         counter = self._context.counter(operation, obj)
-        if entry.key_types_of is None:
-            # The checks look only at the user, the settings, the key, the mechanism and the parameter's class.
-            shortest = len(data) if entry.fips_ban_on and operation in entry.fips_ban_covers else 0
-            if len(self._cache) >= _MAX_CACHED_USES:
-                self._cache.clear()
-            use = (operation, handle, number)
-            cache = self._cache
-            # The entry is removed when the key is freed.
-            key = ref(obj, lambda _: cache.pop(use, None))
-            cache[use] = _CachedUse(key, function, type(parameter), shortest, counter, generation, version)
+
+        # The checks look only at the user, the settings, the key, the mechanism and the parameter's class,
+        # unless the parameter's value decides about the key's type.
+        if entry.key_types_of is not None:
+            return obj, function, counter
+
+        shortest = 0
+        if entry.fips_ban_on and operation in entry.fips_ban_covers:
+            shortest = len(data)
+
+        cache = self._cache
+        if len(cache) >= _MAX_CACHED_USES:
+            cache.clear()
+
+        use = (operation, handle, number)
+        # The entry is removed when the key is freed.
+        key = ref(obj, lambda _: cache.pop(use, None))
+        cache[use] = _CachedUse(key, function, type(parameter), shortest, counter, generation, version)
         return obj, function, counter

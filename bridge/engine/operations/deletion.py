@@ -10,13 +10,18 @@ from bridge.engine.operations.context import Part
 
 
 class KeyDeletion(Part):
-    """Only the owner destroys a key (``ACTION_PROHIBITED``)."""
+    """Only the owner destroys a key; it needs no approval."""
 
     def destroy(self, handle: int) -> None:
-        """Destroy a key; raises ``ACTION_PROHIBITED`` if it is not destroyable."""
+        """Destroy a key.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if it is somebody else's, or its attribute ``DESTROYABLE`` is false.
+        """
         with self._context.audit(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
             user = self._context.crypto_user()
             self._context.count("destroy")
+
             with self._context.session.key_lock():
                 own = self._context.session.get(handle)
                 if own is not None:
@@ -26,6 +31,7 @@ class KeyDeletion(Part):
                     self._hsm.record(entry)
                     self._context.session.remove(handle)
                     return
+
             with self._context.transaction(entry) as transaction:
                 obj = self._context.key(handle, user)
                 entry.set_key(obj)
@@ -35,6 +41,5 @@ class KeyDeletion(Part):
 
 
 def _require_destroyable(obj: HsmObject) -> None:
-    """Refuse to destroy a key whose attribute ``DESTROYABLE`` is false: ``ACTION_PROHIBITED``."""
     if Attribute.DESTROYABLE not in obj.allowed:
         raise HsmError(ReturnCode.ACTION_PROHIBITED, f"The attribute DESTROYABLE of {obj} is false.")

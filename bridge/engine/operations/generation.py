@@ -18,24 +18,34 @@ from bridge.engine.operations.usage import check_mechanism
 
 
 class KeyGeneration(Part):
-    """Crypto users generate keys, and own them.
-
-    A new key may be refused with ``TEMPLATE_INCOMPLETE``, ``TEMPLATE_INCONSISTENT``, ``ATTRIBUTE_VALUE_INVALID``,
-    ``KEY_SIZE_RANGE``, ``CURVE_NOT_SUPPORTED`` or ``DEVICE_MEMORY``.
-    """
+    """Crypto users generate keys, and own them. :class:`Session` lists the refusals that all new keys share."""
 
     @operation(quick=True)
     def check_generation(self, mechanism_number: int, template: Attributes) -> None:
-        """Check the size, curve or parameter set in the template of a secret or public key, without generating it."""
+        """Check the size, curve or parameter set in the template of a secret or public key, without generating it.
+
+        Raises:
+            HsmError: ``MECHANISM_INVALID`` if the mechanism generates no keys, or FIPS mode forbids it.
+            HsmError: ``TEMPLATE_INCOMPLETE`` if the size, curve or parameter set is missing.
+            HsmError: ``KEY_SIZE_RANGE`` or ``CURVE_NOT_SUPPORTED`` if the HSM lacks the size or curve.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid parameter set or public exponent.
+        """
         known = MECHANISMS.get(mechanism_number)
-        pair = known is not None and known.generate_pair is not None
-        with self._context.audit_refusals(Opcode.GENERATE_KEY_PAIR if pair else Opcode.GENERATE_KEY):
+        if known is not None and known.generate_pair is not None:
+            opcode = Opcode.GENERATE_KEY_PAIR
+            kind = "generate_pair"
+        else:
+            opcode = Opcode.GENERATE_KEY
+            kind = "generate"
+
+        with self._context.audit_refusals(opcode):
             self._context.crypto_user()
             row = self._generator(mechanism_number, template)
-            kind = "generate_pair" if pair else "generate"
-            check_mechanism(self._context, row, kind, row.check, template)(template)
+            check = check_mechanism(self._context, row, kind, row.check, template)
+            check(template)
 
     def _generator(self, mechanism_number: int, template: Attributes) -> Mechanism:
+        """Return a mechanism's entry, after checking the session's own limit for generic secrets."""
         if mechanism_number == MechanismType.GENERIC_SECRET_KEY_GEN and Attribute.VALUE_LEN in template:
             requested_length(template, self._context.rules.max_secret_bytes)
         return mechanism(mechanism_number)
@@ -48,15 +58,33 @@ class KeyGeneration(Part):
         shared_with: Iterable[str] = (),
         quorum: KeyQuorum = NO_QUORUM,
     ) -> int:
-        """Generate a secret key, and return its handle; AES keys and generic secrets need ``VALUE_LEN``, in bytes."""
+        """Generate a secret key, and return its handle.
+
+        Args:
+            template: has ``VALUE_LEN``, in bytes, for an AES key or a generic secret.
+            shared_with: the names of other crypto users who may use the key.
+            quorum: the approvals that the key will need; they cannot change later.
+
+        Raises:
+            HsmError: ``MECHANISM_INVALID`` if the mechanism generates no such key, or FIPS mode forbids it.
+            HsmError: ``ARGUMENTS_BAD`` if a name is unknown, repeated or the caller's own.
+            HsmError: ``ACTION_PROHIBITED`` if a session key is to be shared.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` for quorum values that are invalid, or above the number of the key's
+                users.
+        """
         with self._context.audit(Opcode.GENERATE_KEY) as entry:
             user = self._context.crypto_user()
             row = self._generator(mechanism_number, template)
             generate = check_mechanism(self._context, row, "generate", row.generate, template)
+
             (key_type,) = row.key_types
-            new = new_key(self._context, user, generate(template), template, GENERATED, key_type)
+            value = generate(template)
+            new = new_key(self._context, user, value, template, GENERATED, key_type)
             self._context.count("generate", new)
-            return add_keys(self._context, user, [with_access(self._context, new, shared_with, quorum)], entry)[0]
+
+            new = with_access(self._context, new, shared_with, quorum)
+            add_keys(self._context, user, [new], entry)
+            return new.handle
 
     @operation(later=2)
     def generate_key_pair(
@@ -67,18 +95,28 @@ class KeyGeneration(Part):
         shared_with: Iterable[str] = (),
         quorum: KeyQuorum = NO_QUORUM,
     ) -> tuple[int, int]:
-        """Generate both halves or neither, and return the public and the private handle.
+        """Generate both halves of a key pair, or neither.
 
-        The public template has ``MODULUS_BITS``, ``EC_PARAMS`` or ``PARAMETER_SET``.
+        Args:
+            public: has ``MODULUS_BITS``, ``EC_PARAMS`` or ``PARAMETER_SET``.
+            shared_with: as for :meth:`generate_key`; it applies to the private key, as ``quorum`` does.
+
+        Returns:
+            The handles of the public key and of the private key, in this order.
+
+        Raises:
+            HsmError: as :meth:`generate_key`.
         """
         with self._context.audit(Opcode.GENERATE_KEY_PAIR) as entry:
             user = self._context.crypto_user()
             row = mechanism(mechanism_number)
-            pair = check_mechanism(self._context, row, "generate_pair", row.generate_pair, public)(public)
-            halves = [
-                new_key(self._context, user, pair.public_key(), public, GENERATED),
-                with_access(self._context, new_key(self._context, user, pair, private, GENERATED), shared_with, quorum),
-            ]
-            self._context.count("generate", halves[1])
-            public_handle, private_handle = add_keys(self._context, user, halves, entry)
-            return public_handle, private_handle
+            generate = check_mechanism(self._context, row, "generate_pair", row.generate_pair, public)
+
+            pair = generate(public)
+            public_key = new_key(self._context, user, pair.public_key(), public, GENERATED)
+            private_key = new_key(self._context, user, pair, private, GENERATED)
+            private_key = with_access(self._context, private_key, shared_with, quorum)
+            self._context.count("generate", private_key)
+
+            add_keys(self._context, user, [public_key, private_key], entry)
+            return public_key.handle, private_key.handle

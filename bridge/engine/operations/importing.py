@@ -17,25 +17,44 @@ from bridge.engine.operations.new_keys import add_keys, new_key
 
 
 class KeyImport(Part):
-    """Crypto users import keys, and own them; the refusals are those of :class:`KeyGeneration`."""
+    """Crypto users import keys, and own them. :class:`Session` lists the refusals that all new keys share."""
 
     def import_key(self, template: Attributes) -> int:
-        """Import a key; see :meth:`import_keys`."""
+        """Import one key, and return its handle.
+
+        Raises:
+            HsmError: as :meth:`import_keys`.
+        """
         return self.import_keys([template])[0]
 
     def import_for_use(self, template: Attributes) -> int:
-        """Import an operation's software key as a session key; only a public key if implicit import is off."""
+        """Import an operation's software key as a session key that takes no room in the HSM; return its handle.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` for a private or secret key while implicit import is off, and as
+                :meth:`import_keys`.
+        """
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             if SECRET_VALUES & template.keys():
                 _require_implicit_import(self._hsm.settings)
                 self._context.use_addition("software-key-in-init")
-            return self._import([{**template, Attribute.TOKEN: False}], entry, is_implicit=True)[0]
+
+            session_key = {**template, Attribute.TOKEN: False}
+            return self._import([session_key], entry, is_implicit=True)[0]
 
     def import_keys(self, templates: Iterable[Attributes]) -> list[int]:
         """Import all keys or none, and return their handles; the templates are consumed one by one.
 
-        Each has exactly one of ``PRIVATE_KEY_INFO`` (PKCS#8 DER), ``PUBLIC_KEY_INFO`` (SubjectPublicKeyInfo DER) and
-        ``VALUE`` (a secret key, AES unless ``KEY_TYPE`` is given). The session's rules may forbid imports.
+        Args:
+            templates: each has one of ``PRIVATE_KEY_INFO`` (PKCS#8 DER), ``PUBLIC_KEY_INFO`` (SubjectPublicKeyInfo DER)
+                and ``VALUE`` (a secret key, AES unless ``KEY_TYPE`` is given). A private key may come with its public
+                half.
+
+        Raises:
+            HsmError: ``TEMPLATE_INCOMPLETE`` if a template has no value, or ``VALUE`` beside another.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` if a value is not a valid key in that encoding.
+            HsmError: ``KEY_TYPE_INCONSISTENT`` if it is not of the given ``KEY_TYPE``.
+            HsmError: ``ACTION_PROHIBITED`` if the session's rules forbid imports.
         """
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             return self._import(templates, entry)
@@ -43,9 +62,11 @@ class KeyImport(Part):
     def _import(self, templates: Iterable[Attributes], entry: Entry, *, is_implicit: bool = False) -> list[int]:
         user = self._context.crypto_user()
         keys = [self._parse_import(user, given) for given in templates]
+
         # It is not known what AWS does with the software key of an operation.
         if not is_implicit and any(key.key_type is KeyType.ML_DSA for key in keys):
             self._context.use_addition("ml-dsa-import", "import")
+
         # The garbage collector decides how long an operation's key lives, so it must not fill the HSM.
         return add_keys(self._context, user, keys, entry, take_room=not is_implicit)
 
@@ -57,22 +78,23 @@ class KeyImport(Part):
                 "This key was made in software, not in the HSM, and was not imported: "
                 "generate a key of a type and size that the HSM has.",
             )
+
         secret_type = key_type_of({Attribute.KEY_TYPE: KeyType.AES, **given})
         template = dict(given)
         if Attribute.PRIVATE_KEY_INFO not in given:
             # This was the value. Another encoding, such as a compressed point, must not count as a conflict.
             template.pop(Attribute.PUBLIC_KEY_INFO, None)
+
         new = new_key(self._context, user, key, template, IMPORTED, secret_type)
         self._context.count("import", new)
         return new
 
 
 def _require_implicit_import(settings: Settings) -> None:
-    """Refuse to import an operation's private or secret key while implicit import is off: ``ACTION_PROHIBITED``."""
     if not settings.implicit_import:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
-            "The HSM works with its own keys only, because implicit import is switched off. Import the key first: "
-            "with a KeyFactory or SecretKeyFactory of the provider, or by unwrapping it. Only hsmbridge has the "
-            "switch: `hsmbridge configure --enable-implicit-import`.",
+            "The HSM works with its own keys only, because implicit import is switched off. "
+            "Import the key first: with a KeyFactory or SecretKeyFactory of the provider, or by unwrapping it. "
+            "Only hsmbridge has the switch: `hsmbridge configure --enable-implicit-import`.",
         )

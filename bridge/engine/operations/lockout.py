@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import nullcontext
 from dataclasses import replace
+from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_FAILED_LOGINS
@@ -14,29 +14,42 @@ from bridge.engine.operations.context import Context
 from bridge.engine.state.hsm import State
 
 
+class _Attempt(NamedTuple):
+    """A counted login attempt: the user as before it, or None, and whether the credentials are still right."""
+
+    user: User | None
+    is_right: bool
+
+
 def authenticate(
     context: Context, role: Role, name: str, password: bytes, second_factor: Callable[[User], bool]
 ) -> User:
-    """Check a password and any second factor, and count failures; raises ``PIN_LOCKED`` or ``PIN_INCORRECT``.
+    """Check a password and any second factor, and count failures.
 
     The count rises after the check, or else many concurrent right logins would lock the account. Concurrent guesses
     gain nothing, because each is counted on disk before it is answered.
+
+    Args:
+        second_factor: returns whether the caller has proved the second factor of a user who has one.
+
+    Raises:
+        HsmError: ``PIN_LOCKED`` if the account was locked before this attempt, whatever the password.
+        HsmError: ``PIN_INCORRECT`` for an unknown user, a wrong password or a wrong second factor.
     """
     known = context.hsm.find_user(role, name)
-    # The timing must not reveal a locked account's password.
-    candidate = None if known is None or known.locked else known
-    right = password_is_right(candidate.password if candidate else None, password, context.rules.hasher)
-    right = right and candidate is not None and (not candidate.mfa or second_factor(candidate))
+    matched = _match_credentials(context, known, password, second_factor)
+
     # The check takes a while: the account may have been locked, or its password changed, meanwhile.
-    user, right = _count_attempt(context.hsm, role, name, known if right else None)
+    user, is_right = _count_attempt(context.hsm, role, name, matched)
     if user is not None and user.locked:
+        who = "another admin" if role is Role.ADMIN else "an admin"
         raise HsmError(
             ReturnCode.PIN_LOCKED,
             f"The account of {role.value} {name!r} is locked after {MAX_FAILED_LOGINS} wrong passwords; "
-            f"{'another' if role is Role.ADMIN else 'an'} admin unlocks it with a new password: "
+            f"{who} unlocks it with a new password: "
             f"`hsmbridge user change-password --username {name} --role {role.value}`.",
         )
-    if not right or user is None:
+    if not is_right or user is None:
         raise wrong_login(role, name)
     return user
 
@@ -50,29 +63,68 @@ def wrong_login(role: Role, name: str) -> HsmError:
     )
 
 
-def _count_attempt(hsm: State, role: Role, name: str, known: User | None) -> tuple[User | None, bool]:
+def _match_credentials(
+    context: Context, user: User | None, password: bytes, second_factor: Callable[[User], bool]
+) -> User | None:
+    """Return the user if the account is not locked and the credentials are right; otherwise None."""
+    if user is None or user.locked:
+        # Hash all the same: the timing must reveal neither a missing user nor a locked account's password.
+        password_is_right(None, password, context.rules.hasher)
+        return None
+
+    if not password_is_right(user.password, password, context.rules.hasher):
+        return None
+    if user.mfa and not second_factor(user):
+        return None
+    return user
+
+
+def _count_attempt(hsm: State, role: Role, name: str, matched: User | None) -> _Attempt:
     """Count a login attempt on disk, or in memory while writing fails; a success only resets earlier failures.
 
-    ``known`` is the user whose password matched, or None. Returns the user as before this attempt, and whether the
-    password is still right.
+    Args:
+        matched: the user whose credentials were right, or None.
     """
     hsm.refresh()
-    key = role, name
+    account = (role, name)
     user = hsm.cached_user(role, name)
-    right = same_login(user, known)
-    if user is None or (right and not user.failures and not hsm.uncounted_failures[key]):
-        return user, right
+    is_right = same_login(user, matched)
+    if user is None or (is_right and not user.failures and not hsm.uncounted_failures[account]):
+        return _Attempt(user, is_right)
+
     # Each HSM counts for itself: the holder of this lock must not wait for the cluster's.
     with hsm.lock:
-        uncounted = hsm.uncounted_failures[key]
-        hsm.uncounted_failures[key] += known is None
-        with nullcontext() if hsm.read_only else hsm.transaction(local=True) as transaction:
-            user = hsm.cached_user(role, name)
-            right = same_login(user, known)
-            if user is not None:
-                user = replace(user, failures=user.failures + uncounted)
-                if transaction is not None:
-                    transaction.put(user if user.locked else replace(user, failures=0 if right else user.failures + 1))
-        if transaction is not None or (right and user is not None and not user.locked):
-            hsm.uncounted_failures[key] = 0
-        return user, right
+        # In memory first, so that a failure counts even if the transaction fails.
+        uncounted = hsm.uncounted_failures[account]
+        if matched is None:
+            hsm.uncounted_failures[account] += 1
+
+        if hsm.read_only:
+            attempt = _attempt(hsm.cached_user(role, name), matched, uncounted)
+            if attempt.is_right and attempt.user is not None and not attempt.user.locked:
+                hsm.uncounted_failures[account] = 0
+            return attempt
+
+        with hsm.transaction(local=True) as transaction:
+            attempt = _attempt(hsm.cached_user(role, name), matched, uncounted)
+            if attempt.user is not None:
+                transaction.put(_after_attempt(attempt.user, is_right=attempt.is_right))
+        hsm.uncounted_failures[account] = 0
+        return attempt
+
+
+def _attempt(stored: User | None, matched: User | None, uncounted: int) -> _Attempt:
+    """Judge an attempt by the stored user, with the earlier failures that are only in memory."""
+    if stored is None:
+        return _Attempt(None, is_right=False)
+
+    user = replace(stored, failures=stored.failures + uncounted)
+    return _Attempt(user, is_right=same_login(stored, matched))
+
+
+def _after_attempt(user: User, *, is_right: bool) -> User:
+    if user.locked:
+        return user
+    if is_right:
+        return replace(user, failures=0)
+    return replace(user, failures=user.failures + 1)

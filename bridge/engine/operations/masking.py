@@ -21,22 +21,27 @@ from bridge.engine.operations.users import add_user, require_logged_out, require
 
 _Masked = TypeVar("_Masked", HsmObject, User)
 
+_NOUNS = {HsmObject: "key", User: "user"}
+
 
 class Masking(Part):
     """A masked object is a whole key or user, encrypted with the masking key that an HSM shares with its clones.
 
-    No attribute prevents masking, since the key stays among HSMs. Inserting raises ``ACTION_PROHIBITED`` for a blob of
-    another HSM, ``ENCRYPTED_DATA_INVALID`` for a changed one, and ``ARGUMENTS_BAD`` for one of the wrong kind.
+    No attribute prevents masking, since the key stays among HSMs.
     """
 
     @property
     @operation(quick=True)
     def lineage(self) -> bytes:
-        """16 public bytes that are equal for clones, and differ for all other HSMs."""
+        """16 public bytes that are equal for clones, and differ for all other HSMs; needs no login."""
         return self._hsm.masker.lineage
 
     def extract_masked(self, handle: int) -> bytes:
-        """Return a token key with its owner, shares and quorum values, for a clone; only its owner and admins may."""
+        """Return a token key with its owner, shares and quorum values, for a clone; only its owner and admins may.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` for a session key, or for the key of another crypto user.
+        """
         with self._context.audit(Opcode.EXTRACT_MASKED_OBJECT_USER, key=handle) as entry:
             user = self._context.viewer()
             obj = self._context.key(handle, user)
@@ -47,8 +52,13 @@ class Masking(Part):
     def insert_masked(self, blob: bytes) -> int:
         """Add a key from :meth:`extract_masked`, and return its new handle; a ``local`` session keeps the handle.
 
-        Raises ``ACTION_PROHIBITED`` for a duplicate, and for a crypto user if the key is somebody else's, is trusted,
-        or has quorum values; ``ARGUMENTS_BAD`` if one of its users is missing here; and as :func:`put_keys`.
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if the blob is not from a clone, or the HSM has the key already; for a
+                crypto user also if the key is somebody else's, is trusted, or has quorum values.
+            HsmError: ``ENCRYPTED_DATA_INVALID`` if the blob was changed.
+            HsmError: ``ARGUMENTS_BAD`` if it holds a user, or one of the key's users is missing here.
+            HsmError: ``KEY_TYPE_INCONSISTENT`` or ``KEY_SIZE_RANGE`` if this HSM's type or mode lacks such keys.
+            HsmError: ``DEVICE_MEMORY`` or ``FUNCTION_FAILED``, as for a new token key.
         """
         with self._context.audit(Opcode.INSERT_MASKED_OBJECT_USER) as entry:
             user = self._context.viewer()
@@ -56,8 +66,12 @@ class Masking(Part):
             _require_replicable(source, user)
             _require_trust_by_admin(source, user)
             require_kind(source.attributes, self._hsm.settings.mode, self._hsm.profile)
-            obj = source if self._context.rules.local else replace(source, handle=self._hsm.next_handle())
+
+            obj = source
+            if not self._context.rules.local:
+                obj = replace(source, handle=self._hsm.next_handle())
             entry.set_new_keys([obj])
+
             with self._context.transaction(entry) as transaction:
                 _require_users(source, crypto_users(self._context))
                 _require_no_duplicate(source, self._hsm.all())
@@ -65,7 +79,12 @@ class Masking(Part):
             return obj.handle
 
     def extract_masked_user(self, role: Role, name: str) -> bytes:
-        """Return a user with password, second factor and approver's key, for a clone; only admins may."""
+        """Return a user with password, second factor and approver's key, for a clone.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` unless the caller is an admin.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown user or an internal role.
+        """
         with self._context.audit(Opcode.EXTRACT_MASKED_USER, user=Actor(role, name.lower())):
             self._context.require_admin("replicates users")
             require_managed_role(role)
@@ -75,8 +94,17 @@ class Masking(Part):
     def insert_masked_user(self, blob: bytes, approval: Approval | None = None, replaces: bool = False) -> UserInfo:
         """Add a user from :meth:`extract_masked_user`, under the rules of :meth:`create_user`.
 
-        The user's number is kept if it is free, and failed logins start at 0. With ``replaces``, an existing user of
-        that role and name is overwritten, and keeps number and keys.
+        The user's number is kept if it is free, and failed logins start at 0.
+
+        Args:
+            replaces: whether to overwrite an existing user of that role and name, who keeps number and keys.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` unless the caller is an admin, and the blob is from a clone.
+            HsmError: ``ENCRYPTED_DATA_INVALID`` if the blob was changed.
+            HsmError: ``ARGUMENTS_BAD`` if it holds a key, or the user exists and is not to be replaced.
+            HsmError: ``USER_ALREADY_LOGGED_IN`` if the user to replace is logged in to another session.
+            HsmError: ``DEVICE_MEMORY`` if the HSM has no room for another user.
         """
         with self._context.audit(Opcode.INSERT_MASKED_USER) as entry:
             self._context.require_admin("replicates users")
@@ -84,10 +112,14 @@ class Masking(Part):
             entry.user = Actor(source.role, source.name)
             require_managed_role(source.role)
             source = replace(source, failures=0)
+
             with self._context.transaction(entry) as transaction:
-                known = self._hsm.find_user(source.role, source.name) if replaces else None
+                known = None
+                if replaces:
+                    known = self._hsm.find_user(source.role, source.name)
                 if known is None:
                     return add_user(self._context, transaction, source, approval).info
+
                 approve(self._context, transaction, approval, Service.USER)
                 require_logged_out(self._context, known)
                 source = replace(source, number=known.number)
@@ -97,8 +129,10 @@ class Masking(Part):
     def _unmask(self, blob: bytes, kind: type[_Masked]) -> _Masked:
         found = self._hsm.masker.unmask(blob)
         if not isinstance(found, kind):
-            wanted, other = ("user", "key") if kind is User else ("key", "user")
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This masked object is a {other}, where a {wanted} is inserted.")
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD,
+                f"This masked object is a {_NOUNS[type(found)]}, where a {_NOUNS[kind]} is inserted.",
+            )
         return found
 
 
@@ -118,33 +152,38 @@ def _require_replicable(obj: HsmObject, user: str | None) -> None:
 
 def _require_trust_by_admin(obj: HsmObject, user: str | None) -> None:
     """Refuse a trusted key, or one with quorum values, from a crypto user, who could not create it alone."""
-    if user is not None and (Attribute.TRUSTED in obj.allowed or obj.quorum != NO_QUORUM):
-        what = "is trusted" if Attribute.TRUSTED in obj.allowed else "has quorum values"
-        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{obj} {what}: only an admin replicates it.")
+    if user is None:
+        return
+    if Attribute.TRUSTED in obj.allowed:
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{obj} is trusted: only an admin replicates it.")
+    if obj.quorum != NO_QUORUM:
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{obj} has quorum values: only an admin replicates it.")
 
 
 def _require_users(obj: HsmObject, names: Collection[str]) -> None:
     """Refuse a key whose owner or shared users do not exist here."""
-    missing = [] if obj.owner in names else [f"its owner, crypto user {obj.owner!r}"]
-    missing += [
-        f"crypto user {name!r}, with whom it is shared" for name in sorted(obj.shared_with) if name not in names
-    ]
+    missing = []
+    if obj.owner not in names:
+        missing.append(f"its owner, crypto user {obj.owner!r}")
+    for name in sorted(obj.shared_with):
+        if name not in names:
+            missing.append(f"crypto user {name!r}, with whom it is shared")
+
     if missing:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            f"The destination of {obj} does not have {' and '.join(missing)}: replicate users first, with "
-            "`hsmbridge user replicate`.",
+            f"The destination of {obj} does not have {' and '.join(missing)}: "
+            "replicate users first, with `hsmbridge user replicate`.",
         )
 
 
 def _require_no_duplicate(obj: HsmObject, others: Sequence[HsmObject]) -> None:
     """Refuse a duplicate, under any label: an old copy would undo the restrictions added since."""
     for other in others:
-        if (other.owner, other.object_class, other.key_type) == (obj.owner, obj.object_class, obj.key_type) and (
-            hmac.compare_digest(other.material, obj.material)
-        ):
+        is_same_kind = other.object_class is obj.object_class and other.key_type is obj.key_type
+        if other.owner == obj.owner and is_same_kind and hmac.compare_digest(other.material, obj.material):
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"The destination has that key already, with the same value and owner: {other}. Delete it first, if it "
-                "is to be replaced.",
+                f"The destination has that key already, with the same value and owner: {other}. "
+                "Delete it first, if it is to be replaced.",
             )

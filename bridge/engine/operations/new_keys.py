@@ -31,9 +31,14 @@ def new_key(
     secret_type: KeyType = KeyType.AES,
     handle: int | None = None,
 ) -> HsmObject:
-    """Build a key without adding it; ``secret_type`` is the type of a secret key's bytes.
+    """Build a key without adding it.
 
-    Pass a handle inside a transaction, where none can be allocated.
+    Args:
+        secret_type: the type of a secret key's bytes.
+        handle: None for a new one. Pass one inside a transaction, where none can be allocated.
+
+    Raises:
+        HsmError: as :func:`require_kind` and :func:`complete`.
     """
     facts = describe(key, secret_type)
     is_secret = facts[Attribute.CLASS] == ObjectClass.SECRET_KEY
@@ -43,6 +48,7 @@ def new_key(
         if name := addition_of_kind(facts):
             context.record_forbidden(name, _NEW_KEY, is_secret=is_secret)
         raise
+
     if facts[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS:
         template = _ed25519_template(template, facts, provenance)
     attributes = complete(
@@ -52,8 +58,11 @@ def new_key(
         provenance=provenance,
         now_ms=context.hsm.now_ms(),
     )
+
     context.session.withdraw_refusal(_NEW_KEY, is_secret=is_secret)
-    return HsmObject(handle or context.hsm.next_handle(), user, attributes, encode(key))
+    if not handle:
+        handle = context.hsm.next_handle()
+    return HsmObject(handle, user, attributes, encode(key))
 
 
 def _ed25519_template(given: Attributes, facts: Attributes, provenance: Provenance) -> Attributes:
@@ -61,10 +70,12 @@ def _ed25519_template(given: Attributes, facts: Attributes, provenance: Provenan
     template = dict(given)
     if template.get(Attribute.KEY_TYPE) == KeyType.EC:
         template[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
+
     if provenance.in_template:
-        is_public = facts[Attribute.CLASS] == ObjectClass.PUBLIC_KEY
-        uses = (Attribute.ENCRYPT, Attribute.WRAP) if is_public else (Attribute.DECRYPT, Attribute.UNWRAP)
-        template |= dict.fromkeys(uses, False)
+        if facts[Attribute.CLASS] == ObjectClass.PUBLIC_KEY:
+            template |= {Attribute.ENCRYPT: False, Attribute.WRAP: False}
+        else:
+            template |= {Attribute.DECRYPT: False, Attribute.UNWRAP: False}
     return template
 
 
@@ -73,13 +84,19 @@ def add_keys(
 ) -> list[int]:
     """Add session keys and token keys, all or none, audit that, and return their handles.
 
-    ``take_room`` is false for session keys that the program did not ask for: they do not count towards AWS's quota.
+    Args:
+        take_room: false for session keys that the program did not ask for: they do not count towards AWS's quota.
+
+    Raises:
+        HsmError: ``USER_NOT_LOGGED_IN`` if the login has ended, and as :func:`put_keys`.
     """
     entry.set_new_keys(objects)
     token = [obj for obj in objects if obj.attributes[Attribute.TOKEN]]
     own = [obj for obj in objects if not obj.attributes[Attribute.TOKEN]]
+
+    count = context.hsm.session_keys if take_room else None
     # Also without session keys: it refuses if the login ended while the keys were made.
-    context.session.put(user, own, context.hsm.session_keys if take_room else None)
+    context.session.put(user, own, count)
     try:
         if own and take_room:
             _check_quota(context, own, uncounted=())
@@ -92,22 +109,27 @@ def add_keys(
         for obj in own:
             context.session.remove(obj.handle)
         raise
+
     return [obj.handle for obj in objects]
 
 
 def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmObject]) -> None:
     """Add token keys.
 
-    Raises ``DEVICE_MEMORY`` if the HSM is full, ``FUNCTION_FAILED`` if there are too few HSMs, and
-    ``USER_NOT_LOGGED_IN`` or ``ARGUMENTS_BAD`` if one of their users was deleted.
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if too few HSMs would hold them.
+        HsmError: ``DEVICE_MEMORY`` if the HSM is full.
+        HsmError: ``USER_NOT_LOGGED_IN`` if an owner was deleted, ``ARGUMENTS_BAD`` if a user to share with was.
     """
     for owner in {obj.owner for obj in objects}:
         context.require_copies(owner)
     require_room(objects, context.hsm.count, context.hsm.profile)
+
     # A session key that becomes persistent has its room already.
     new = [obj for obj in objects if context.session.get(obj.handle) is None]
     _check_quota(context, new, uncounted=new)
     record_reused_ids(context, objects)
+
     users = crypto_users(context)
     for obj in objects:
         _require_users(obj, users)
@@ -144,7 +166,11 @@ def crypto_users(context: Context) -> set[str]:
 
 
 def require_free_label(obj: HsmObject, others: Sequence[HsmObject]) -> None:
-    """Refuse a label that the owner already uses for a private or secret key; ``others`` have that label."""
+    """Refuse a label that the owner already uses for a private or secret key; ``others`` have that label.
+
+    Raises:
+        HsmError: ``ATTRIBUTE_VALUE_INVALID``.
+    """
     for other in others:
         if other.owner == obj.owner and other.object_class is not ObjectClass.PUBLIC_KEY:
             raise HsmError(
@@ -157,6 +183,7 @@ def _require_users(obj: HsmObject, names: Collection[str]) -> None:
     """Refuse a new key if its owner or a shared user was deleted while it was created."""
     if obj.owner not in names:
         raise not_logged_in()
+
     missing = sorted(obj.shared_with - set(names))
     if missing:
         raise HsmError(
@@ -165,29 +192,50 @@ def _require_users(obj: HsmObject, names: Collection[str]) -> None:
 
 
 def require_room(new: Sequence[HsmObject], count: Callable[[bool], int], profile: Profile) -> None:
-    """Refuse token keys beyond the HSM's capacity; ``count`` returns the number of all, or of asymmetric, keys."""
-    pairs = _count_asymmetric(new)
-    for asymmetric, added, limit, kind in (
-        (False, len(new), profile.keys, "persistent keys"),
-        (True, pairs, profile.asymmetric_keys, "persistent asymmetric keys, counting each half of a pair"),
-    ):
-        if added and (stored := count(asymmetric)) + added > limit:
-            raise HsmError(
-                ReturnCode.DEVICE_MEMORY,
-                f"An HSM of the type {profile.hsm_type} holds at most {limit:,} {kind}; this one has {stored:,}. "
-                "Delete keys that nobody needs any more (`hsmbridge key delete`), or keep keys wrapped outside the "
-                "HSM (`hsmbridge key wrap`) and unwrap each only while you use it.",
-            )
+    """Refuse token keys beyond the HSM's capacity.
+
+    Args:
+        count: returns the number of stored asymmetric keys for True, and of all stored keys for False.
+
+    Raises:
+        HsmError: ``DEVICE_MEMORY``.
+    """
+    if not new:
+        return
+
+    stored = count(False)
+    if stored + len(new) > profile.keys:
+        raise _no_room(profile, profile.keys, "persistent keys", stored)
+
+    if asymmetric := _count_asymmetric(new):
+        stored = count(True)
+        if stored + asymmetric > profile.asymmetric_keys:
+            kind = "persistent asymmetric keys, counting each half of a pair"
+            raise _no_room(profile, profile.asymmetric_keys, kind, stored)
+
+
+def _no_room(profile: Profile, limit: int, kind: str, stored: int) -> HsmError:
+    return HsmError(
+        ReturnCode.DEVICE_MEMORY,
+        f"An HSM of the type {profile.hsm_type} holds at most {limit:,} {kind}; this one has {stored:,}. "
+        "Delete keys that nobody needs any more (`hsmbridge key delete`), "
+        "or keep keys wrapped outside the HSM (`hsmbridge key wrap`) and unwrap each only while you use it.",
+    )
 
 
 def require_kind(attributes: Attributes, mode: Mode, profile: Profile) -> None:
-    """Refuse keys that the HSM's mode or type does not have: ``KEY_TYPE_INCONSISTENT``, ``KEY_SIZE_RANGE``."""
+    """Refuse keys that the HSM's mode or type does not have.
+
+    Raises:
+        HsmError: ``KEY_TYPE_INCONSISTENT`` for the key's type, ``KEY_SIZE_RANGE`` for a small RSA key in FIPS mode.
+    """
     key_type = KeyType(number(attributes, Attribute.KEY_TYPE))
     if key_type in profile.key_bans:
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"This HSM has no {key_type.title} keys: {profile.key_bans[key_type]}.",
         )
+
     if mode is Mode.FIPS and key_type in FIPS_KEY_BANS:
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
@@ -196,6 +244,6 @@ def require_kind(attributes: Attributes, mode: Mode, profile: Profile) -> None:
     if mode is Mode.FIPS and key_type is KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
-            f"This HSM is in FIPS mode, which has no RSA keys below {MIN_RSA_BITS} bits; this one has "
-            f"{number(attributes, Attribute.MODULUS_BITS)}.",
+            f"This HSM is in FIPS mode, which has no RSA keys below {MIN_RSA_BITS} bits; "
+            f"this one has {number(attributes, Attribute.MODULUS_BITS)}.",
         )

@@ -48,9 +48,11 @@ class ProgramRequests(Part):
     def note_request(self, request: Request, subject: int, path: int, place: str) -> None:
         """Note a request of the program, also one that its client answered from a cache, and record a habit.
 
-        ``subject`` is the handle of a new session key, or of a key that a search has found. Otherwise it is a number
-        that is no handle, and equal for requests about the same thing. ``path`` is explained in
-        :mod:`bridge.engine.habits`; with 0, the request is only counted. ``place`` is in the user's program.
+        Args:
+            subject: the handle of a new session key, or of a key that a search has found. Otherwise a number that is no
+                handle, and equal for requests about the same thing.
+            path: see :mod:`bridge.engine.habits`; with 0, the request is only counted.
+            place: where in the user's program it happened.
         """
         context = self._context
         session = context.session
@@ -79,9 +81,13 @@ class ProgramRequests(Part):
         habit = _HABITS[request]
         context.use_addition(habit, "", place)
 
-        found = (context.session.get(subject) or self._hsm.get(subject)) if request is Request.SEARCH else None
-        # Programs often use a public key outside the HSM.
-        key = ANY_KEY if found is None or found.object_class is ObjectClass.PUBLIC_KEY else subject
+        key = ANY_KEY
+        if request is Request.SEARCH:
+            found = context.session.get(subject) or self._hsm.get(subject)
+            # Programs often use a public key outside the HSM.
+            if found is not None and found.object_class is not ObjectClass.PUBLIC_KEY:
+                key = subject
+
         served = context.tally.counter(SERVED, habit, place)
         self._hsm.programs.watch(context.session.program, key, habit, place, served)
 
@@ -95,7 +101,11 @@ class ProgramRequests(Part):
 
     @operation(quick=True)
     def withdraw_addition(self, name: str, detail: str, place: str) -> None:
-        """Take back one :meth:`use_addition` with the same arguments; raises ``ARGUMENTS_BAD`` for most rows."""
+        """Take back one :meth:`use_addition` with the same arguments.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` unless it is one of the few rows that a client records before it can know.
+        """
         if name not in _WITHDRAWABLE:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A use of {name[:32]!r} cannot be withdrawn.")
         if self._context.session.user is not None:

@@ -10,6 +10,7 @@ from bridge.engine.model.audit import Opcode
 from bridge.engine.model.quorum import (
     ADMIN_SERVICES,
     KEY_SERVICES,
+    NO_KEY,
     OFF,
     Approval,
     Service,
@@ -24,6 +25,7 @@ from bridge.engine.model.users import Actor, Role
 from bridge.engine.operations.approvals import approve, required_for
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
+from bridge.engine.state.storage import Transaction
 
 
 class QuorumManagement(Part):
@@ -38,9 +40,16 @@ class QuorumManagement(Part):
     def set_quorum_value(self, service: Service, value: int, approval: Approval | None = None) -> None:
         """Set a service's quorum value, as an admin (user guide, "quorum-auth-chsm-cli-first-time").
 
-        Set ``QUORUM`` first: no other value may exceed it, and this operation needs its approval. A value is at most
-        the number of admins; 1 means no approvals. Raises ``ATTRIBUTE_VALUE_INVALID`` for the value, and
-        ``ARGUMENTS_BAD`` for a service other than ``USER``, ``QUORUM`` and ``CLUSTER``.
+        Set ``QUORUM`` first: no other value may exceed it, and this operation needs its approval.
+
+        Args:
+            value: the number of approvals; 1 means none.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` unless the caller is an admin.
+            HsmError: ``ARGUMENTS_BAD`` for a service that :meth:`quorum_values` does not list.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` if the value is out of range or above the number of admins, or if
+                another service would need more approvals than ``QUORUM``.
         """
         with self._context.audit(Opcode.SET_M_VALUE) as entry:
             self._context.require_admin("sets quorum values")
@@ -50,10 +59,13 @@ class QuorumManagement(Part):
                     ReturnCode.ARGUMENTS_BAD,
                     f"The service {service} has no quorum value in this HSM; {', '.join(services)} have.",
                 )
+
             with self._context.transaction(entry) as transaction:
                 settings = self._hsm.settings
                 values = settings.quorum_values._replace(**{service.value: value})
-                _require_values(values, value, sum(user.role is Role.ADMIN for user in self._hsm.users()))
+                admins = sum(user.role is Role.ADMIN for user in self._hsm.users())
+                _require_values(values, value, admins)
+
                 approve(self._context, transaction, approval, Service.QUORUM)
                 transaction.put(replace(settings, quorum_values=values))
 
@@ -63,9 +75,15 @@ class QuorumManagement(Part):
 
     @operation(everywhere=True)
     def set_timeouts(self, generated: int | None = None, approved: int | None = None) -> Timeouts:
-        """Set the lifetimes of tokens in seconds, as an admin, and return both; None keeps a value."""
+        """Set the lifetimes of tokens in seconds, as an admin, and return both; None keeps a value.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` unless the caller is an admin.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` if a lifetime is out of range.
+        """
         with self._context.audit(Opcode.SET_TOKEN_TIMEOUT) as entry:
             self._context.require_admin("sets the timeouts of tokens")
+
             with self._context.transaction(entry) as transaction:
                 settings = self._hsm.settings
                 new = settings.timeouts.changed(generated, approved)
@@ -75,75 +93,117 @@ class QuorumManagement(Part):
     def generate_token(self, service: Service, key: int | None = None) -> bytes:
         """Create a token for one operation of this login, and return its approval data.
 
-        It replaces the user's previous token for the same service and key. Only the key services take a key. Raises
-        ``ACTION_PROHIBITED`` for another role's service, ``ARGUMENTS_BAD`` for a missing or needless key,
-        ``KEY_FUNCTION_NOT_PERMITTED`` for a key without quorum values, and ``DEVICE_MEMORY``.
+        It replaces the user's previous token for the same service and key.
+
+        Args:
+            key: a handle for ``KEY_USAGE`` and ``KEY_MANAGEMENT``; None for the other services.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` for a missing or needless key, or a service that this type of HSM lacks.
+            HsmError: ``ACTION_PROHIBITED`` for a service of the other role.
+            HsmError: ``KEY_FUNCTION_NOT_PERMITTED`` for a key without quorum values.
+            HsmError: ``DEVICE_MEMORY`` if the HSM has no room for another token.
         """
-        with self._context.audit(Opcode.GET_TOKEN, key=key or 0) as entry:
+        handle = key or NO_KEY
+        with self._context.audit(Opcode.GET_TOKEN, key=handle) as entry:
             actor = self._context.actor()
-            if (key is not None) is not (service in KEY_SERVICES):
-                raise HsmError(
-                    ReturnCode.ARGUMENTS_BAD,
-                    f"A token for {service} {'needs a' if service in KEY_SERVICES else 'takes no'} key.",
-                )
-            _require_role(actor, service)
-            if service in ADMIN_SERVICES and service not in self._hsm.profile.services:
-                raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This HSM's type has no service {service}.")
+            self._check_token_request(actor, service, key)
+
             with self._context.transaction(entry) as transaction:
                 if key is not None:
-                    obj = self._context.key(key, actor.name)
-                    if not required_for(obj.quorum, service):
-                        raise HsmError(
-                            ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
-                            f"{obj} has no quorum value for {service}: it needs no approval.",
-                        )
+                    self._require_key_with_quorum(actor, service, key)
+
                 now = self._hsm.now_ms() // 1000
-                remaining = []
-                for token in self._hsm.tokens():
-                    replaced = (token.role, token.name, token.service, token.key) == (*actor[:2], service, key or 0)
-                    if replaced or self._seconds_left(token) < 0:
-                        transaction.delete(token)
-                    else:
-                        remaining.append(token)
-                if len(remaining) >= MAX_TOKENS:
-                    raise HsmError(
-                        ReturnCode.DEVICE_MEMORY,
-                        f"The HSM has {MAX_TOKENS} tokens, the maximum: use them, or delete them with "
-                        "`quorum token-sign delete`.",
-                    )
-                made = new_token(service, actor, key or 0, now, remaining)
+                remaining = self._make_room_for_token(transaction, actor, service, handle)
+                made = new_token(service, actor, handle, now, remaining)
                 transaction.put(made)
             return made.approval_data
+
+    def _check_token_request(self, actor: Actor, service: Service, key: int | None) -> None:
+        if service in KEY_SERVICES and key is None:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A token for {service} needs a key.")
+        if service not in KEY_SERVICES and key is not None:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A token for {service} takes no key.")
+
+        _require_role(actor, service)
+        if service in ADMIN_SERVICES and service not in self._hsm.profile.services:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This HSM's type has no service {service}.")
+
+    def _require_key_with_quorum(self, actor: Actor, service: Service, key: int) -> None:
+        obj = self._context.key(key, actor.name)
+        if not required_for(obj.quorum, service):
+            raise HsmError(
+                ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
+                f"{obj} has no quorum value for {service}: it needs no approval.",
+            )
+
+    def _make_room_for_token(self, transaction: Transaction, actor: Actor, service: Service, key: int) -> list[Token]:
+        """Delete the expired tokens and the one that a new token replaces, and return the others."""
+        remaining = []
+        for token in self._hsm.tokens():
+            is_replaced = token.belongs_to(actor) and token.service == service and token.key == key
+            if is_replaced or self._seconds_left(token) < 0:
+                transaction.delete(token)
+            else:
+                remaining.append(token)
+
+        if len(remaining) >= MAX_TOKENS:
+            raise HsmError(
+                ReturnCode.DEVICE_MEMORY,
+                f"The HSM has {MAX_TOKENS} tokens, the maximum: "
+                "use them, or delete them with `quorum token-sign delete`.",
+            )
+        return remaining
 
     def tokens(self) -> list[TokenInfo]:
         """Return the caller's valid tokens of this login; an admin also gets those of other users."""
         with self._context.audit_refusals(Opcode.LIST_TOKENS):
             actor = self._context.actor()
+
         found = []
         for token in self._hsm.tokens():
             left = self._seconds_left(token)
-            own = (token.role, token.name) == actor[:2]
-            if left > 0 and (token.login == actor.login if own else actor.role is Role.ADMIN):
-                required = self._required_approvals(token)
-                found.append(TokenInfo(token.role, token.name, token.service, token.key or None, required, 0, left))
+            if left > 0 and _is_listed_for(token, actor):
+                info = TokenInfo(
+                    role=token.role,
+                    name=token.name,
+                    service=token.service,
+                    key=token.key or None,
+                    required=self._required_approvals(token),
+                    approvals=0,
+                    expires_in=left,
+                )
+                found.append(info)
         return found
 
     def token(self, service: Service, key: int | None = None) -> TokenInfo:
-        """Return the caller's valid token for a service; raises ``ARGUMENTS_BAD`` if there is none."""
+        """Return the caller's valid token for a service; ``key`` is as for :meth:`generate_token`.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if this login has none.
+        """
         tokens = self.tokens()
         actor = self._context.actor()
         for token in tokens:
-            if (token.role, token.name, token.service, token.key) == (*actor[:2], service, key):
+            if actor.is_user(token.role, token.name) and token.service == service and token.key == key:
                 return token
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{actor.name!r} has no token for {service} that may still be used.")
 
     @operation(everywhere=True)
     def delete_tokens(self, everybodys: bool = False) -> int:
-        """Delete the caller's tokens, or, as an admin, everybody's; return their number."""
+        """Delete the caller's tokens of all logins, or everybody's; return their number.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` for ``everybodys``, unless the caller is an admin.
+        """
         with self._context.audit(Opcode.DELETE_TOKEN) as entry:
-            actor = self._context.require_admin("deletes the tokens of others") if everybodys else self._context.actor()
+            if everybodys:
+                actor = self._context.require_admin("deletes the tokens of others")
+            else:
+                actor = self._context.actor()
+
             with self._context.transaction(entry) as transaction:
-                deleted = [token for token in self._hsm.tokens() if everybodys or (token.role, token.name) == actor[:2]]
+                deleted = [token for token in self._hsm.tokens() if everybodys or token.belongs_to(actor)]
                 for token in deleted:
                     transaction.delete(token)
             return len(deleted)
@@ -158,6 +218,12 @@ class QuorumManagement(Part):
                 return 0
             return required_for(obj.quorum, token.service)
         return self.quorum_values().get(token.service, OFF)
+
+
+def _is_listed_for(token: Token, actor: Actor) -> bool:
+    if token.belongs_to(actor):
+        return token.login == actor.login
+    return actor.role is Role.ADMIN
 
 
 def _require_values(values: QuorumValues, value: int, admins: int) -> None:

@@ -36,19 +36,24 @@ class KeySearch(Part):
     def find(self, template: Attributes) -> list[int]:
         """Return the sorted handles of the keys that match a template.
 
-        Raises ``DEVICE_ERROR`` if a stored key was tampered with, and ``ATTRIBUTE_SENSITIVE`` for a secret value.
+        Raises:
+            HsmError: ``ATTRIBUTE_SENSITIVE`` if the template has a secret value.
+            HsmError: ``FUNCTION_FAILED`` if a matching token key fails the key availability check.
+            HsmError: ``DEVICE_ERROR`` if a stored key that might match was tampered with.
         """
         with self._context.audit_refusals(Opcode.FIND_OBJECTS):
             user = self._context.viewer()
             if SECRET_VALUES & template.keys():
                 raise HsmError(ReturnCode.ATTRIBUTE_SENSITIVE, "Keys cannot be found by their secret value.")
+
             # A client that notes its program's searches also makes others, and answers some from its cache.
             if self._context.rules.program is None:
                 self._context.count("find")
+
             label = template.get(Attribute.LABEL)
-            found = self._search(
-                user, lambda obj: template.items() <= obj.attributes.items(), label if isinstance(label, str) else None
-            )
+            if not isinstance(label, str):
+                label = None
+            found = self._search(user, lambda obj: template.items() <= obj.attributes.items(), label)
             return sorted(obj.handle for obj in found)
 
     @operation(quick=True)
@@ -62,7 +67,11 @@ class KeySearch(Part):
     def labels(self, after: str) -> list[str]:
         """Return the next page of the sorted, distinct labels of private and secret keys; empty at the end.
 
-        ``after`` is the last label of the previous page, or empty to begin.
+        Args:
+            after: the last label of the previous page, or empty to begin.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` or ``DEVICE_ERROR``, as :meth:`find`.
         """
         return self._label_page(after, of_public_keys=False)
 
@@ -71,11 +80,14 @@ class KeySearch(Part):
         return self._label_page(after, of_public_keys=True)
 
     def _label_page(self, after: str, *, of_public_keys: bool) -> list[str]:
+        def matches(obj: HsmObject) -> bool:
+            is_public = obj.object_class is ObjectClass.PUBLIC_KEY
+            return obj.label > after and is_public == of_public_keys
+
         with self._context.audit_refusals(Opcode.FIND_OBJECTS):
-            found = self._search(
-                self._context.viewer(),
-                lambda obj: obj.label > after and (obj.object_class is ObjectClass.PUBLIC_KEY) == of_public_keys,
-            )
+            user = self._context.viewer()
+            found = self._search(user, matches)
+
         labels = sorted({obj.label for obj in found})
         sizes = accumulate(len(label.encode()) for label in labels)
         return [label for label, size in zip(labels, sizes, strict=True) if size <= _MAX_LABEL_BYTES]
@@ -87,25 +99,47 @@ class KeySearch(Part):
         # Session keys first: one that becomes persistent meanwhile is then seen at least once.
         own = self._context.session.all()
         self._hsm.refresh()
-        token = self._hsm.all() if label is None else self._hsm.keys_with_label(label)
-        found = {obj.handle: obj for obj in (*own, *token) if (user is None or is_visible(obj, user)) and matches(obj)}
-        persistent = [found.pop(obj.handle) for obj in token if obj.handle in found]
-        return [*found.values(), *self._context.filter_available(persistent)]
+        if label is None:
+            token = self._hsm.all()
+        else:
+            token = self._hsm.keys_with_label(label)
+
+        found = {}
+        for obj in (*own, *token):
+            if (user is None or is_visible(obj, user)) and matches(obj):
+                found[obj.handle] = obj
+
+        # Only token keys have copies to check.
+        persistent = []
+        for obj in token:
+            if match := found.pop(obj.handle, None):
+                persistent.append(match)
+        available = self._context.filter_available(persistent)
+        return [*found.values(), *available]
 
     @operation(quick=True)
     def attributes(self, handle: int) -> Attributes:
-        """Return all attributes of a key but the secret values; raises ``OBJECT_HANDLE_INVALID``, ``DEVICE_ERROR``."""
+        """Return all attributes of a key but the secret values.
+
+        Raises:
+            HsmError: ``OBJECT_HANDLE_INVALID`` if the user sees no such key, ``DEVICE_ERROR`` if it was tampered with.
+        """
         return self._visible_key(handle).attributes
 
     @operation(quick=True, name="keyInfo")
     def info(self, handle: int) -> KeyInfo:
-        """Return the description of a key; raises as :meth:`attributes`."""
+        """Return the description of a key.
+
+        Raises:
+            HsmError: as :meth:`attributes`.
+        """
         obj = self._visible_key(handle)
         return KeyInfo(obj.handle, obj.owner, obj.shared_with, obj.attributes, len(obj.material), obj.quorum)
 
     def _visible_key(self, handle: int) -> HsmObject:
         with self._context.audit_refusals(Opcode.GET_ATTRIBUTES, handle):
-            return self._context.key(handle, self._context.viewer())
+            user = self._context.viewer()
+            return self._context.key(handle, user)
 
 
 def describe_keys(session: KeySearch, handles: Iterable[int]) -> list[KeyInfo]:

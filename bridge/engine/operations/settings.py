@@ -21,9 +21,14 @@ from bridge.engine.state.storage import Transaction
 from bridge.engine.strict_mode import Strictness
 from bridge.pem import CERTIFICATES, blocks
 
+_FIPS_STATES = {
+    Mode.FIPS: "2 [FIPS mode with single factor authentication]",
+    Mode.NON_FIPS: "0 [non-FIPS mode with single factor authentication]",
+}
+
 
 class SettingsManagement(Part):
-    """Anybody may read the settings, also without a login; only admins change them (``ACTION_PROHIBITED``).
+    """Anybody may read the settings and the HSM's description, also without a login; only admins change settings.
 
     Only the admin named ``admin`` manages mutual TLS, with an approval if the service ``CLUSTER`` has a quorum value.
     The HSM only stores the trust anchors and the enforcement level; the TLS servers read them here.
@@ -41,7 +46,15 @@ class SettingsManagement(Part):
 
     @operation(quick=True)
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """Record the use of a row of ``ADDITIONS``, and raise if the strict mode refuses it; needs no login."""
+        """Record the use of a row of ``ADDITIONS``; needs no login.
+
+        Args:
+            detail: for example an algorithm's name; never a secret.
+            place: where in the user's program it happened.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if there is no such row, and the row's own code if the strict mode refuses it.
+        """
         # Older jars send the name of each KeyFactory for ML-DSA, which AWS has. The engine notices imports itself.
         is_factory = name == "ml-dsa-import" and detail.upper().startswith(("ML-DSA", "OID.", "2.16."))
         if not is_factory:
@@ -49,7 +62,7 @@ class SettingsManagement(Part):
 
     def hsm_info(self) -> dict[str, object]:
         """Describe the HSM with the fields of ``cluster hsm-info``."""
-        fips = self.settings.mode is Mode.FIPS
+        mode = self.settings.mode
         major, minor, build = __version__.split(".")
         return {
             "vendor": "hsmbridge, emulated in software",
@@ -61,7 +74,7 @@ class SettingsManagement(Part):
             "firmware-version-minor": minor,
             "firmware-build-number": build,
             "firmware-id": f"hsmbridge-{__version__}",
-            "fips-state": f"{'2 [FIPS' if fips else '0 [non-FIPS'} mode with single factor authentication]",
+            "fips-state": _FIPS_STATES[mode],
         }
 
     def hsms(self) -> list[dict[str, object]]:
@@ -90,7 +103,14 @@ class SettingsManagement(Part):
         ecdh_without_kdf: bool | None = None,
         weak_hash: bool | None = None,
     ) -> Settings:
-        """Change the settings of these names, and return all settings; None keeps a value."""
+        """Change the switches of these names in :class:`Settings`; None keeps a value.
+
+        Returns:
+            All settings of the HSM, without the client's own switches.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` unless the caller is an admin.
+        """
         with self._context.audit(Opcode.CONFIGURE) as entry:
             self._context.require_admin("changes the HSM's settings")
             return self._hsm.configure(
@@ -115,19 +135,29 @@ class SettingsManagement(Part):
     def register_trust_anchor(self, certificate: bytes, approval: Approval | None = None) -> TrustAnchor:
         """Trust a certificate authority; a chain is one anchor, and private keys in the file are dropped.
 
-        Raises ``DATA_INVALID``, ``DATA_LEN_RANGE``, or ``DEVICE_MEMORY`` for too many anchors.
+        Args:
+            certificate: the content of a file, in PEM or DER.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` unless the caller is the admin named ``admin``, and the HSM's type has
+                mutual TLS.
+            HsmError: ``DATA_INVALID`` if it is not a certificate, or is registered already.
+            HsmError: ``DATA_LEN_RANGE`` if it has more than ``MAX_TRUST_ANCHOR_BYTES`` in PEM.
+            HsmError: ``DEVICE_MEMORY`` if the HSM has no room for another anchor.
         """
         with self._context.audit(Opcode.CERT_AUTH_STORE_CERT) as entry:
             self._require_mtls_admin()
             text = _parse_anchor(certificate)
             if not any(block.kind in CERTIFICATES for block in blocks(certificate)):
                 self._context.use_addition("anchor-in-der")
+
             with self._context.transaction(entry) as transaction:
                 anchors = self.settings.trust_anchors
                 if any(anchor.certificate == text for anchor in anchors):
                     raise HsmError(ReturnCode.DATA_INVALID, "Invalid Certificate: Trust anchor already exists.")
                 if len(anchors) >= MAX_TRUST_ANCHORS:
                     raise HsmError(ReturnCode.DEVICE_MEMORY, "Maximum number of certificates registered.")
+
                 taken = {anchor.reference for anchor in anchors}
                 reference = next(number for number in range(1, MAX_TRUST_ANCHORS + 1) if number not in taken)
                 anchor = TrustAnchor(reference, text)
@@ -136,9 +166,15 @@ class SettingsManagement(Part):
 
     @operation(everywhere=True)
     def deregister_trust_anchor(self, reference: int, approval: Approval | None = None) -> None:
-        """Stop trusting an authority; raises ``ARGUMENTS_BAD`` if no anchor has that reference."""
+        """Stop trusting an authority.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED``, as :meth:`register_trust_anchor`.
+            HsmError: ``ARGUMENTS_BAD`` if no anchor has that reference.
+        """
         with self._context.audit(Opcode.CERT_AUTH_REMOVE_CERT) as entry:
             self._require_mtls_admin()
+
             with self._context.transaction(entry) as transaction:
                 anchors = self.settings.trust_anchors
                 left = tuple(anchor for anchor in anchors if anchor.reference != reference)
@@ -159,6 +195,10 @@ class SettingsManagement(Part):
 
         ``CLUSTER`` can only be set over mutual TLS. ``NONE`` can also be set in the HSM's own process, so that the
         home's owner gets in when no certificate works.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` for ``CLUSTER`` without a client certificate, and as
+                :meth:`register_trust_anchor`.
         """
         with self._context.audit(Opcode.CERT_AUTH_SET_ENFORCEMENT) as entry:
             self._require_mtls_admin()
@@ -167,6 +207,7 @@ class SettingsManagement(Part):
                     ReturnCode.ACTION_PROHIBITED,
                     "Failed to set the mtls enforcement. Current connection must be mtls to set this enforcement.",
                 )
+
             with self._context.transaction(entry) as transaction:
                 self._put(transaction, approval, mtls_enforcement=level)
 
@@ -175,16 +216,19 @@ class SettingsManagement(Part):
         transaction.put(replace(self.settings, **changed))  # type: ignore[arg-type] # fields of their own types
 
     def _require_mtls_admin(self) -> None:
-        if self._context.require_admin("decides about mutual TLS").name != FIRST_ADMIN:
+        admin = self._context.require_admin("decides about mutual TLS")
+        if admin.name != FIRST_ADMIN:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED, f"Only the admin named {FIRST_ADMIN!r} decides about mutual TLS."
             )
+
         profile = self._hsm.profile
         if Service.CLUSTER not in profile.services:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
                 f"An HSM of the type {profile.hsm_type} has no mutual TLS of its own; an hsm2m.medium has.",
             )
+
         self._context.use_addition("hsm2m-only", "cluster mtls")
 
 
@@ -194,22 +238,23 @@ def _parse_anchor(given: bytes) -> str:
     import ssl
 
     try:
-        found = [to_der(block.content) for block in blocks(given) if block.kind in CERTIFICATES] or split_sequences(
-            given
-        )
+        found = [to_der(block.content) for block in blocks(given) if block.kind in CERTIFICATES]
+        if not found:
+            found = split_sequences(given)
         # OpenSSL will use the anchor. It accepts old certificates that cryptography refuses.
         ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_verify_locations(cadata=b"".join(found))
     except (ValueError, ssl.SSLError):
         raise HsmError(
             ReturnCode.DATA_INVALID,
-            "Invalid Certificate: it is not an X.509 certificate in PEM. From PKCS#7, `openssl pkcs7 -in FILE "
-            "-print_certs` prints the certificates.",
+            "Invalid Certificate: it is not an X.509 certificate in PEM. "
+            "From PKCS#7, `openssl pkcs7 -in FILE -print_certs` prints the certificates.",
         ) from None
+
     text = "".join(map(ssl.DER_cert_to_PEM_cert, found))
     if len(text) > MAX_TRUST_ANCHOR_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
-            f"Oversized Certificate: Certificate is too long; it has {len(text)} bytes, and at most "
-            f"{MAX_TRUST_ANCHOR_BYTES} are allowed.",
+            "Oversized Certificate: Certificate is too long; "
+            f"it has {len(text)} bytes, and at most {MAX_TRUST_ANCHOR_BYTES} are allowed.",
         )
     return text

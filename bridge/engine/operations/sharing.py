@@ -17,21 +17,31 @@ from bridge.engine.operations.context import Context, Part
 
 
 class KeySharing(Part):
-    """Only the owner shares a key (``ACTION_PROHIBITED``); quorum values need an approval for ``KEY_MANAGEMENT``."""
+    """Only the owner shares a key; one with quorum values needs an approval for ``KEY_MANAGEMENT``."""
 
     def share(self, handle: int, name: str, approval: Approval | None = None) -> None:
         """Share a token key: the other crypto user may use it, but not delete, wrap, share, change or derive from it.
 
-        Raises ``ARGUMENTS_BAD`` if there is no such crypto user, or the key is already shared with that user.
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` for somebody else's key, a public key or a session key.
+            HsmError: ``ARGUMENTS_BAD`` if there is no such crypto user, or that user owns the key or has a share
+                already.
         """
         self._change_shares(handle, approval, lambda obj: _with_shares(self._context, obj, [*obj.shared_with, name]))
 
     def unshare(self, handle: int, name: str, approval: Approval | None = None) -> None:
-        """Stop sharing a key with another crypto user; arguments and refusals are those of :meth:`share`."""
+        """Stop sharing a key with another crypto user.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED``, as :meth:`share`.
+            HsmError: ``ARGUMENTS_BAD`` if the key is not shared with that user.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` if too few users would be left for the key's quorum values.
+        """
 
         def without(obj: HsmObject) -> HsmObject:
             if name.lower() not in obj.shared_with:
                 raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{obj} is not shared with a crypto user {name!r}.")
+
             users = obj.shared_with - {name.lower()}
             require_key_quorum(obj.quorum, 1 + len(users))
             return replace(obj, shared_with=users)
@@ -45,17 +55,24 @@ class KeySharing(Part):
                 obj = self._context.key(handle, user)
                 entry.set_key(obj)
                 _require_shareable(obj, user)
+
                 changed = change(obj)
                 approve(self._context, transaction, approval, Service.KEY_MANAGEMENT, obj)
                 transaction.put(changed)
 
 
 def with_access(context: Context, obj: HsmObject, shared_with: Iterable[str], quorum: KeyQuorum) -> HsmObject:
-    """Return a new key with its shares and quorum values."""
+    """Return a new key with its shares and quorum values.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` or ``ARGUMENTS_BAD`` as :meth:`KeySharing.share`, and as
+            :func:`require_key_quorum`.
+    """
     names = list(shared_with)
     if names:
         _require_shareable(obj, obj.owner)
         obj = _with_shares(context, obj, names)
+
     require_key_quorum(quorum, 1 + len(obj.shared_with))
     return replace(obj, quorum=quorum)
 
@@ -68,13 +85,14 @@ def _with_shares(context: Context, obj: HsmObject, names: list[str]) -> HsmObjec
             ReturnCode.ARGUMENTS_BAD,
             f"{obj} is shared with that crypto user already, or owned by it; name each once, and not the owner.",
         )
+
     if len(users) > MAX_KEY_SHARES:
         context.use_addition("many-shares")
     return replace(obj, shared_with=users)
 
 
 def _require_shareable(obj: HsmObject, user: str) -> None:
-    """Refuse to share another's key, a public key or a session key: ``ACTION_PROHIBITED``."""
+    """Refuse to share another's key, a public key or a session key."""
     require_owner(obj, user)
     if obj.object_class is ObjectClass.PUBLIC_KEY:
         raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{obj} is a public key, which every crypto user may use.")

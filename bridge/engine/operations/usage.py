@@ -38,19 +38,26 @@ def check_usage(
     parameter: Parameter | None,
     data: bytes | memoryview = b"",
 ) -> Function:
-    """Check a use, and return the mechanism's function; ``usage`` is the required attribute, such as ``SIGN``."""
+    """Check a use, and return the mechanism's function; ``usage`` is the required attribute, such as ``SIGN``.
+
+    Raises:
+        HsmError: the codes that :class:`Session` lists for the use of a key.
+        HsmError: ``QUORUM_REQUIRED`` if the key signs only with approvals, and this use could make a signature.
+    """
     entry = mechanism(number)
     operation = usage.name.lower()
-    if getattr(entry, operation) and obj.key_type not in entry.key_types:
+    offered = getattr(entry, operation)
+    if offered and obj.key_type not in entry.key_types:
         # First, since the rules of FIPS mode read the attributes of the right type.
         _require_use(obj, usage, entry.key_types, entry.type.name)
-    function: Function = check_mechanism(context, entry, operation, getattr(entry, operation), obj.attributes, data)
+    function: Function = check_mechanism(context, entry, operation, offered, obj.attributes, data)
     _require_use(obj, usage, entry.key_types, entry.type.name)
+
     if not isinstance(parameter, entry.parameter or type(None)):
-        wrong = "takes no" if entry.parameter is None else "needs a" if parameter is None else "takes another kind of"
-        raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"{entry.type.name} {wrong} parameter.")
+        raise _wrong_parameter(entry, parameter)
     if entry.key_types_of is not None:
         _require_use(obj, usage, entry.key_types_of(parameter), f"{entry.type.name} with this parameter")
+
     if obj.quorum.use and usage in _MAY_SIGN:
         _require_no_signature(obj, entry.type)
     if Attribute.TOKEN in obj.allowed:
@@ -61,29 +68,47 @@ def check_usage(
 def check_mechanism(
     context: Context, entry: Mechanism, operation: str, function: _Function | None, *given: object
 ) -> _Function:
-    """Return ``function``; raises ``MECHANISM_INVALID`` if it is None, or the HSM's mode forbids the operation.
+    """Return ``function``, if the mechanism has it and the HSM's mode allows it.
 
-    ``operation`` names the entry's field, such as ``encrypt``. ``given`` goes to the entry's ``fips_ban_on``.
+    Args:
+        operation: names the entry's field, such as ``encrypt``.
+        given: goes to the entry's ``fips_ban_on``.
+
+    Raises:
+        HsmError: ``MECHANISM_INVALID`` if ``function`` is None, or FIPS mode forbids the operation.
     """
     verb = operation.replace("_", " ")
     if function is None:
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"{entry.type.name} does not {verb}; choose another mechanism.")
-    banned = entry.fips_ban is not None and operation in entry.fips_ban_covers
-    if banned and (entry.fips_ban_on is None or entry.fips_ban_on(*given)):
-        (key_type,) = entry.key_types
-        is_fips = context.hsm.settings.mode is Mode.FIPS
-        if is_fips and key_type is KeyType.EC and context.settings.weak_hash:
-            context.use_addition("ecdsa-weak-hash")
-            return function
-        if is_fips:
-            is_secret = key_type in (KeyType.DES3, KeyType.GENERIC_SECRET)
-            context.record_forbidden(_NOT_IN_FIPS[key_type], operation.removesuffix("_pair"), is_secret=is_secret)
-            raise HsmError(
-                ReturnCode.MECHANISM_INVALID,
-                f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
-            )
-        context.use_addition(_NOT_IN_FIPS[key_type])
-    return function
+
+    if entry.fips_ban is None or operation not in entry.fips_ban_covers:
+        return function
+    if entry.fips_ban_on is not None and not entry.fips_ban_on(*given):
+        return function
+
+    (key_type,) = entry.key_types
+    addition = _NOT_IN_FIPS[key_type]
+    is_fips = context.hsm.settings.mode is Mode.FIPS
+    if not is_fips or (key_type is KeyType.EC and context.settings.weak_hash):
+        context.use_addition(addition)
+        return function
+
+    is_secret = key_type in (KeyType.DES3, KeyType.GENERIC_SECRET)
+    context.record_forbidden(addition, operation.removesuffix("_pair"), is_secret=is_secret)
+    raise HsmError(
+        ReturnCode.MECHANISM_INVALID,
+        f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
+    )
+
+
+def _wrong_parameter(entry: Mechanism, parameter: Parameter | None) -> HsmError:
+    if entry.parameter is None:
+        message = f"{entry.type.name} takes no parameter."
+    elif parameter is None:
+        message = f"{entry.type.name} needs a parameter."
+    else:
+        message = f"{entry.type.name} takes another kind of parameter."
+    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, message)
 
 
 def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType], mechanism: str) -> None:
@@ -93,12 +118,12 @@ def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"{mechanism} works with {either} keys; the type of {obj} is {obj.key_type.title}.",
         )
+
     if usage not in obj.allowed:
-        reason = (
-            f"its attribute {usage.name} is false"
-            if usage in obj.attributes
-            else f"a {class_name(obj.object_class)} has no attribute {usage.name}"
-        )
+        if usage in obj.attributes:
+            reason = f"its attribute {usage.name} is false"
+        else:
+            reason = f"a {class_name(obj.object_class)} has no attribute {usage.name}"
         raise HsmError(
             ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
             f"{obj} may not be used for {mechanism}: {reason}. Use a key that has {usage.name}=true.",
@@ -115,6 +140,7 @@ def _require_no_signature(obj: HsmObject, mechanism: MechanismType) -> None:
     if signs or mechanism is MechanismType.RSA_X_509:
         raise HsmError(
             ReturnCode.QUORUM_REQUIRED,
-            f"Quorum approval is required for this operation: {obj} signs with approvals only, and this could make a "
-            "signature. Use a secret key with SIGN false, or an RSA key with RSA_PKCS_OAEP.",
+            "Quorum approval is required for this operation: "
+            f"{obj} signs with approvals only, and this could make a signature. "
+            "Use a secret key with SIGN false, or an RSA key with RSA_PKCS_OAEP.",
         )

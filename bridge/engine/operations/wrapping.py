@@ -25,6 +25,8 @@ from bridge.engine.operations.sharing import with_access
 from bridge.engine.operations.usage import check_usage
 from bridge.engine.state.storage import Transaction
 
+_ZERO_IV = bytes(16)
+
 _WRAP = {ReturnCode.DATA_LEN_RANGE: ReturnCode.KEY_SIZE_RANGE}
 _UNWRAP = {
     ReturnCode.ENCRYPTED_DATA_INVALID: ReturnCode.WRAPPED_KEY_INVALID,
@@ -58,17 +60,29 @@ class Wrapping(Part):
     ) -> bytes:
         """Encrypt the caller's private key (PKCS#8 DER) or secret key ``handle`` with the key ``wrapping``.
 
-        GCM puts the HSM's 12-byte IV in front; ``AES_GCM`` unwraps the rest, with that IV in its parameter. Raises
-        ``KEY_UNEXTRACTABLE``, ``KEY_NOT_WRAPPABLE``, ``KEY_SIZE_RANGE`` or ``ACTION_PROHIBITED``.
+        GCM puts the HSM's 12-byte IV in front; ``AES_GCM`` unwraps the rest, with that IV in its parameter.
+
+        Args:
+            approval: for the key ``handle``.
+            wrapping_approval: for the key ``wrapping``.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if the key is somebody else's.
+            HsmError: ``KEY_UNEXTRACTABLE`` if its attribute ``EXTRACTABLE`` is false.
+            HsmError: ``KEY_NOT_WRAPPABLE`` if it is a public key, needs a trusted wrapping key, or does not match the
+                ``WRAP_TEMPLATE``.
+            HsmError: ``KEY_SIZE_RANGE`` if the mechanism does not take a key of its length.
         """
         with self._context.audit(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry:
             user = self._context.crypto_user()
             by = self._context.key(wrapping, user)
             obj = self._context.key(handle, user)
             entry.set_key(obj)
+
             wrap = check_usage(self._context, by, Attribute.WRAP, number, parameter)
             _require_wrappable(obj, user, by)
             self._context.count("wrap", by)
+
             approvals = [(obj, approval), (by, wrapping_approval)]
             with _translate_codes(_WRAP):
                 wrapped: bytes = with_approvals(
@@ -88,36 +102,49 @@ class Wrapping(Part):
         shared_with: Iterable[str] = (),
         quorum: KeyQuorum = NO_QUORUM,
     ) -> int:
-        """Decrypt a key into the HSM, and return its handle.
+        """Decrypt a key into the HSM with the key ``handle``, and return the new key's handle.
 
-        ``given`` has ``CLASS`` and ``KEY_TYPE``; the unwrapping key's ``UNWRAP_TEMPLATE`` is added. Raises
-        ``WRAPPED_KEY_INVALID``, ``WRAPPED_KEY_LEN_RANGE``, and as :meth:`import_keys`.
+        Args:
+            given: has ``CLASS`` and ``KEY_TYPE``; the unwrapping key's ``UNWRAP_TEMPLATE`` is added.
+            approval: for the unwrapping key.
+            shared_with: as for :meth:`generate_key`, like ``quorum``, and with the same refusals.
+
+        Raises:
+            HsmError: ``WRAPPED_KEY_LEN_RANGE`` if no wrapped key of the mechanism has this length.
+            HsmError: ``WRAPPED_KEY_INVALID`` if it cannot be decrypted, or a private key is not PKCS#8 of the given
+                type.
+            HsmError: ``TEMPLATE_INCONSISTENT`` if ``given`` contradicts the ``UNWRAP_TEMPLATE``, or asks for a public
+                key.
         """
         with self._context.audit(Opcode.UNWRAP_KEY, by=handle) as entry:
             user = self._context.crypto_user()
             obj = self._context.key(handle, user)
             unwrap = check_usage(self._context, obj, Attribute.UNWRAP, number, parameter)
             self._context.count("unwrap", obj)
+
             attributes = apply_template(given, obj, Attribute.UNWRAP_TEMPLATE)
             self._record_unwrap_additions(obj, number, parameter, attributes)
-            token = {**self._context.rules.defaults, **attributes}.get(Attribute.TOKEN, False)
+            is_token = {**self._context.rules.defaults, **attributes}.get(Attribute.TOKEN, False)
+
             # Before the transaction, in which no handles can be allocated.
             new_handle = self._hsm.next_handle()
 
             def make(transaction: Transaction | None) -> HsmObject:
                 with _translate_codes(_UNWRAP):
                     value = unwrap(obj.key, parameter, wrapped)
+
                 key = parse_unwrapped(attributes, value)
                 new = new_key(self._context, user, key, attributes, UNWRAPPED, key_type_of(attributes), new_handle)
                 new = with_access(self._context, new, shared_with, quorum)
-                if transaction is not None and token:
+
+                if transaction is not None and is_token:
                     entry.set_new_keys([new])
                     put_keys(self._context, transaction, [new])
                 return new
 
-            new = with_approvals(
-                self._context, Service.KEY_MANAGEMENT, [(obj, approval)], make, entry if token else None
-            )
+            # A token key is added in the transaction that consumes an approval; every other key afterwards.
+            token_entry = entry if is_token else None
+            new = with_approvals(self._context, Service.KEY_MANAGEMENT, [(obj, approval)], make, token_entry)
             if not entry.recorded:
                 add_keys(self._context, user, [new], entry)
             return new.handle
@@ -126,7 +153,7 @@ class Wrapping(Part):
         self, unwrapping: HsmObject, number: int, parameter: Parameter | None, attributes: Attributes
     ) -> None:
         """Record what AWS would not unwrap; the strict mode may refuse it."""
-        has_zero_iv = number == MechanismType.AES_CBC and isinstance(parameter, Iv) and parameter.iv == bytes(16)
+        has_zero_iv = number == MechanismType.AES_CBC and isinstance(parameter, Iv) and parameter.iv == _ZERO_IV
         if has_zero_iv and self._hsm.profile.hsm_type is HsmType.HSM2M_MEDIUM:
             self._context.use_addition("cbc-unwrap-zero-iv")
         if attributes.get(Attribute.KEY_TYPE) == KeyType.ML_DSA:
@@ -137,22 +164,44 @@ class Wrapping(Part):
     def derive(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> int:
         """Derive a secret key from one of the caller's keys, and return its handle.
 
-        ``given`` has ``KEY_TYPE`` and, except for ECDH without a KDF, ``VALUE_LEN``; the base key's ``DERIVE_TEMPLATE``
-        is added. Raises ``PUBLIC_KEY_INVALID``, and ``ATTRIBUTE_VALUE_INVALID`` if ECDH without a KDF is off.
+        Args:
+            given: has ``KEY_TYPE`` and, except for triple DES and for ECDH without a KDF, ``VALUE_LEN`` in bytes. The
+                base key's ``DERIVE_TEMPLATE`` is added.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if the base key is somebody else's.
+            HsmError: ``TEMPLATE_INCONSISTENT`` if ``given`` contradicts the ``DERIVE_TEMPLATE``.
+            HsmError: ``KEY_SIZE_RANGE`` if the mechanism cannot give that many bytes, or the base key is too long for
+                it.
+            HsmError: ``PUBLIC_KEY_INVALID`` if the other side's key of ECDH is invalid, or on another curve.
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` for ECDH without a KDF in FIPS mode, unless ``ecdh_without_kdf`` is
+                on.
+            HsmError: ``QUORUM_REQUIRED`` if the base key is a secret key that signs only with approvals.
         """
         with self._context.audit(Opcode.DERIVE_KEY, by=handle) as entry:
             if isinstance(parameter, Ecdh) and parameter.plain:
                 self._require_plain_ecdh(in_clear=False)
+
             user = self._context.crypto_user()
-            return add_keys(self._context, user, [self._derive_key(user, handle, number, given, parameter)], entry)[0]
+            new = self._derive_key(user, handle, number, given, parameter)
+            add_keys(self._context, user, [new], entry)
+            return new.handle
 
     def derive_value(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> bytes:
-        """Derive as :meth:`derive`, but return the secret; needs clear extraction, or ECDH without a KDF, to be on."""
+        """Derive as :meth:`derive`, but return the secret, and keep no key.
+
+        Raises:
+            HsmError: ``ATTRIBUTE_VALUE_INVALID`` for ECDH without a KDF in any mode, unless ``ecdh_without_kdf`` is on.
+            HsmError: ``KEY_UNEXTRACTABLE`` for other derivations while clear extraction is off, and for all if the new
+                key would not be ``EXTRACTABLE``, or would be ``WRAP_WITH_TRUSTED``.
+            HsmError: as :meth:`derive`.
+        """
         with self._context.audit(Opcode.DERIVE_KEY, by=handle):
             user = self._context.crypto_user()
             plain = isinstance(parameter, Ecdh) and parameter.plain
             if plain:
                 self._require_plain_ecdh(in_clear=True)
+
             secret = self._derive_key(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
             _require_clear_extraction(secret, user, switched_on=plain or self._clear_extraction)
             if not plain:
@@ -161,7 +210,10 @@ class Wrapping(Part):
 
     def _require_plain_ecdh(self, *, in_clear: bool) -> None:
         settings = self._context.settings
-        self._context.use_addition("ecdh-plain-bytes" if settings.ecdh_without_kdf else "ecdh-plain-key")
+        if settings.ecdh_without_kdf:
+            self._context.use_addition("ecdh-plain-bytes")
+        else:
+            self._context.use_addition("ecdh-plain-key")
         _require_ecdh_without_kdf(settings, in_clear=in_clear)
 
     def _derive_key(
@@ -171,6 +223,7 @@ class Wrapping(Part):
         derive = check_usage(self._context, obj, Attribute.DERIVE, number, parameter)
         require_owner(obj, user)
         self._context.count("derive", obj)
+
         attributes = apply_template(given, obj, Attribute.DERIVE_TEMPLATE)
         key_type = key_type_of(attributes)
         value = derive(obj.key, parameter, derived_length(attributes, key_type))
@@ -178,17 +231,29 @@ class Wrapping(Part):
         return new_key(self._context, user, key, attributes, derived_provenance(obj), key_type)
 
     def export(self, handle: int) -> bytes:
-        """Return a key's ``material`` in clear; that of a private or secret key only if clear extraction is on."""
+        """Return a key's value in clear; the refusals apply only to private and secret keys.
+
+        Returns:
+            SubjectPublicKeyInfo DER of a public key, PKCS#8 DER of a private one, or the bytes of a secret key.
+
+        Raises:
+            HsmError: ``KEY_UNEXTRACTABLE`` if clear extraction is off, ``EXTRACTABLE`` is false, or
+                ``WRAP_WITH_TRUSTED`` is true.
+            HsmError: ``ACTION_PROHIBITED`` if the key is somebody else's.
+            HsmError: ``QUORUM_REQUIRED`` if it has quorum values.
+        """
         # CloudHSM's client has the HSM wrap the key, and unwraps it in software.
         with self._context.audit(Opcode.NIST_AES_WRAP, key=handle) as entry:
             user = self._context.crypto_user()
             obj = self._context.key(handle, user)
             entry.set_key(obj)
+
             if obj.object_class is not ObjectClass.PUBLIC_KEY:
                 _require_clear_extraction(obj, user, switched_on=self._clear_extraction)
                 self._context.use_addition("clear-keys")
                 if obj.key_type is KeyType.ML_DSA:
                     self._context.use_addition("ml-dsa-in-clear")
+
             # Reading a public key is not audited, like reading attributes.
             entry.recorded = obj.object_class is ObjectClass.PUBLIC_KEY
             return obj.material
@@ -205,12 +270,14 @@ def _require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
         raise HsmError(ReturnCode.KEY_NOT_WRAPPABLE, f"{obj} is a public key, which is not secret: read its value.")
     require_owner(obj, user)
     _require_extractable(obj)
+
     if Attribute.WRAP_WITH_TRUSTED in obj.allowed and Attribute.TRUSTED not in wrapping.allowed:
         raise HsmError(
             ReturnCode.KEY_NOT_WRAPPABLE,
             f"WRAP_WITH_TRUSTED of {obj} is true, and {wrapping} is not trusted: "
             "an admin sets TRUSTED on wrapping keys.",
         )
+
     for attribute, value in template(wrapping.attributes, Attribute.WRAP_TEMPLATE):
         if obj.attributes.get(attribute) != value:
             raise HsmError(
@@ -227,6 +294,7 @@ def _require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -
             f"{obj} stays in the HSM: clear key extraction is off. "
             "`hsmbridge configure --enable-clear-key-extraction-in-software` switches it on.",
         )
+
     require_owner(obj, user)
     _require_extractable(obj)
     if obj.quorum.manage:
@@ -246,8 +314,8 @@ def _require_ecdh_without_kdf(settings: Settings, *, in_clear: bool) -> None:
         return
     raise HsmError(
         ReturnCode.ATTRIBUTE_VALUE_INVALID,
-        "ECDH without a KDF is off: `hsmbridge configure --enable-ecdh-without-kdf` switches it on. Or use a KDF, such "
-        "as ECDHwithX963SHA256KDF.",
+        "ECDH without a KDF is off: `hsmbridge configure --enable-ecdh-without-kdf` switches it on. "
+        "Or use a KDF, such as ECDHwithX963SHA256KDF.",
     )
 
 
