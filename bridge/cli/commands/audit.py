@@ -18,6 +18,7 @@ from bridge.cli.terminal.help import environment
 from bridge.cluster.identifiers import devices, select_hsm
 from bridge.engine.model.audit import Record
 from bridge.engine.model.audit_text import event_time, format_record, response_name
+from bridge.engine.model.users import Actor
 from bridge.quoting import printable
 from bridge.store import read_audit, verify_audit
 
@@ -56,11 +57,21 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
     """
     # Ctrl-C is the normal way to end --follow.
     with suppress(KeyboardInterrupt):
-        note_command(home := hsm_home())
-        folder = select_hsm(hsm, ((each.membership, each.folder) for each in devices(home))) if hsm else home
-        pause = partial(time.sleep, _POLL_SECONDS) if follow else None
+        home = hsm_home()
+        note_command(home)
+
+        folder = home
+        if hsm:
+            folder = select_hsm(hsm, ((each.membership, each.folder) for each in devices(home)))
+        pause = None
+        if follow:
+            pause = partial(time.sleep, _POLL_SECONDS)
+
         for record in read_audit(home, since, pause, folder):
-            click.echo(json.dumps(_record_json(record)) if as_json else format_record(record))
+            if as_json:
+                click.echo(json.dumps(_record_json(record)))
+            else:
+                click.echo(format_record(record))
 
 
 @home_command(audit, None, "HSMBRIDGE_PASSPHRASE", where=hsm_options)
@@ -76,7 +87,9 @@ def verify(as_json: bool) -> None:
       hsmbridge audit verify --json
     """
     with refusals_in_json(as_json):
-        note_command(home := hsm_home())
+        home = hsm_home()
+        note_command(home)
+
         count = verify_audit(home, ask_passphrase)
         if as_json:
             print_envelope({"records": count, "intact": True})
@@ -97,9 +110,17 @@ def _record_json(record: Record) -> dict[str, object]:
         "response": int(event.response),
         "response-name": response_name(event.response),
         "log-type": event.opcode.log_type.name,
-        "actor": event.actor and brief_user(event.actor),
-        "user": event.user and brief_user(event.user),
-        "key-reference": reference(event.key) if event.key else None,
-        "public-key-reference": reference(event.public_key) if event.public_key else None,
-        "by-key-reference": reference(event.by) if event.by else None,
+        "actor": _optional_user(event.actor),
+        "user": _optional_user(event.user),
+        "key-reference": _optional_reference(event.key),
+        "public-key-reference": _optional_reference(event.public_key),
+        "by-key-reference": _optional_reference(event.by),
     }
+
+
+def _optional_user(user: Actor | None) -> dict[str, object] | None:
+    return brief_user(user) if user else None
+
+
+def _optional_reference(handle: int | None) -> str | None:
+    return reference(handle) if handle else None

@@ -90,8 +90,11 @@ def request(label: str, subject: str | None, hosts: tuple[str, ...], out: Path |
     builder = x509.CertificateSigningRequestBuilder().subject_name(_parse_subject(subject, label))
     if hosts:
         builder = builder.add_extension(_alternative_names(hosts), critical=False)
+
     with login_session() as (session, user):
-        _write_pem(builder.sign(*_hsm_key(session, _private_key(session, user, label))), out)
+        key, algorithm = _hsm_key(session, _private_key(session, user, label))
+        signed = builder.sign(key, algorithm)
+        _write_pem(signed, out)
 
 
 @certificate.command("self-signed", epilog=environment(*_LOGIN, "HSMBRIDGE_KEYSTORE_PASSWORD"))
@@ -118,10 +121,17 @@ def self_signed(
     """
     name = _parse_subject(subject, label)
     now = datetime.now(UTC)
-    builder = x509.CertificateBuilder().subject_name(name).issuer_name(name).serial_number(x509.random_serial_number())
-    builder = builder.not_valid_before(now - _CLOCK_SKEW).not_valid_after(now + timedelta(days=days))
+    builder = (
+        x509.CertificateBuilder()
+        .subject_name(name)
+        .issuer_name(name)
+        .serial_number(x509.random_serial_number())
+        .not_valid_before(now - _CLOCK_SKEW)
+        .not_valid_after(now + timedelta(days=days))
+    )
     if hosts:
         builder = builder.add_extension(_alternative_names(hosts), critical=False)
+
     with login_session() as (session, user):
         key, algorithm = _hsm_key(session, _private_key(session, user, label))
         public = key.public_key()
@@ -130,6 +140,7 @@ def self_signed(
         if keystore is None:
             _write_pem(signed, out)
             return
+
         certificate = Certificate(signed.public_bytes(Encoding.DER))
         entry = SourceKey(label, Attribute.PUBLIC_KEY_INFO, certificate.public_key, (certificate,))
         with stage_certificates(keystore, Source([entry], {}), replace=replace) as publish:
@@ -140,6 +151,7 @@ def self_signed(
     if isinstance(public, EllipticCurvePublicKey):  # with AWS, jarsigner takes no such key
         click.echo(f"Wrote the certificate to {printable(keystore)}.")
         return
+
     click.echo(f"Wrote the certificate to {printable(keystore)}. Sign a jar with it:")
     click.echo(f"  hsmbridge jarsigner -keystore {for_shell(keystore)} -storetype CloudHSM app.jar {for_shell(label)}")
 
@@ -151,6 +163,7 @@ def _parse_subject(text: str | None, label: str) -> x509.Name:
             return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, label)])
         except ValueError as error:
             raise _subject_error(f"CN={label}", str(error)) from None
+
     # Imported late: JPype takes as long to load as the engine.
     import jpype
 
@@ -168,9 +181,13 @@ def _parse_subject(text: str | None, label: str) -> x509.Name:
 
 
 def _subject_error(text: str, why: str = "") -> HsmError:
-    reason = f" ({why.rstrip('.')})" if why else ""
-    remedy = 'give one such as --subject "CN=signer, O=Example, C=DE"'
-    return HsmError(ReturnCode.ARGUMENTS_BAD, f"A certificate cannot have the subject {text!r}{reason}: {remedy}.")
+    subject = repr(text)
+    if why:
+        subject += f" ({why.rstrip('.')})"
+    return HsmError(
+        ReturnCode.ARGUMENTS_BAD,
+        f'A certificate cannot have the subject {subject}: give one such as --subject "CN=signer, O=Example, C=DE".',
+    )
 
 
 def _alternative_names(hosts: tuple[str, ...]) -> x509.SubjectAlternativeName:
@@ -178,10 +195,15 @@ def _alternative_names(hosts: tuple[str, ...]) -> x509.SubjectAlternativeName:
 
 
 def _private_key(session: Session, user: str, label: str) -> KeyInfo:
-    """Return the only private key with this label."""
+    """Return the only private key with this label.
+
+    Raises:
+        HsmError: ``OBJECT_HANDLE_INVALID`` if there is none; ``ARGUMENTS_BAD`` if there are several.
+    """
     found = session.find({Attribute.LABEL: label, Attribute.CLASS: ObjectClass.PRIVATE_KEY})
     if len(found) == 1:
         return session.info(found[0])
+
     if found:
         names = ", ".join(describe(handle, label) for handle in found[:_MAX_LISTED])
         raise HsmError(
@@ -189,13 +211,19 @@ def _private_key(session: Session, user: str, label: str) -> KeyInfo:
             f"{len(found)} private keys have the label {label!r}: {names}. Give one of them a unique label: "
             f"`hsmbridge key set-attribute --filter key-reference={reference(found[0])} --name label --value NEW`.",
         )
-    if not (others := session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY})):
-        remedy = "`hsmbridge keytool -genkeypair … -storetype CloudHSM` makes one, with its certificate"
-        raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, f"Crypto user {user!r} has no private keys: {remedy}.")
+
+    others = session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY})
+    if not others:
+        raise HsmError(
+            ReturnCode.OBJECT_HANDLE_INVALID,
+            f"Crypto user {user!r} has no private keys: "
+            "`hsmbridge keytool -genkeypair … -storetype CloudHSM` makes one, with its certificate.",
+        )
+
     labels = sorted({str(session.info(handle).attributes[Attribute.LABEL]) for handle in others})
-    listed = ", ".join(map(repr, labels[:_MAX_LISTED])) + (
-        f" and {len(labels) - _MAX_LISTED} more" if labels[_MAX_LISTED:] else ""
-    )
+    listed = ", ".join(map(repr, labels[:_MAX_LISTED]))
+    if len(labels) > _MAX_LISTED:
+        listed += f" and {len(labels) - _MAX_LISTED} more"
     why = f"No private key of crypto user {user!r} has the label {label!r}; there are {listed}."
     raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, why)
 
@@ -208,28 +236,40 @@ def _write_pem(signed: x509.Certificate | x509.CertificateSigningRequest, out: P
         write(out, pem)
 
 
+def _hash_for_curve(bits: int) -> SHA256 | SHA384 | SHA512:
+    """Return a hash that is at least as strong as the curve."""
+    if bits <= 256:
+        return SHA256()
+    if bits <= 384:
+        return SHA384()
+    return SHA512()
+
+
 def _hsm_key(session: Session, key: KeyInfo) -> tuple[CertificateIssuerPrivateKeyTypes, _Hash]:
     """Return a key object that signs in the HSM, and a hash for it; None if its algorithm has a fixed hash."""
     public = cast(PublicKey, load_der_public_key(cast(bytes, key.attributes[Attribute.PUBLIC_KEY_INFO])))
+
     kind: Any
     algorithm: _Hash = None
     if isinstance(public, RSAPublicKey):
         kind = RSAPrivateKey
         mechanism = "rsa-pkcs"
         algorithm = SHA256()
+        hash_names = [algorithm.name]
     elif isinstance(public, EllipticCurvePublicKey):
         kind = EllipticCurvePrivateKey
         mechanism = "ecdsa"
-        # The hash is at least as strong as the curve.
-        algorithm = SHA256() if public.key_size <= 256 else SHA384() if public.key_size <= 384 else SHA512()
+        algorithm = _hash_for_curve(public.key_size)
+        hash_names = [algorithm.name]
     elif isinstance(public, Ed25519PublicKey):
         kind = Ed25519PrivateKey
         mechanism = "ed25519"
+        hash_names = []
     else:
         require_full_ml_dsa("A certificate or a request of an ML-DSA key")
         kind = next(known.private_key for known in PARAMETER_SETS if isinstance(public, known.public_key))
         mechanism = "ml-dsa"
-    hash_names = [algorithm.name] if algorithm else ["shake256"] if mechanism == "ml-dsa" else []
+        hash_names = ["shake256"]
 
     class Key:
         """The part of a private key that the certificate builders use."""
@@ -238,7 +278,8 @@ def _hsm_key(session: Session, key: KeyInfo) -> tuple[CertificateIssuerPrivateKe
             return public
 
         def sign(self, data: bytes, *_algorithm: object) -> bytes:
-            return session.sign(key.handle, *SIGNINGS[mechanism].operation(data, *hash_names, RAW))
+            operation = SIGNINGS[mechanism].operation(data, *hash_names, RAW)
+            return session.sign(key.handle, *operation)
 
     kind.register(Key)  # the builders detect the key type by this abstract base class
     return cast(CertificateIssuerPrivateKeyTypes, Key()), algorithm

@@ -40,7 +40,8 @@ def certs() -> None:
 def create(hosts: tuple[str, ...]) -> dict[str, object]:
     """Make a CA, valid for ten years, and the server's certificate, valid for 825 days."""
     with _authority() as authority:
-        return _server_json(authority, authority.create(hosts, datetime.now(UTC)))
+        certificate = authority.create(hosts, datetime.now(UTC))
+        return _server_json(authority, certificate)
 
 
 @home_command(certs)
@@ -51,7 +52,8 @@ def renew(hosts: tuple[str, ...]) -> dict[str, object]:
     It covers the same hosts as the old one, unless you give --host.
     """
     with _authority() as authority:
-        return _server_json(authority, authority.renew(hosts, datetime.now(UTC)))
+        certificate = authority.renew(hosts, datetime.now(UTC))
+        return _server_json(authority, certificate)
 
 
 @home_command(certs)
@@ -64,7 +66,9 @@ def client(name: str, out: Path | None) -> dict[str, object]:
     and try to log in.
     """
     with _authority() as authority:
-        issued, folder = authority.issue(name, out and out.absolute(), datetime.now(UTC))
+        if out is not None:
+            out = out.absolute()
+        issued, folder = authority.issue(name, out, datetime.now(UTC))
     return {**_client_json(issued), "folder": str(folder)}
 
 
@@ -80,7 +84,8 @@ def list_() -> dict[str, object]:
 def revoke(name: str) -> dict[str, object]:
     """Revoke the certificate of the client NAME. New connections are refused at once; open ones stay."""
     with _authority() as authority:
-        return {"revoked": [_client_json(each) for each in authority.revoke(name, datetime.now(UTC))]}
+        revoked = authority.revoke(name, datetime.now(UTC))
+        return {"revoked": [_client_json(each) for each in revoked]}
 
 
 @contextmanager
@@ -101,12 +106,16 @@ def _server_json(authority: Authority, certificate: x509.Certificate) -> dict[st
 
 
 def _client_json(issued: Client) -> dict[str, object]:
+    revoked = None
+    if issued.revoked:
+        revoked = _format_time(issued.revoked)
+
     return {
         "name": issued.name,
         "serial": issued.serial,
         "sha256": issued.fingerprint,
         "expires": _format_time(issued.expires),
-        "revoked": issued.revoked and _format_time(issued.revoked),
+        "revoked": revoked,
     }
 
 

@@ -93,15 +93,18 @@ def demo(keep: Path | None) -> None:
         shutil.copyfile(_HELLO, folder / "Hello.java")
         walk = Walkthrough(folder, {"HSM_USER": "alice"})
         walk.set_secrets("HSMBRIDGE_ADMIN_PASSWORD", "HSM_PASSWORD", "KEYSTORE_PASSWORD", "CA_PASSWORD")
+
         walk.run(_PREPARE)
         for key, kind, algorithm in _KEYS:
             walk.run(_SIGN.format(key=key, kind=kind, algorithm=algorithm), expected_line="jar verified.")
         walk.run("\n# The keys in the HSM.\nhsmbridge keys")
+
         if keep:
             write_login(folder / LOGIN, walk.variables)
             click.echo(
                 f"\nEverything is in {printable(folder)}. To continue there: `cd {for_shell(folder)} && . ./env.sh`"
             )
+
     click.echo("\nBoth jars were signed inside the HSM and verified outside.")
 
 
@@ -111,6 +114,7 @@ def _folder(keep: Path | None) -> Iterator[Path]:
         with tempfile.TemporaryDirectory(prefix="hsmbridge-demo-") as folder:
             yield Path(folder)
         return
+
     try:
         keep.mkdir(mode=0o700, parents=True, exist_ok=True)
         if any(keep.iterdir()):
@@ -128,6 +132,7 @@ class Walkthrough:
         self._folder = folder
         self._jdk = find_jdk()
         self.variables = {"HSMBRIDGE_HOME": str(folder / "hsm"), **environment}
+
         click.echo(f"$ cd {for_shell(folder)}")
         variables = shlex.join(f"{name}={value}" for name, value in environment.items())
         click.echo(f"$ export HSMBRIDGE_HOME=$PWD/hsm {variables}")
@@ -139,47 +144,64 @@ class Walkthrough:
             click.echo(f'$ export {variable}="$(openssl rand -hex 12)"')
 
     def run(self, script: str, *, expected_line: str = "") -> None:
-        """Run one command per line; raise if one fails, or if the last does not print ``expected_line``.
+        """Run one command per line.
 
         ``hsmbridge`` is this program; all others are the JDK's. A backslash continues a line, and ``#`` starts a
         comment.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if a command fails, or the last one does not print ``expected_line``.
         """
-        output = command = ""
+        command = ""
+        output = ""
         for line in re.split(r"(?<!\\)\n", script.rstrip("\n")):
             if line.startswith("#") or not line:
                 click.secho(line, dim=True)
                 continue
+
             click.echo(f"$ {line}")
             command = re.sub(r"\\\n *", "", line)
             output = self._run_pipeline(command)
             click.echo(output, nl=False)
+
         if expected_line and expected_line not in output.splitlines():
             raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{command}` did not print {expected_line!r}.")
 
     def _run_pipeline(self, command: str) -> str:
         """Run the parts of a pipeline in turn, and return the output, including standard error."""
-        piped = b""
-        printed = b""
         # This terminal may be logged in to a container.
         others = {name: value for name, value in os.environ.items() if not name.startswith(("HSMBRIDGE_", "CLOUDHSM_"))}
+        variables = {**others, **readable_locale(), "JAVA_HOME": str(self._jdk), **self.variables}
+
+        piped = b""
+        printed = b""
         parts = [shlex.split(part) for part in command.split(" | ")]
         for part in parts:
-            last = part is parts[-1]
-            ours = part[0] == "hsmbridge"
-            program = [sys.executable, "-m", "bridge.cli"] if ours else [str(self._jdk / "bin" / part[0])]
+            is_last = part is parts[-1]
+            errors = subprocess.STDOUT if is_last else subprocess.PIPE
             run = subprocess.run(
-                [*program, *part[1:]],
+                self._command_line(*part),
                 cwd=self._folder,
-                env={**others, **readable_locale(), "JAVA_HOME": str(self._jdk), **self.variables},
+                env=variables,
                 input=piped,
                 stdout=subprocess.PIPE,
-                stderr=subprocess.STDOUT if last else subprocess.PIPE,
+                stderr=errors,
                 check=False,
             )
-            piped = run.stdout
-            printed = printed + (run.stdout if last else run.stderr)
+            if is_last:
+                printed += run.stdout
+            else:
+                piped = run.stdout
+                printed += run.stderr
+
             if run.returncode:
                 click.echo(printed, nl=False)
                 message = f"`{shlex.join(part)}` failed with exit code {run.returncode}."
                 raise HsmError(ReturnCode.FUNCTION_FAILED, message)
+
         return printed.decode()
+
+    def _command_line(self, program: str, *arguments: str) -> list[str]:
+        if program == "hsmbridge":
+            return [sys.executable, "-m", "bridge.cli", *arguments]
+        return [str(self._jdk / "bin" / program), *arguments]

@@ -53,6 +53,7 @@ def fault(**options: Any) -> dict[str, object]:
     """
     arguments = _fault_arguments(**options)
     warn_of_other_endpoint("fault OPTIONS")
+
     with open_cluster(hsm_home()) as cluster:
         if options["clear"] or arguments.keys() - {"hsm"}:
             order(cluster, **arguments)
@@ -60,7 +61,11 @@ def fault(**options: Any) -> dict[str, object]:
 
 
 def parse_fault_options(words: Sequence[str]) -> dict[str, Any]:
-    """Parse the command's options into the arguments of ``order``; raises ``ARGUMENTS_BAD``."""
+    """Parse the command's options into the arguments of ``order``.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for wrong usage.
+    """
     try:
         with fault.make_context("fault", list(words)) as context:
             return _fault_arguments(**context.params)

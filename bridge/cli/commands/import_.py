@@ -42,8 +42,13 @@ from bridge.quoting import for_shell, printable
 @click.command(
     "import",
     epilog=environment(
-        *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"),
-        *("HSMBRIDGE_SOURCE_PASSWORD", "HSMBRIDGE_KEY_PASSWORD", "HSMBRIDGE_KEYSTORE_PASSWORD"),
+        "HSMBRIDGE_HOME",
+        "HSMBRIDGE_PASSPHRASE",
+        "HSM_USER",
+        "HSM_PASSWORD",
+        "HSMBRIDGE_SOURCE_PASSWORD",
+        "HSMBRIDGE_KEY_PASSWORD",
+        "HSMBRIDGE_KEYSTORE_PASSWORD",
     ),
 )
 @connection_options
@@ -73,10 +78,17 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     keystore = keystore or Path(f"{file.stem}.cloudhsm.p12")
     with login_session() as (session, user), progress_line() as progress:
         content = read(file, AskedPasswords(file), progress)
-        whole = _assign_labels(file, content, label) if content.keys else _match_hsm_keys(session, file, content, label)
+        if content.keys:
+            whole = _assign_labels(file, content, label)
+        else:
+            whole = _match_hsm_keys(session, file, content, label)
         source, left_out = _supported_entries(session, whole, progress, skip=skip)
-        missing = _missing_keys(session, user, source, extractable) if content.keys else []
+
+        missing = []
+        if content.keys:
+            missing = _missing_keys(session, user, source, extractable)
         batch_size = MAX_ENTRIES if connection().endpoint else len(source.keys)
+
         handles: list[int] = []
         with stage_certificates(keystore, source, replace=renew) as publish:
             try:
@@ -87,6 +99,7 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
                 for handle in handles:
                     session.destroy(handle)
                 raise
+
     if content.keys:
         kind = "extractable" if extractable else "not extractable"
         click.echo(f"Imported {_count(len(handles), 'key')} for crypto user {user!r}, {kind}.")
@@ -95,16 +108,22 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
             f"Without the password of {printable(file)}, nothing shows whether somebody has changed it: "
             "check its certificates."
         )
+
     for why in left_out:
         click.echo(f"Left out: {why}")
     for key in source.keys:
         if key.key_type is None and not key.chain:
             click.echo(_certificate_advice(key.alias, file, keystore, search=not left_out))
-    if not content.keys:
+
+    if content.keys:
+        _print_summary(file, keystore, source, imported=len(handles))
+    else:
         written = _count(source.certificates, "certificate")
         click.echo(f"Wrote {written} of {_quoted_list(source.chains)} to {printable(keystore)}.")
-        return
-    if existing := len(source.keys) - len(handles):
+
+
+def _print_summary(file: Path, keystore: Path, source: Source, *, imported: int) -> None:
+    if existing := len(source.keys) - imported:
         click.echo(f"{_count(existing, 'key')} of {printable(file)} had been imported before.")
     if source.certificates:
         click.echo(f"Wrote {_count(source.certificates, 'certificate')} to {printable(keystore)}.")
@@ -114,31 +133,48 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
 
 
 def _certificate_advice(alias: str, file: Path, keystore: Path, *, search: bool) -> str:
+    """Say how a key gets a certificate. With ``search``, name a file that lies beside the key's, if there is one."""
+    certificates = None
+    if search:
+        certificates = _certificates_beside(file)
+
     label = f"--label {for_shell(alias)}"
     into = f"--keystore {for_shell(keystore)}"
-    beside = (file.with_name(name) for name in (f"{file.stem}.crt", f"{file.stem}.cer", "fullchain.pem"))
-    certificates = next((path for path in beside if search and path != file and os.path.isfile(path)), "FILE")
     return (
-        f"Key {alias!r} has no certificate from this file, and keytool and jarsigner need one: `hsmbridge import "
-        f"{for_shell(certificates)} {label} {into}` adds its certificates, `hsmbridge certificate self-signed {label} "
-        f"{into}` makes one, and `hsmbridge certificate request {label}` a request for a CA."
+        f"Key {alias!r} has no certificate from this file, and keytool and jarsigner need one: "
+        f"`hsmbridge import {for_shell(certificates or 'FILE')} {label} {into}` adds its certificates, "
+        f"`hsmbridge certificate self-signed {label} {into}` makes one, "
+        f"and `hsmbridge certificate request {label}` a request for a CA."
     )
+
+
+def _certificates_beside(file: Path) -> Path | None:
+    for name in (f"{file.stem}.crt", f"{file.stem}.cer", "fullchain.pem"):
+        path = file.with_name(name)
+        if path != file and os.path.isfile(path):
+            return path
+    return None
 
 
 def _match_hsm_keys(session: Session, file: Path, source: Source, label: str | None) -> Source:
     """Match the certificates of a file without keys to their private keys in the HSM."""
-    wanted: Attributes = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, **({Attribute.LABEL: label} if label else {})}
+    wanted: Attributes = {Attribute.CLASS: ObjectClass.PRIVATE_KEY}
+    if label:
+        wanted = {**wanted, Attribute.LABEL: label}
+
     issuers = by_subject(source.trusted.values())
     keys = {}
     for leaf in sorted(source.trusted.values(), key=lambda found: found.expiry):
         for handle in session.find({**wanted, Attribute.PUBLIC_KEY_INFO: leaf.public_key}):
             if alias := str(session.attributes(handle)[Attribute.LABEL]):
                 keys[alias] = SourceKey(alias, Attribute.PUBLIC_KEY_INFO, leaf.public_key, chain_from(leaf, issuers))
+
     if not keys:
+        named = f" {label!r}" if label else ""
         raise unreadable(
             file,
-            f"it holds no private or secret key, and no certificate of a private key {f'{label!r} ' if label else ''}"
-            "in the HSM. Import the key first; `hsmbridge keytool -importcert` adds a certificate that is only trusted",
+            f"it holds no private or secret key, and no certificate of a private key{named} in the HSM. "
+            "Import the key first; `hsmbridge keytool -importcert` adds a certificate that is only trusted",
         )
     return Source(list(keys.values()), {})
 
@@ -147,29 +183,39 @@ def _assign_labels(file: Path, source: Source, label: str | None) -> Source:
     source = replace(source, keys=[key for key in source.keys if key.alias == file.stem or not is_placeholder(key)])
     if not source.keys:
         raise unreadable(file, "it is a CloudHSM keystore file, whose keys are only placeholders for those in an HSM")
+
     if label is not None:
         if len(source.keys) > 1:
             raise click.UsageError(f"--label names one key; {file} holds {len(source.keys)}, which keep their aliases.")
         if label in source.trusted:
             raise click.UsageError(f"{file} has a certificate {label!r}: give the key another label.")
         source = replace(source, keys=[replace(source.keys[0], alias=label)])
+
     # Java allows an empty alias, but its keystore finds no key without a label.
     (default_name,) = unique_names([file.stem], source.chains)
     return replace(source, keys=[replace(key, alias=key.alias or default_name) for key in source.keys])
 
 
 def _missing_keys(session: Session, user: str, source: Source, extractable: bool) -> list[SourceKey]:
-    """Return the keys that were not imported before. Refuse if a different key has the label of one."""
+    """Return the keys that were not imported before.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if a different key has the label of one.
+    """
     missing = []
     for key in source.keys:
-        found = session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.PRIVATE_KEY})
-        found = found + session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.SECRET_KEY})
+        private = session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.PRIVATE_KEY})
+        secret = session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.SECRET_KEY})
+        found = private + secret
+
         if not found:
             missing.append(key)
         elif len(found) > 1 or not _is_imported(session, session.info(found[0]), user, key, extractable):
-            why = f"The alias {key.alias!r} is in use by {describe(found[0], key.alias)}"
-            remedy = "delete that key, or change its label, with `hsmbridge key`"
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{why}: {remedy}. Nothing was changed.")
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD,
+                f"The alias {key.alias!r} is in use by {describe(found[0], key.alias)}: "
+                "delete that key, or change its label, with `hsmbridge key`. Nothing was changed.",
+            )
     return missing
 
 
@@ -179,9 +225,11 @@ def _is_imported(session: Session, present: KeyInfo, user: str, key: SourceKey, 
         value = import_value(key.template)
     except HsmError:
         return False
+
     expected = value_attributes(value, key.key_type) | {Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
     if present.owner != user or not expected.items() <= present.attributes.items():
         return False
+
     if key.key_type is KeyType.GENERIC_SECRET and isinstance(value, bytes):  # it has no check value
         code = hmac.digest(value, b"import", "sha256")
         try:
@@ -221,7 +269,37 @@ def _count(number: int, noun: str) -> str:
 
 
 def _supported_entries(session: Session, source: Source, progress: Progress, *, skip: bool) -> tuple[Source, list[str]]:
-    """Return the entries that can be imported, and why others cannot. Refuse those others unless ``skip`` is set."""
+    """Return the entries that can be imported, and why others cannot.
+
+    Raises:
+        HsmError: ``DATA_INVALID`` if there are such others, unless ``skip`` is set and a key is left.
+    """
+    keys, reasons = _supported_keys(session, source, progress)
+    rest = replace(source, keys=keys)
+
+    rejected = _unreadable_certificates(rest)
+    reasons += _explain_unreadable(rest, rejected)
+
+    uncertified = {}
+    for key in keys:
+        if why := _certificate_problem(key, rejected):
+            uncertified[key.alias] = why
+    reasons += uncertified.values()
+
+    if reasons and not (skip and keys):
+        if not keys:
+            advice = "There is no other key in the file."
+        elif rejected or uncertified:
+            advice = "Give --skip-unsupported to import the rest, without these certificates."
+        else:
+            advice = "Give --skip-unsupported to import the rest."
+        raise HsmError(ReturnCode.DATA_INVALID, f"{' '.join(reasons)} {advice} Nothing was changed.")
+
+    return _truncate_chains(rest, rejected, uncertified), reasons
+
+
+def _supported_keys(session: Session, source: Source, progress: Progress) -> tuple[list[SourceKey], list[str]]:
+    """Return the keys that the HSM can hold, and one sentence for each reason to refuse others."""
     refused: dict[str, list[str]] = {}
     keys = []
     for done, key in enumerate(source.keys):
@@ -230,26 +308,21 @@ def _supported_entries(session: Session, source: Source, progress: Progress, *, 
             refused.setdefault(why, []).append(key.alias)
         else:
             keys.append(key)
-    reasons = [
-        f"{'Keys' if aliases[1:] else 'Key'} {_quoted_list(aliases)} {'are' if aliases[1:] else 'is'} refused: {why}"
-        for why, aliases in refused.items()
-    ]
-    rest = replace(source, keys=keys)
-    rejected = _unreadable_certificates(rest)
+
+    reasons = []
+    for why, aliases in refused.items():
+        if len(aliases) == 1:
+            reasons.append(f"Key {aliases[0]!r} is refused: {why}")
+        else:
+            reasons.append(f"Keys {_quoted_list(aliases)} are refused: {why}")
+    return keys, reasons
+
+
+def _explain_unreadable(source: Source, rejected: Mapping[bytes, str]) -> Iterator[str]:
     for why in dict.fromkeys(rejected.values()):
         hidden = {der for der, reason in rejected.items() if reason == why}
-        aliases = [name for name, chain in rest.chains.items() if any(found.der in hidden for found in chain)]
-        reasons.append(f"Java cannot read a certificate of {_quoted_list(aliases)}: {why}.")
-    uncertified = {key.alias: why for key in keys if (why := _certificate_problem(key, rejected))}
-    reasons += uncertified.values()
-    keys = [replace(key, chain=()) if key.alias in uncertified else key for key in keys]
-    if reasons and not (skip and keys):
-        advice = " There is no other key in the file."
-        if keys:
-            without = ", without these certificates" if rejected or uncertified else ""
-            advice = f" Give --skip-unsupported to import the rest{without}."
-        raise HsmError(ReturnCode.DATA_INVALID, f"{' '.join(reasons)}{advice} Nothing was changed.")
-    return _truncate_chains(replace(rest, keys=keys), rejected), reasons
+        aliases = [name for name, chain in source.chains.items() if any(found.der in hidden for found in chain)]
+        yield f"Java cannot read a certificate of {_quoted_list(aliases)}: {why}."
 
 
 def _key_problem(session: Session, key: SourceKey) -> str:
@@ -257,14 +330,19 @@ def _key_problem(session: Session, key: SourceKey) -> str:
     try:
         check_label(key.alias)
     except HsmError as error:
-        rename = "`keytool -changealias -keystore FILE -alias OLD -destalias NEW`"
-        return f"{error.message} Give --label for a file's only key, or rename it with {rename}."
+        return (
+            f"{error.message} Give --label for a file's only key, "
+            "or rename it with `keytool -changealias -keystore FILE -alias OLD -destalias NEW`."
+        )
+
     try:
         facts = value_attributes(import_value(key.template), key.key_type)
         require_kind(facts, session.settings.mode, PROFILES[session.settings.hsm_type])
     except HsmError as error:
-        damaged = error.code is ReturnCode.ATTRIBUTE_VALUE_INVALID and key.key_type is None
-        return (damaged and diagnosis.explain_key(key.value)) or diagnosis.name_oids(error.message)
+        explanation = None
+        if error.code is ReturnCode.ATTRIBUTE_VALUE_INVALID and key.key_type is None:  # a damaged private key
+            explanation = diagnosis.explain_key(key.value)
+        return explanation or diagnosis.name_oids(error.message)
     return ""
 
 
@@ -272,12 +350,15 @@ def _certificate_problem(key: SourceKey, rejected: Mapping[bytes, str]) -> str:
     """Return the reason that Java cannot use this key with its certificate, or an empty string."""
     if not key.chain or key.chain[0].der in rejected:
         return ""
-    if key.chain[0].public_key not in (key.value, public_key_of(key.value)):
+
+    leaf = key.chain[0]
+    if leaf.public_key not in (key.value, public_key_of(key.value)):
         return f"The certificate of {key.alias!r} is for another key."
-    if key.chain[0].is_for_pss:
+    if leaf.is_for_pss:
         return (
-            f"The certificate of {key.alias!r} is for RSASSA-PSS signatures only. In the HSM the key is an RSA key, as "
-            "with AWS, and jarsigner and Java's TLS refuse that pair: it needs a certificate for RSA."
+            f"The certificate of {key.alias!r} is for RSASSA-PSS signatures only. "
+            "In the HSM the key is an RSA key, as with AWS, and jarsigner and Java's TLS refuse that pair: "
+            "it needs a certificate for RSA."
         )
     return ""
 
@@ -286,16 +367,22 @@ def _unreadable_certificates(source: Source) -> Mapping[bytes, str]:
     """Return the certificates that Java cannot read, with reasons. One of them in a keystore file hides all others."""
     if not source.certificates:
         return {}
+
     from bridge.jvm import keystores  # JPype is slow to load
 
     return keystores.find_unreadable({found.der for chain in source.chains.values() for found in chain})
 
 
-def _truncate_chains(source: Source, rejected: Mapping[bytes, str]) -> Source:
-    """Cut each chain before the first certificate that Java cannot read."""
-    keys = [
-        replace(key, chain=tuple(takewhile(lambda found: found.der not in rejected, key.chain))) for key in source.keys
-    ]
+def _truncate_chains(source: Source, rejected: Mapping[bytes, str], uncertified: Mapping[str, str]) -> Source:
+    """Cut each chain before the first certificate that Java cannot read. An ``uncertified`` alias keeps none."""
+    keys = []
+    for key in source.keys:
+        if key.alias in uncertified:
+            keys.append(replace(key, chain=()))
+        else:
+            readable = takewhile(lambda found: found.der not in rejected, key.chain)
+            keys.append(replace(key, chain=tuple(readable)))
+
     # Half a surrogate pair, which Java allows in an alias, is written as an escape.
     trusted = {name.encode(errors="backslashreplace").decode(): found for name, found in source.trusted.items()}
     return Source(keys, {name: found for name, found in trusted.items() if found.der not in rejected})

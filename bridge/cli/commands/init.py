@@ -48,29 +48,47 @@ and without a prompt:
 def init(**options: Any) -> None:
     """Create an HSM, and print the next steps."""
     with warn_if_hsm_changes():
-        created = make_home(default_home(), 1, **options)
-    home = created.home
-    sealed = created.passphrase is not None
-    export_home = [f"export {HOME}={for_shell(home)}"] if has_home_option() else []
-    hsms = "an HSM" if created.plan.hsms == 1 else f"{created.plan.hsms} HSMs"
-    headline = f"Created {hsms}{' in FIPS mode' if created.plan.mode is Mode.FIPS else ''} in {printable(home)}"
-    if created.user is None:
-        click.echo(f"{headline}, which nobody has activated.")
-        _show_twin(created)
-        activate = ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
-        _show_next(sealed, *export_home, *activate)
-        return
-    click.echo(f"{headline}, with the admin 'admin' and the crypto user {created.user.lower()!r}.")
+        created = make_home(default_home(), default_hsms=1, **options)
+
+    click.echo(_headline(created))
     _show_twin(created)
-    first_key = FIRST_KEY + (_PASSWORD_OPTIONS if os.environ.get(_KEYSTORE_PASSWORD) else "")
-    # A twin has keys already, perhaps with the alias of the first one.
-    steps = ["hsmbridge keys"] if created.plan.keys else [first_key, "hsmbridge keys"]
-    if created.login is None:
-        click.echo("Keep the passwords: without them its keys are lost.")
-        _show_next(sealed, *export_home, *steps)
+
+    sealed = created.passphrase is not None
+    steps = _first_steps(created)
+    if created.login is not None:
+        click.echo(f"The login is in {printable(created.login)}, which only you can read; use it in any new terminal.")
+        _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", steps[0])
         return
-    click.echo(f"The login is in {printable(created.login)}, which only you can read; use it in any new terminal.")
-    _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", steps[0])
+
+    if created.user is not None:
+        click.echo("Keep the passwords: without them its keys are lost.")
+    if has_home_option():
+        steps.insert(0, f"export {HOME}={for_shell(created.home)}")
+    _show_next(sealed, *steps)
+
+
+def _headline(created: NewHome) -> str:
+    hsms = "an HSM" if created.plan.hsms == 1 else f"{created.plan.hsms} HSMs"
+    if created.plan.mode is Mode.FIPS:
+        hsms += " in FIPS mode"
+
+    home = printable(created.home)
+    if created.user is None:
+        return f"Created {hsms} in {home}, which nobody has activated."
+    return f"Created {hsms} in {home}, with the admin 'admin' and the crypto user {created.user.lower()!r}."
+
+
+def _first_steps(created: NewHome) -> list[str]:
+    if created.user is None:
+        return ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
+    # A twin has keys already, perhaps with the alias of the first one.
+    if created.plan.keys:
+        return ["hsmbridge keys"]
+
+    first_key = FIRST_KEY
+    if os.environ.get(_KEYSTORE_PASSWORD):
+        first_key += _PASSWORD_OPTIONS
+    return [first_key, "hsmbridge keys"]
 
 
 def _show_twin(created: NewHome) -> None:
@@ -79,11 +97,13 @@ def _show_twin(created: NewHome) -> None:
         return
 
     if plan.users or plan.keys:
-        noun = "key" if len(plan.keys) == 1 else "keys"
-        kind = noun if any(each.file for each in plan.keys) else f"new {noun}"
+        kind = "key" if len(plan.keys) == 1 else "keys"
+        if not any(each.file for each in plan.keys):
+            kind = f"new {kind}"
         click.echo(f"It is a twin with {len(plan.keys):,} {kind}. All users of a role have the same password.")
     else:
         click.echo("It is a twin, whose files have no users and keys for the cluster.")
+
     for line in summary(plan, created.user):
         click.echo(f"  {line}")
     for note in plan.notes:
@@ -93,6 +113,7 @@ def _show_twin(created: NewHome) -> None:
 def _show_next(sealed: bool, *commands: str) -> None:
     if sealed:
         click.echo("Its master key is sealed: set HSMBRIDGE_PASSPHRASE to open it without a prompt.")
+
     click.echo("Next:")
     if os.environ.get(ENDPOINT):  # otherwise the commands would go to a container's HSM
         click.echo(f"  unset {ENDPOINT} HSMBRIDGE_CONFIG")

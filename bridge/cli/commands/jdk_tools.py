@@ -26,8 +26,14 @@ class JdkTool(click.Command):
             "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
         )
         epilog = environment(
-            *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_APPROVAL_FILE"),
-            *("HSMBRIDGE_AS_AWS", "HSM_USER", "HSM_PASSWORD", "JAVA_HOME"),
+            "HSMBRIDGE_HOME",
+            "HSMBRIDGE_PASSPHRASE",
+            "HSMBRIDGE_ENDPOINT",
+            "HSMBRIDGE_APPROVAL_FILE",
+            "HSMBRIDGE_AS_AWS",
+            "HSM_USER",
+            "HSM_PASSWORD",
+            "JAVA_HOME",
         )
         super().__init__(name, help=text, epilog=epilog, add_help_option=False)
 
@@ -41,8 +47,10 @@ class JdkTool(click.Command):
         if args == ["--help"]:
             click.echo(self.get_help(ctx))
             ctx.exit()
+
         while args and args[0] in STRICT_OPTIONS:
-            set_strict_mode(args.pop(0))
+            option = args.pop(0)
+            set_strict_mode(option)
         ctx.obj = args
         return []
 
@@ -50,6 +58,7 @@ class JdkTool(click.Command):
     def invoke(self, ctx: click.Context) -> None:
         # JPype would load numpy, which is slow and not needed.
         sys.modules.setdefault("numpy", None)  # type: ignore[arg-type] # makes its import fail
+
         # These load JPype and the engine, which the help does not need.
         import bridge.jvm
         from bridge.cli.session.prompts import ask_login, ask_passphrase
@@ -76,6 +85,7 @@ def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tupl
         files = ", and takes those files from HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY instead"
         source = f"This command has the address from HSMBRIDGE_ENDPOINT{files if ' --' in error.message else ''}."
         raise HsmError(error.code, f"{error.message} {source}") from None
+
     if endpoint.startswith(UNIX):
         return (endpoint.removeprefix(UNIX),)
     return parse_address(endpoint)
@@ -127,7 +137,9 @@ def jar(out: Path | None) -> None:
     if out is None:
         click.echo(jar_path())
     elif out != Path("-"):
-        write(out / jar_path().name if out.is_dir() else out, jar_path().read_bytes())
+        if out.is_dir():
+            out /= jar_path().name
+        write(out, jar_path().read_bytes())
     elif sys.stdout.isatty():
         raise click.UsageError("A terminal would damage the jar: write it to a file, without -t of `docker exec`.")
     else:

@@ -17,8 +17,17 @@ from bridge.quoting import printable
 
 _HEADINGS = ("KEY", "LABEL", "CLASS", "TYPE", "SIZE", "ATTRIBUTES")
 _SHOWN_FLAGS = (
-    *("token", "extractable", "sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "derive"),
-    *("trusted", "wrap-with-trusted"),
+    "token",
+    "extractable",
+    "sign",
+    "verify",
+    "encrypt",
+    "decrypt",
+    "wrap",
+    "unwrap",
+    "derive",
+    "trusted",
+    "wrap-with-trusted",
 )
 
 
@@ -38,13 +47,17 @@ def keys(as_json: bool) -> None:
             matched = [key_json(key, partial) for key in found]
             print_envelope({"matched_keys": matched, "total_key_count": len(found), "returned_key_count": len(found)})
         elif found:
-            rows = [_HEADINGS, *map(_row, found)]
-            widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-            for row in rows:
-                click.echo("  ".join(map(str.ljust, row, widths)).rstrip())
+            _print_columns([_HEADINGS, *map(_row, found)])
         else:
             where = connection()
             click.echo(f"Crypto user {user!r} sees no keys in {printable(home_of(where) or where.endpoint)}.")
+
+
+def _print_columns(rows: list[tuple[str, ...]]) -> None:
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        cells = map(str.ljust, row, widths)
+        click.echo("  ".join(cells).rstrip())
 
 
 def _row(key: KeyInfo) -> tuple[str, ...]:

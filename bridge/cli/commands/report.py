@@ -95,6 +95,7 @@ def report(
     if table:
         click.echo("\n".join(_table()))
         return
+
     if as_json and form not in (None, "json"):
         raise click.UsageError(f"--json and --format {form} contradict each other: give one of them.")
     as_json = as_json or form == "json"
@@ -103,7 +104,8 @@ def report(
     with refusals_in_json(as_json):
         reasons = parse_reasons(accept)
         if file is None:
-            found = report_of(with_reasons(_home_uses(clear=clear), reasons), rate)
+            uses = _home_uses(clear=clear)
+            found = report_of(with_reasons(uses, reasons), rate)
         elif clear:
             _remove(file)
             found = report_of({}, rate)
@@ -114,6 +116,7 @@ def report(
         print_envelope(found)
     elif not clear:
         click.echo("\n".join(_formatted(found, form, verbose=verbose)))
+
     if check and not clear and found["verdict"] not in _PASSING[fail_on or "fails"]:
         context.exit(WOULD_FAIL)
 
@@ -162,8 +165,9 @@ def _home_uses(*, clear: bool) -> Counter[Use]:
     home = _reported_home()
     with translate_errors(home):
         record_older_daemons(folders_of(home))
-        for folder in folders_of(home) if clear else ():
-            clear_uses(folder)
+        if clear:
+            for folder in folders_of(home):
+                clear_uses(folder)
         is_recording = not home.is_dir() or has_room_for_uses(home)
 
     command = "report --clear" if clear else "report --check"
@@ -218,16 +222,24 @@ def _nothing_to_report(home: Path) -> HsmError:
         )
 
     of_container = "For a container, run `docker exec CONTAINER hsmbridge report --check`."
-    remedies = [of_container, of_tests] if setting(ENDPOINT) else [of_tests, of_container]
-    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"There is no HSM in {home}, and so no report. {' '.join(remedies)}")
+    if setting(ENDPOINT):
+        remedies = f"{of_container} {of_tests}"
+    else:
+        remedies = f"{of_tests} {of_container}"
+    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"There is no HSM in {home}, and so no report. {remedies}")
 
 
 def _table() -> Iterator[str]:
     for door, rows in DOORS.items():
-        yield from (f"## {door[0].upper()}{door[1:]}", "")
-        yield from ("| row | the program | AWS | effect | known | what to do |", "| --- " * 6 + "|")
+        yield f"## {door[0].upper()}{door[1:]}"
+        yield ""
+        yield "| row | the program | AWS | effect | known | what to do |"
+        yield "| --- | --- | --- | --- | --- | --- |"
+
         for row in rows:
-            known = f"[{row.evidence}]({row.source})" if row.source else row.evidence.value
             name = f'<a id="{row.name}"></a>{row.name}'
-            yield f"| {' | '.join((name, row.use, row.at_aws, row.effect, known, row.remedy))} |"
+            known = row.evidence.value
+            if row.source:
+                known = f"[{known}]({row.source})"
+            yield f"| {name} | {row.use} | {row.at_aws} | {row.effect} | {known} | {row.remedy} |"
         yield ""

@@ -35,7 +35,11 @@ class Seconds(click.FloatRange):
 
 
 def listen_address(text: str) -> Address:
-    """Parse the value of a ``--listen`` option."""
+    """Parse the value of a ``--listen`` option.
+
+    Raises:
+        ValueError: if it is not ``[HOST:]PORT``. click reports that as wrong usage.
+    """
     from bridge.server.listeners import parse_address
 
     try:
@@ -101,18 +105,23 @@ def serve(
         if not control.stop(home):
             click.echo(f"hsmbridge: No daemon serves {printable(home)}.", err=True)
         return
+
     if on_demand and not foreground:
         # The program that starts it shows no warnings, such as that others could read the home.
         require_home(home)
         with suppress(OSError):  # starting the daemon reports the error
             start_log(home / home_lock.LOG)
+
+    if on_demand and idle_exit is None:
+        idle_exit = IDLE_SECONDS
     service = daemon_startup.Service(
         listen=listen,
-        idle_seconds=idle_exit or (IDLE_SECONDS if on_demand else None),
+        idle_seconds=idle_exit,
         timeouts=Timeouts(timeout, timeout / 3),
         on_demand=on_demand,
         interfaces={"pkcs11": INTERFACE},
     )
+
     start = daemon_startup.serve if foreground else daemon_startup.serve_in_background
     passphrase = cache(ask_passphrase)
     while True:

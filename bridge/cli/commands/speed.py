@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +23,7 @@ from bridge.speed.plot import check_can_plot, draw_plot
 _DEFAULT_OPERATIONS = ("p256-sign", "rsa2048-sign", "aes256-gcm", "hmac-sha256")
 _PROFILED = tuple(name for name, row in OPERATIONS.items() if row.profiled)
 _SIZE = click.IntRange(1, 1 << 30)
+_NO_SIZES = (0,)  # of an operation to which --size does not apply
 _BLOCK = 16
 _LIMITS_WORKERS = 2  # Fixed, so that the figures of different machines can be compared.
 _LIMITS_EFFORT = Effort(15, 0.4)  # The median of many short rounds varies less on a noisy machine.
@@ -34,7 +35,8 @@ def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...
     def parse(value: object) -> tuple[object, ...]:
         if isinstance(value, tuple):
             return value
-        return tuple(dict.fromkeys(item(part.strip()) for part in str(value).split(",")))
+        items = [item(part.strip()) for part in str(value).split(",")]
+        return tuple(dict.fromkeys(items))
 
     return parse
 
@@ -116,9 +118,11 @@ def speed(
       hsmbridge speed --limits --json
     """
     _reject_unused_options(click.get_current_context().params)
+
     default = _LIMITS_EFFORT if limits else Effort()
     effort = Effort(rounds or default.rounds, seconds or default.seconds)
     processes = workers or processor_count()
+
     missed = False
     output: object
     with exit_on_signals(), progress_line() as progress:
@@ -128,37 +132,48 @@ def speed(
             text = speed_limits.table(rows)
             missed = not all(row.met for row in rows)
         elif profile:
-            case = Case(profile, (size or OPERATIONS[profile].sizes)[0])
+            sizes = size or OPERATIONS[profile].sizes
+            case = Case(profile, sizes[0])
             profiles = comparison.profile(case, transport, processes, effort, progress)
             output = profiling.as_json(case, profiles)
             text = profiling.table(case, profiles)
         else:
             if plot:
                 check_can_plot(plot)
-            cases = [
-                Case(name, each, count)
-                for name in operations or _DEFAULT_OPERATIONS
-                for each in (size if size and OPERATIONS[name].sizes != (0,) else OPERATIONS[name].sizes)
-                for count in threads
-            ]
+            cases = _cases(operations or _DEFAULT_OPERATIONS, size, threads)
             results = comparison.compare(cases, transport, against, processes, effort, progress)
             if plot:
                 draw_plot(results, plot)
             output = measurement.as_json(results)
             text = measurement.table(results)
-    click.echo(json.dumps(output, indent=2) if as_json else text)
+
+    if as_json:
+        text = json.dumps(output, indent=2)
+    click.echo(text)
     if check and missed:
         click.get_current_context().exit(1)
+
+
+def _cases(operations: Sequence[str], chosen_sizes: tuple[int, ...] | None, threads: Sequence[int]) -> list[Case]:
+    cases = []
+    for name in operations:
+        sizes = OPERATIONS[name].sizes
+        if chosen_sizes and sizes != _NO_SIZES:
+            sizes = chosen_sizes
+        cases += [Case(name, size, count) for size in sizes for count in threads]
+    return cases
 
 
 def _reject_unused_options(options: Mapping[str, Any]) -> None:
     profile = options["profile"]
     size = options["size"]
     limits = options["limits"]
+
     if options["check"] and not limits:
         raise click.UsageError("--check requires --limits.")
     if limits:
         _reject_options("--limits", "operations", "size", "threads", "transport", "against", "plot", "profile")
+
     if profile:
         _reject_options("--profile", "operations", "threads", "against", "plot")
     if profile and profile.endswith("-sign"):
@@ -167,8 +182,10 @@ def _reject_unused_options(options: Mapping[str, Any]) -> None:
         raise click.UsageError("--profile accepts only one size.")
     if profile == "aes256-cbc" and size and size[0] % _BLOCK:
         raise click.UsageError(f"--profile aes256-cbc needs whole blocks: --size must be a multiple of {_BLOCK}.")
+
     if size and options["operations"] and all(name.endswith("-generate") for name in options["operations"]):
         raise click.UsageError("Key generation has no --size: leave it out.")
+
     uses_workers = limits or "socket" in options["transport"] or "openssl" in options["against"]
     if options["workers"] and not uses_workers:
         raise click.UsageError("--workers are the processes of openssl speed: add --against openssl.")
@@ -178,5 +195,6 @@ def _reject_options(job: str, *parameters: str) -> None:
     context = click.get_current_context()
     for name in parameters:
         if context.get_parameter_source(name) is ParameterSource.COMMANDLINE and context.params[name]:
-            argument = "an operation" if name == "operations" else f"--{name}"
-            raise click.UsageError(f"{job} cannot be combined with {argument}.")
+            if name == "operations":
+                raise click.UsageError(f"{job} cannot be combined with an operation.")
+            raise click.UsageError(f"{job} cannot be combined with --{name}.")

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import NamedTuple
 
 import click
 
@@ -68,8 +69,9 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
             require_home(home)
         except HsmError as error:
             daemon = replace(daemon, problem=error.message)
+
     if kind == "json":
-        production = {field: value for field, value, _ in _production_notes(home)}
+        production = {note.field: note.value for note in _production_notes(home)}
         print_envelope(_json(daemon) | {"uses": hsms_in_use()} | production)
     elif kind == "prometheus":
         from bridge.server.prometheus import exposition  # slow to load
@@ -77,28 +79,41 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
         click.echo(exposition(daemon), nl=False)
     else:
         warn_of_lost_cluster()
-        notes = [sentence for _, _, sentence in _production_notes(home)]
+        notes = [note.sentence for note in _production_notes(home)]
         for line in (*sentences(hsms_in_use()), *notes, *_explain_daemon(home), *_text_lines(daemon)):
             click.echo(printable(line))
+
     context.exit(_EXIT_CODES[daemon.state])
 
 
-def _production_notes(home: Path) -> Iterator[tuple[str, str, str]]:
-    """Yield the strictness, older clients and verdict of a home, if any: a JSON field, its value, and a sentence."""
+class _Note(NamedTuple):
+    """A fact about a home: as a field of the JSON, and as a sentence of the text."""
+
+    field: str
+    value: str
+    sentence: str
+
+
+def _production_notes(home: Path) -> Iterator[_Note]:
+    """Yield the strictness, older clients and verdict of a home, if any."""
     with suppress(HsmError):
-        if (strictness := home_strictness(home)) is not Strictness.OFF:
-            yield "as-aws", strictness.value, f"The HSM is strict with all programs while {home / AS_AWS} exists."
+        strictness = home_strictness(home)
+        if strictness is not Strictness.OFF:
+            sentence = f"The HSM is strict with all programs while {home / AS_AWS} exists."
+            yield _Note("as-aws", strictness.value, sentence)
+
         record_older_daemons(folders_of(home))
-        if uses := collect(home):
-            if older := sorted({use.detail for use in uses if use.name == "older-client"}):
-                names = ", ".join(older)
-                yield "older-clients", names, f"Programs have used {names}, older than this hsmbridge {__version__}."
-            verdict = report_of(uses)["verdict"]
-            yield (
-                "production",
-                verdict,
-                f"{VERDICTS[verdict]} `hsmbridge report{options_for_hsm(home)}` has the details.",
-            )
+        uses = collect(home)
+        if not uses:
+            return
+
+        if older := sorted({use.detail for use in uses if use.name == "older-client"}):
+            names = ", ".join(older)
+            yield _Note("older-clients", names, f"Programs have used {names}, older than this hsmbridge {__version__}.")
+
+        verdict = report_of(uses)["verdict"]
+        sentence = f"{VERDICTS[verdict]} `hsmbridge report{options_for_hsm(home)}` has the details."
+        yield _Note("production", verdict, sentence)
 
 
 def _json(daemon: Status) -> dict[str, object]:
@@ -107,9 +122,11 @@ def _json(daemon: Status) -> dict[str, object]:
         data["problem"] = daemon.problem
     if daemon.info:
         data |= {"mode": daemon.info.get("MODE"), "answered-after-seconds": round(daemon.seconds, 6)}
+
     data |= daemon.facts
     if daemon.facts.get("version", __version__) != __version__:
         data["command-version"] = __version__
+
     if daemon.counters:
         data |= {scalar.name.lower().replace("_", "-"): value for scalar, value in daemon.counters.scalars.items()}
     if daemon.hsm_metrics:
@@ -146,6 +163,7 @@ def _explain_daemon(home: Path) -> Iterator[str]:
         hsm = default_hsm()
         if hsm.cluster is None or home != hsm.daemon_home or home == hsm.home:
             return
+
         if has_only_a_socket(hsm.cluster):
             yield f"Programs reach the cluster {hsm.cluster} through the daemon of {home}:"
         else:
@@ -160,34 +178,46 @@ def _text_lines(daemon: Status) -> Iterator[str]:
         command = f"`hsmbridge serve{options_for_hsm(daemon.home)}`"
         yield daemon.problem or f"The daemon of {daemon.home} does not run: {command} starts it."
         return
+
     facts = daemon.facts
-    state = "runs" if daemon.state is State.RUNNING else "runs, but does not answer"
-    yield f"The daemon of {daemon.home} {state} (pid {facts.get('pid', 'unknown')})."
+    pid = facts.get("pid", "unknown")
+    if daemon.state is State.RUNNING:
+        yield f"The daemon of {daemon.home} runs (pid {pid})."
+    else:
+        yield f"The daemon of {daemon.home} runs, but does not answer (pid {pid})."
     if daemon.problem:
         yield f"  {daemon.problem}"
+
     if daemon.info:
         yield _row("version", f"{daemon.info.get('VERSION')}, mode {daemon.info.get('MODE')}")
     if facts.get("version", __version__) != __version__:
         stop = f"`hsmbridge serve --stop{options_for_hsm(daemon.home)}`"
         yield _row("", f"This command has version {__version__}: {stop} ends that daemon.")
+
     if daemon.started:
         yield _row("started", f"{daemon.started:%Y-%m-%d %H:%M:%S %Z}, {_age(daemon.started)} ago")
     if "daemon-as-aws" in facts:
         yield _row("strict", f"{facts['daemon-as-aws']}, with the programs that connect to it")
     yield _row("socket", str(facts.get("socket", "")))
     yield _row("TLS", ", ".join(facts.get("listen") or ["not listening"]))
+
     workers = facts.get("workers", [])
-    yield _row("workers", f"{len(workers)} (pids {', '.join(map(str, workers))}), {facts.get('restarts', 0)} replaced")
-    if not daemon.counters:
-        return
-    scalars = daemon.counters.scalars
+    pids = ", ".join(map(str, workers))
+    yield _row("workers", f"{len(workers)} (pids {pids}), {facts.get('restarts', 0)} replaced")
+    if daemon.counters:
+        yield from _counter_lines(daemon.counters)
+
+
+def _counter_lines(counters: Snapshot) -> Iterator[str]:
+    scalars = counters.scalars
     yield _row("sessions", f"{scalars[Scalar.SESSIONS]} open")
     yield _row(
         "connections",
         f"{scalars[Scalar.CONNECTIONS]} open, {scalars[Scalar.ACCEPTED]} accepted, {scalars[Scalar.REFUSED]} refused, "
         f"{scalars[Scalar.MALFORMED]} malformed",
     )
-    methods = _used_methods(daemon.counters)
+
+    methods = _used_methods(counters)
     if methods:
         yield ""
         yield f"  {'method':18}{'done':>10}{'refused':>10}{'mean ms':>10}{'p99 ms ≤':>10}"

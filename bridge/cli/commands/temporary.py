@@ -71,7 +71,8 @@ def temporary(aws: bool, **values: Any) -> None:
     from bridge.testing.templates import parse_shape
 
     parse_options = partial(_parse_shape, _shape(**values))
-    parse_shape(parse_options([]))
+    parse_shape(parse_options([]))  # refuses wrong options before the first request
+
     with exit_on_signals():
         if aws:
             from bridge.cli.commands.aws.command import require_extra
@@ -99,8 +100,13 @@ _REQUEST = click.command(add_help_option=False)(_shape)
 
 
 def _parse_shape(defaults: dict[str, Any], words: Sequence[str]) -> Any:
-    """Parse the options of a request; raises ValueError."""
+    """Parse the options of a request.
+
+    Raises:
+        ValueError: for wrong usage.
+    """
     try:
-        return defaults | _shape(**_REQUEST.make_context("request", list(words)).params)
+        request = _REQUEST.make_context("request", list(words))
+        return defaults | _shape(**request.params)
     except click.UsageError as error:
         raise ValueError(error.format_message()) from None

@@ -69,6 +69,7 @@ def xks(
         return
     if (certificate is None) != (key is None) or (client_ca is None) != (client_name is None):
         raise click.UsageError("Use --certificate together with --key, and --client-ca with --client-name.")
+
     from bridge.aws.xks.server import ADDRESS, Clients, Files, Options, create_launcher, folder_of
 
     folder = folder_of(hsm_home())
@@ -79,19 +80,27 @@ def xks(
     if status:
         _show_status(context, folder)
         return
-    options = Options(
-        listen or ADDRESS,
-        Files(certificate.absolute(), key.absolute()) if certificate and key else None,
-        Clients(client_ca.absolute(), client_name) if client_ca and client_name else None,
-    )
+
+    files = None
+    if certificate and key:
+        files = Files(certificate.absolute(), key.absolute())
+    clients = None
+    if client_ca and client_name:
+        clients = Clients(client_ca.absolute(), client_name)
+    options = Options(listen or ADDRESS, files, clients)
+
     if home_lock.is_served(folder) and options == Options() and not foreground:
         _print_variables(read_server_info(folder, "xks"))
         return
-    launcher = create_launcher(hsm_home(), ask_passphrase, credentials(Role.CRYPTO_USER).log_in, options)
+
+    home = hsm_home()
+    login = credentials(Role.CRYPTO_USER)
+    launcher = create_launcher(home, ask_passphrase, login.log_in, options)
     if foreground:
         launcher.serve(_print_variables)
     else:
-        _print_variables(launcher.start())
+        details = launcher.start()
+        _print_variables(details)
 
 
 def _print_variables(details: ServerInfo) -> None:
@@ -103,6 +112,7 @@ def _show_status(context: click.Context, folder: Path) -> None:
     if not home_lock.is_served(folder):
         click.echo("No proxy runs: `hsmbridge xks` starts one.")
         context.exit(NOT_RUNNING)
+
     details = read_server_info(folder, "xks")
     click.echo(f"The proxy is at {details['url']} (pid {details['pid']}), since {details['started']}.")
 
@@ -119,7 +129,8 @@ def add_key() -> None:
 
     The proxy accepts it immediately. The other keys stay valid.
     """
-    click.echo(printable(_credentials().add()))
+    file = _credentials().add()
+    click.echo(printable(file))
 
 
 @home_command(xks, "list-keys", where=hsm_options)

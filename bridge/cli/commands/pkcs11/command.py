@@ -60,6 +60,7 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
     if include:
         click.echo(build.HEADERS)
         return
+
     if compile_:
         try:
             build.build()
@@ -68,14 +69,20 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
     if not build.MODULE.exists():
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            "The PKCS#11 module was not compiled, because no C compiler was found during installation: install "
-            "one, and run `hsmbridge pkcs11 --build`.",
+            "The PKCS#11 module was not compiled, because no C compiler was found during installation: "
+            "install one, and run `hsmbridge pkcs11 --build`.",
         )
-    click.echo(TEMPLATES[openssl].format(module=build.MODULE) if openssl else build.MODULE)
+
+    if openssl is None:
+        click.echo(build.MODULE)
+        return
+
+    click.echo(TEMPLATES[openssl].format(module=build.MODULE))
     if openssl == PROVIDER and (folder := folder_without_provider()):
         click.echo(
-            f"hsmbridge: OpenSSL has no pkcs11-provider in {printable(folder)}, so it will not find the keys. Install "
-            "it (Debian 13: pkcs11-provider), or use the engine of libp11: `hsmbridge pkcs11 --openssl engine`.",
+            f"hsmbridge: OpenSSL has no pkcs11-provider in {printable(folder)}, so it will not find the keys. "
+            "Install it (Debian 13: pkcs11-provider), or use the engine of libp11: "
+            "`hsmbridge pkcs11 --openssl engine`.",
             err=True,
         )
 
@@ -97,6 +104,7 @@ def _slots() -> Iterator[str]:
     file.check()
     if setting(_CONFIG_VARIABLE) and not file.exists:
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{_CONFIG_VARIABLE} names {file.path}, which does not exist.")
+
     for cluster in file.clusters() or [{}]:
         identifier = cluster.get("cluster_id", "")
         options = SlotOptions.of(file, cluster)
@@ -104,6 +112,7 @@ def _slots() -> Iterator[str]:
             servers = enabled_servers(cluster)
         except ValueError as error:
             raise file.error(str(error)) from None
+
         if servers:
             if identifier in here:
                 _start_daemon(here[identifier])
@@ -117,6 +126,7 @@ def _slots() -> Iterator[str]:
                 identifier = chosen.cluster or ""
             _start_daemon(chosen.daemon_home)
             path = chosen.daemon_home / SOCKET
+
         behavior = filter(None, [setting(_BEHAVIOR_VARIABLE), *options.behavior])
         yield f"{path}\t{identifier}\t{','.join(behavior)}\t{','.join(options.configuration)}"
 
@@ -127,13 +137,18 @@ def _slots() -> Iterator[str]:
 
 def _log_line(logging: Mapping[str, str], folder: Path, home: Path) -> str:
     """Return the fields for the module's ``configure_log``; a relative path begins at the configuration's folder."""
-    path = folder / logging["log_file"] if "log_file" in logging else home / _LOG
+    path = home / _LOG
+    if "log_file" in logging:
+        path = folder / logging["log_file"]
     advice = RULES["error.log"] % (path, "hsmbridge configure --pkcs11")
+
+    interval = logging.get("log_interval", "daily")
     file = "" if logging.get("log_type") == "term" else path
-    return f"{logging.get('log_interval', 'daily')}\t{printable(file)}\t{printable(advice)}."
+    return f"{interval}\t{printable(file)}\t{printable(advice)}."
 
 
 def _start_daemon(home: Path) -> None:
     command = [*own_command(), "serve", "--on-demand"]
-    if status := subprocess.run(command, env={**os.environ, HOME: str(home)}, check=False).returncode:
-        sys.exit(status)  # it has printed the reason
+    started = subprocess.run(command, env={**os.environ, HOME: str(home)}, check=False)
+    if started.returncode:
+        sys.exit(started.returncode)  # it has printed the reason

@@ -45,6 +45,8 @@ def folder_without_provider() -> Path | None:
         output = subprocess.run(["openssl", "version", "-m"], capture_output=True, check=False, text=True).stdout
     except OSError:
         return None
+
+    # The output is: MODULESDIR: "FOLDER"
     _, quote, folder = output.strip().rstrip('"').partition('"')
     modules = Path(os.environ.get("OPENSSL_MODULES") or folder)
     if quote and not any(modules.glob("pkcs11.*")):

@@ -27,7 +27,9 @@ _CONNECT_SECONDS = 10.0
 def relay_for(home: Path, cluster: Entry, folder: Path) -> Path:
     """Start the relay to a cluster of a configuration file in ``folder``, unless it runs, and return its socket."""
     description = json.dumps([cluster, str(folder)], sort_keys=True)
-    path = home / f"relay-{hashlib.sha256(description.encode()).hexdigest()[:12]}.sock"
+    digest = hashlib.sha256(description.encode()).hexdigest()
+    path = home / f"relay-{digest[:12]}.sock"
+
     if not _is_listening(path):
         relay = _Relay(path, cluster, folder)
         run_in_background(home, lambda ready, _: relay.run(ready))
@@ -63,11 +65,15 @@ class _Relay:
             server = await asyncio.start_unix_server(self._serve, self._path)
         finally:
             os.umask(before)
+
         ready()
         async with server:
-            while self._path.exists() and (self._open or time.monotonic() - self._idle_since < IDLE_SECONDS):
+            while self._path.exists() and not self._is_idle():
                 await asyncio.sleep(1)
         self._path.unlink(missing_ok=True)
+
+    def _is_idle(self) -> bool:
+        return not self._open and time.monotonic() - self._idle_since >= IDLE_SECONDS
 
     async def _connect(self, host: str, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         first, second = self._contexts
@@ -83,8 +89,9 @@ class _Relay:
             for host, port in self._servers:
                 with contextlib.suppress(OSError, TimeoutError):
                     server_reader, server_writer = await self._connect(host, port)
-                    copies = _copy(reader, server_writer), _copy(server_reader, writer)
-                    await asyncio.wait(map(asyncio.create_task, copies), return_when=asyncio.FIRST_COMPLETED)
+                    requests = asyncio.create_task(_copy(reader, server_writer))
+                    answers = asyncio.create_task(_copy(server_reader, writer))
+                    await asyncio.wait([requests, answers], return_when=asyncio.FIRST_COMPLETED)
                     server_writer.close()
                     break
         finally:
