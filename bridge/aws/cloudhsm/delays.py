@@ -1,15 +1,8 @@
-"""CloudHSM's quotas, and how long each state of a cluster, HSM or backup lasts."""
+"""How long each state of a cluster, HSM or backup lasts."""
 
 from typing import NamedTuple
 
 DAY = 24 * 60 * 60.0
-
-# Per account and region (user guide, "limits").
-MAX_CLUSTERS = 4
-MAX_ACCOUNT_HSMS = 6
-
-MAX_TAGS = 50
-MAX_STATE_MESSAGE_LENGTH = 300
 ROLLBACK_SECONDS = DAY  # after a change of the HSM type
 
 

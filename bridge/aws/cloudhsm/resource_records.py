@@ -11,9 +11,10 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.cloudhsm import delays as quotas
+from bridge.aws.cloudhsm import quotas
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.daemons import Daemons
+from bridge.aws.cloudhsm.delays import AT_ONCE, Delays
 from bridge.aws.cloudhsm.subnets import Subnets
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Place, Record, Records, tag_dict
@@ -76,7 +77,7 @@ class Resources:
     records: Records
     homes: Homes
     home_place: Place
-    delays: quotas.Delays = quotas.AT_ONCE
+    delays: Delays = AT_ONCE
     daemons: Daemons | None = None
     outside: Address | None = None
 

@@ -13,7 +13,8 @@ from bridge.aws.cloudhsm.backup_retention import (
     BackupRetention,
 )
 from bridge.aws.cloudhsm.certificates import certificate_files, hsm_certificates, new_key
-from bridge.aws.cloudhsm.delays import DAY, MAX_STATE_MESSAGE_LENGTH
+from bridge.aws.cloudhsm.delays import DAY
+from bridge.aws.cloudhsm.quotas import MAX_STATE_MESSAGE_LENGTH
 from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, HSM, state_of
 from bridge.aws.core.records import Place, Record
 from bridge.cluster.identifiers import new_identifier

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bridge.aws.cloudhsm.delays import MAX_TAGS
+from bridge.aws.cloudhsm.quotas import MAX_TAGS
 from bridge.aws.cloudhsm.resource_records import Resources, tags
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.pagination import cloudhsm_page
