@@ -8,12 +8,13 @@ from fnmatch import fnmatchcase
 from ipaddress import IPv4Network
 from typing import Any
 
+from bridge.aws.cloudhsm.model import ClusterRecord, NetworkRecord, VpcRecord
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.cloudhsm.subnets import SUBNET, VPC, ZONES, Subnets, no_subnet, zone_id
 from bridge.aws.cloudhsm.waiting import check_cluster, check_hsms_gone
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import regions
-from bridge.aws.core.records import Record, Records, public_fields, tag_dict, tag_list
+from bridge.aws.core.records import Record, RecordKind, Records, Tag, public_fields, tag_dict, tag_list
 from bridge.aws.core.service import Call, Resource, Service
 from bridge.aws.kms.key_records import CONNECTED, STORE
 
@@ -23,7 +24,9 @@ _NOT_FOUND_CODES = {
     "VpcId": "InvalidVpcID.NotFound",
     "GroupId": "InvalidGroup.NotFound",
     "NetworkInterfaceId": "InvalidNetworkInterfaceID.NotFound",
-    **dict.fromkeys(("ZoneName", "ZoneId", "RegionName"), "InvalidParameterValue"),
+    "ZoneName": "InvalidParameterValue",
+    "ZoneId": "InvalidParameterValue",
+    "RegionName": "InvalidParameterValue",
 }
 _SUBNET = re.compile("subnet-[0-9a-f]{8,17}")
 
@@ -36,12 +39,6 @@ _RESOURCE_KINDS: Mapping[str, Sequence[str]] = {
     "ModifyVpcAttribute": (VPC,),
 }
 """The kinds of networks that each operation acts on, the new one first."""
-
-_CONDITION_KEYS: Mapping[str, Mapping[str, str]] = {
-    SUBNET: {"AvailabilityZone": "AvailabilityZone", "SubnetID": "SubnetId"},
-    VPC: {"Tenancy": "InstanceTenancy", "VpcID": "VpcId"},
-}
-"""Condition keys of networks, and the record members that hold their values."""
 
 _VPC_PREFIX_LENGTHS = range(16, 29)
 _DEFAULT_ATTRIBUTES = {"enableDnsSupport": True, "enableDnsHostnames": False, "enableNetworkAddressUsageMetrics": False}
@@ -65,8 +62,8 @@ class Ec2(Service):
         params = call.params
         action = f"ec2:{call.operation}"
         region = {"ec2:Region": call.place.region}
+
         kinds = _RESOURCE_KINDS.get(call.operation, ())
-        tagged = params.get("Resources") or ()
         new = _requested_tags(params)
         for kind in kinds:
             if identifier := params.get(f"{kind.capitalize()}Id"):
@@ -76,14 +73,16 @@ class Ec2(Service):
                 yield action, created
                 if new:
                     yield "ec2:CreateTags", created._replace(context=region | {"ec2:CreateAction": call.operation})
+
+        tagged = params.get("Resources") or ()
         for identifier in tagged:
             changed = tag_dict(params.get("Tags"))
-            yield (
-                action,
-                self._network_resource(call, identifier.partition("-")[0], identifier)._replace(new_tags=changed),
-            )
+            resource = self._network_resource(call, _kind_of(identifier), identifier)
+            yield action, resource._replace(new_tags=changed)
+
         if not kinds and not tagged:
             yield action, Resource(context=region)
+
         # This line is reached only if all permissions above were granted.
         if params.get("DryRun"):
             raise AwsError("DryRunOperation", "Request would have succeeded, but DryRun flag is set.", 412)
@@ -91,17 +90,26 @@ class Ec2(Service):
     def _network_resource(self, call: Call, kind: str, identifier: str) -> Resource:
         """Return a network as a resource for policies, even if it does not exist."""
         place = call.place
-        conditions = _CONDITION_KEYS.get(kind, {})
-        network = (self._records.get(kind, place, identifier) if conditions else None) or {}
-        tags = tag_dict(network.get("Tags"))
-        context = {"ec2:Region": place.region, **{f"ec2:ResourceTag/{key}": value for key, value in tags.items()}}
-        context |= {f"ec2:{name}": network[member] for name, member in conditions.items() if network}
-        if kind == SUBNET and network:
-            context["ec2:AvailabilityZoneId"] = zone_id(network["AvailabilityZone"])
-            context["ec2:Vpc"] = place.arn("ec2", f"{VPC}/{network['VpcId']}")
-        for name, value in call.params.items():
+        tags: dict[str, str] = {}
+        context = {"ec2:Region": place.region}
+        if kind == SUBNET and (subnet := self._records.get(SUBNET, place, identifier)):
+            tags = tag_dict(subnet.get("Tags"))
+            context["ec2:AvailabilityZone"] = subnet["AvailabilityZone"]
+            context["ec2:SubnetID"] = subnet["SubnetId"]
+            context["ec2:AvailabilityZoneId"] = zone_id(subnet["AvailabilityZone"])
+            context["ec2:Vpc"] = place.arn("ec2", f"{VPC}/{subnet['VpcId']}")
+        elif kind == VPC and (vpc := self._records.get(VPC, place, identifier)):
+            tags = tag_dict(vpc.get("Tags"))
+            context["ec2:Tenancy"] = vpc["InstanceTenancy"]
+            context["ec2:VpcID"] = vpc["VpcId"]
+
+        for key, value in tags.items():
+            context[f"ec2:ResourceTag/{key}"] = value
+        for name, attribute in call.params.items():
             if name.startswith("Enable"):
-                context |= {"ec2:Attribute": name, f"ec2:Attribute/{name}": str(value.get("Value")).lower()}
+                context["ec2:Attribute"] = name
+                context[f"ec2:Attribute/{name}"] = str(attribute.get("Value")).lower()
+
         return Resource(place.arn("ec2", f"{kind}/{identifier}"), tags, context=context)
 
     def describe_vpcs(self, call: Call) -> Record:
@@ -113,7 +121,11 @@ class Ec2(Service):
         for identifier in named:
             if not _SUBNET.fullmatch(identifier):
                 raise no_subnet(identifier)
-        found = self._subnets.find(call.place, named) if named else self._subnets.all(call.place)
+
+        if named:
+            found = self._subnets.find(call.place, named)
+        else:
+            found = self._subnets.all(call.place)
         return {"Subnets": _select(call, found)}
 
     def describe_availability_zones(self, call: Call) -> Record:
@@ -190,8 +202,9 @@ class Ec2(Service):
         block = _cidr_block(call)
         if block.prefixlen not in _VPC_PREFIX_LENGTHS:
             raise AwsError("InvalidVpc.Range", f"The CIDR '{block}' is invalid: the prefix must be /16 to /28.")
+
         tenancy = call.params.get("InstanceTenancy") or "default"
-        vpc = self._subnets.add_vpc(call.place, CidrBlock=str(block), InstanceTenancy=tenancy, Tags=_new_tags(call))
+        vpc = self._subnets.add_vpc(call.place, cidr=str(block), tenancy=tenancy, tags=_new_tags(call))
         return {"Vpc": public_fields(vpc)}
 
     def create_subnet(self, call: Call) -> Record:
@@ -202,18 +215,23 @@ class Ec2(Service):
         wanted = call.params.get("AvailabilityZone")
         if wanted and wanted not in zones:
             raise AwsError("InvalidParameterValue", f"Value ({wanted}) for parameter availabilityZone is invalid.")
+
         with self._records.transaction():
             vpc = self._vpc(call)
-            if not block.subnet_of(outer := IPv4Network(vpc["CidrBlock"])):
+            outer = IPv4Network(vpc["CidrBlock"])
+            if not block.subnet_of(outer):
                 raise AwsError("InvalidSubnet.Range", f"The CIDR '{block}' is invalid: it is not in {outer}.")
+
             others = [each for each in self._subnets.all(place) if each["VpcId"] == vpc["VpcId"]]
             for other in others:
                 if block.overlaps(IPv4Network(other["CidrBlock"])):
-                    message = f"The CIDR '{block}' conflicts with that of {other['SubnetId']}."
-                    raise AwsError("InvalidSubnet.Conflict", message)
+                    raise AwsError(
+                        "InvalidSubnet.Conflict", f"The CIDR '{block}' conflicts with that of {other['SubnetId']}."
+                    )
+
             taken = {other["AvailabilityZone"] for other in others}
             zone = wanted or next((zone for zone in zones if zone not in taken), zones[0])
-            created = self._subnets.add(place, vpc, zone[-1], CidrBlock=str(block), Tags=_new_tags(call))
+            created = self._subnets.add(place, vpc, zone[-1], cidr=str(block), tags=_new_tags(call))
         return {"Subnet": public_fields(created)}
 
     def delete_subnet(self, call: Call) -> None:
@@ -228,9 +246,10 @@ class Ec2(Service):
                 if identifier in cluster["SubnetMapping"].values():
                     self._require_no_key_store(call, cluster)
                     check_hsms_gone(call, cluster, [identifier])
+
             self._subnets.delete(call.place, identifier)
 
-    def _require_no_key_store(self, call: Call, cluster: Record) -> None:
+    def _require_no_key_store(self, call: Call, cluster: ClusterRecord) -> None:
         """Refuse to delete a subnet of a connected key store's cluster: KMS has a network interface in each."""
         for name, store in self._records.all(STORE, call.place).items():
             if store.get("CloudHsmClusterId") == cluster["ClusterId"] and store["ConnectionState"] == CONNECTED:
@@ -242,6 +261,7 @@ class Ec2(Service):
             for subnet in self._subnets.all(call.place):
                 if subnet["VpcId"] == identifier:
                     raise _dependency_error(f"vpc '{identifier}'", subnet["SubnetId"])
+
             for cluster in self._records.all(CLUSTER, call.place).values():
                 if cluster["VpcId"] != identifier:
                     continue
@@ -249,6 +269,7 @@ class Ec2(Service):
                 if cluster["State"] != "DELETED":
                     raise _dependency_error(f"vpc '{identifier}'", cluster["ClusterId"])
                 check_cluster(call, cluster)
+
             self._records.delete(VPC, call.place, identifier)
 
     def create_tags(self, call: Call) -> None:
@@ -266,28 +287,33 @@ class Ec2(Service):
     def _update_tags(self, call: Call, change: Callable[[dict[str, str]], dict[str, str]]) -> None:
         with self._records.transaction():
             for identifier in call.params["Resources"]:
-                kind = identifier.partition("-")[0]
-                found = self._records.get(kind, call.place, identifier) if kind in (VPC, SUBNET) else None
+                kind = _kind_of(identifier)
+                found = None
+                if kind in (VPC, SUBNET):
+                    found = self._records.get(kind, call.place, identifier)
                 if found is None:
                     raise AwsError("InvalidID", f"The ID '{identifier}' is not valid")
-                found["Tags"] = tag_list(change(tag_dict(found.get("Tags"))))
+
+                tags = tag_dict(found.get("Tags"))
+                found["Tags"] = tag_list(change(tags))
                 self._records.put(kind, call.place, identifier, found)
 
     def describe_vpc_attribute(self, call: Call) -> Record:
         name = call.params["Attribute"]
         vpc = self._vpc(call)
         value = vpc.get("_attributes", {}).get(name, _DEFAULT_ATTRIBUTES[name])
-        return {"VpcId": vpc["VpcId"], name[:1].upper() + name[1:]: {"Value": value}}
+        return {"VpcId": vpc["VpcId"], _member_name(name): {"Value": value}}
 
     def modify_vpc_attribute(self, call: Call) -> None:
         with self._records.transaction():
             vpc = self._vpc(call)
-            params = {name: call.params.get(name[:1].upper() + name[1:]) for name in _DEFAULT_ATTRIBUTES}
-            changed = {name: wanted["Value"] for name, wanted in params.items() if wanted}
-            vpc["_attributes"] = vpc.get("_attributes", {}) | changed
+            attributes = vpc.setdefault("_attributes", {})
+            for name in _DEFAULT_ATTRIBUTES:
+                if wanted := call.params.get(_member_name(name)):
+                    attributes[name] = wanted["Value"]
             self._records.put(VPC, call.place, vpc["VpcId"], vpc)
 
-    def _vpc(self, call: Call) -> Record:
+    def _vpc(self, call: Call) -> VpcRecord:
         identifier = call.params["VpcId"]
         for vpc in self._subnets.vpcs(call.place):
             if vpc["VpcId"] == identifier:
@@ -295,34 +321,59 @@ class Ec2(Service):
         raise AwsError("InvalidVpcID.NotFound", f"The vpc ID '{identifier}' does not exist")
 
 
-def _select(call: Call, items: Sequence[Record], *members: str) -> Sequence[Record]:
-    """Return the items that a call selects by these members and by its filters. Unknown names raise AwsError."""
+def _kind_of(identifier: str) -> RecordKind[NetworkRecord]:
+    """Return the kind of record that the ID of a VPC or subnet begins with."""
+    return RecordKind(identifier.partition("-")[0])
+
+
+def _member_name(attribute: str) -> str:
+    """Return the member for a VPC's attribute in requests and responses, such as ``EnableDnsSupport``."""
+    return attribute[:1].upper() + attribute[1:]
+
+
+def _select(call: Call, items: Sequence[Mapping[str, Any]], *members: str) -> Sequence[Record]:
+    """Return the items that a call selects by these members and by its filters.
+
+    Raises:
+        AwsError: the member's code in ``_NOT_FOUND_CODES`` for a value that no item has; ``InvalidParameterValue`` for
+            an unknown filter.
+    """
     for member in members:
         wanted = call.params.get(f"{member}s") or ()
         if unknown := set(wanted) - {item[member] for item in items}:
             raise AwsError(_NOT_FOUND_CODES[member], f"There is no {member} '{min(unknown)}'")
         items = [item for item in items if not wanted or item[member] in wanted]
+
     for each in call.params.get("Filters") or ():
         name = each.get("Name", "")
         wanted = each.get("Values") or ()
         items = [item for item in items if _matches_filter(item, name, wanted)]
+
     return [public_fields(item) for item in items]
 
 
-def _matches_filter(item: Mapping[str, Any], name: str, wanted: Sequence[str]) -> bool:
+def _filter_values(item: Mapping[str, Any], name: str) -> list[str]:
+    """Return the texts of an item that the filter with this name compares."""
     tags = tag_dict(item.get("Tags"))
     if name == "tag-key":
-        texts = list(tags)
-    elif name.startswith("tag:"):
-        texts = [value for key, value in tags.items() if key == name[4:]]
-    else:
-        plain = name.replace("-", "").lower()
-        members = {member.lower(): value for member, value in item.items()}
-        value = members.get(_FILTER_ALIASES.get(plain, plain))
-        if value is None:
-            raise AwsError("InvalidParameterValue", f"The filter '{name}' is invalid")
-        texts = [str(value).lower() if isinstance(value, bool) else str(value)]
-    return any(fnmatchcase(text, pattern.replace("[", "[[]")) for text in texts for pattern in wanted)
+        return list(tags)
+    if name.startswith("tag:"):
+        return [value for key, value in tags.items() if key == name.removeprefix("tag:")]
+
+    plain = name.replace("-", "").lower()
+    members = {member.lower(): value for member, value in item.items()}
+    value = members.get(_FILTER_ALIASES.get(plain, plain))
+    if value is None:
+        raise AwsError("InvalidParameterValue", f"The filter '{name}' is invalid")
+    if isinstance(value, bool):
+        return [str(value).lower()]
+    return [str(value)]
+
+
+def _matches_filter(item: Mapping[str, Any], name: str, wanted: Sequence[str]) -> bool:
+    texts = _filter_values(item, name)
+    patterns = [pattern.replace("[", "[[]") for pattern in wanted]  # only * and ? are wildcards
+    return any(fnmatchcase(text, pattern) for text in texts for pattern in patterns)
 
 
 def _require_supported(call: Call, *members: str) -> None:
@@ -334,13 +385,14 @@ def _cidr_block(call: Call) -> IPv4Network:
     text = call.params.get("CidrBlock")
     if not text:
         raise AwsError("MissingParameter", "The request must contain the parameter CidrBlock")
+
     try:
         return IPv4Network(text)
     except ValueError:
         raise AwsError("InvalidParameterValue", f"Value ({text}) for parameter cidrBlock is invalid.") from None
 
 
-def _new_tags(call: Call) -> list[Record]:
+def _new_tags(call: Call) -> list[Tag]:
     return tag_list(_requested_tags(call.params))
 
 
@@ -349,4 +401,7 @@ def _dependency_error(what: str, by: str) -> AwsError:
 
 
 def _requested_tags(params: Mapping[str, Any]) -> dict[str, str]:
-    return tag_dict(tag for each in params.get("TagSpecifications") or () for tag in each.get("Tags") or ())
+    tags: dict[str, str] = {}
+    for specification in params.get("TagSpecifications") or ():
+        tags |= tag_dict(specification.get("Tags"))
+    return tags

@@ -176,4 +176,5 @@ class Customer(Account):
     def make_old(self, cluster: str) -> None:
         """Change a cluster's HSMs to the retired type."""
         self.hsm.homes.change_type(cluster, HsmType.HSM1_MEDIUM)
-        self.hsm.update("cluster", self.hsm.home_place, {"ClusterId": cluster}, HsmType="hsm1.medium")
+        with self.hsm.editing("cluster", self.hsm.home_place, {"ClusterId": cluster}) as record:
+            record["HsmType"] = "hsm1.medium"

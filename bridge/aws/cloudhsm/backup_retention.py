@@ -3,43 +3,53 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
 from bridge.aws.cloudhsm.delays import DAY
+from bridge.aws.cloudhsm.model import BackupRecord, ClusterRecord, RetentionPolicy
 from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, Resources, invalid
-from bridge.aws.core.records import Place, Record
+from bridge.aws.core.records import Place
 
 RETENTION_DAYS = range(7, 380)
-DEFAULT_RETENTION = {"Type": "DAYS", "Value": "90"}
+DEFAULT_RETENTION: RetentionPolicy = {"Type": "DAYS", "Value": "90"}
 BACKUP_RESTORE_SECONDS = 7 * DAY  # after DeleteBackup
 
 
-def validate_retention(policy: Record) -> Record:
-    """Return the policy of a request as a cluster stores it."""
+def validate_retention(policy: Mapping[str, object]) -> RetentionPolicy:
+    """Return the policy of a request as a cluster stores it.
+
+    Raises:
+        AwsError: ``CloudHsmInvalidRequestException`` unless it is a number of days in ``RETENTION_DAYS``.
+    """
     value = str(policy.get("Value") or "")
     if policy.get("Type") != "DAYS" or not value.isdecimal() or int(value) not in RETENTION_DAYS:
         raise invalid(f"Backups are kept for {RETENTION_DAYS[0]} to {RETENTION_DAYS[-1]} DAYS.")
     return {"Type": "DAYS", "Value": value}
 
 
-def expiry_time(backup: Mapping[str, Any], cluster: Mapping[str, Any] | None) -> float | None:
+def expiry_time(backup: BackupRecord, cluster: ClusterRecord | None) -> float | None:
     """Return when a backup expires under its cluster's retention policy; None for never."""
     if backup["NeverExpires"] or cluster is None:
         return None
-    return float(backup["CreateTimestamp"] + int(cluster["BackupRetentionPolicy"]["Value"]) * DAY)
+
+    days = int(cluster["BackupRetentionPolicy"]["Value"])
+    return backup["CreateTimestamp"] + days * DAY
 
 
 class BackupRetention(Resources):
     """The steps of a backup over time; :class:`StateTransitions` runs them."""
 
-    def expiry(self, place: Place, backup: Record) -> float | None:
+    def expiry(self, place: Place, backup: BackupRecord) -> float | None:
         """Return the :func:`expiry_time` of a stored backup."""
-        return expiry_time(backup, self.records.get(CLUSTER, place, backup.get("ClusterId", "")))
+        cluster = self.records.get(CLUSTER, place, backup.get("ClusterId", ""))
+        return expiry_time(backup, cluster)
 
-    def _backup_create_in_progress(self, place: Place, backup: Record, _now: float) -> None:
-        self.update(BACKUP, place, backup, BackupState="READY", _due=self.expiry(place, backup))
+    def _backup_create_in_progress(self, place: Place, backup: BackupRecord, _now: float) -> None:
+        expiry = self.expiry(place, backup)
+        with self.editing(BACKUP, place, backup) as current:
+            current["BackupState"] = "READY"
+            current["_due"] = expiry
 
-    def _backup_ready(self, place: Place, backup: Record, now: float) -> None:
+    def _backup_ready(self, place: Place, backup: BackupRecord, now: float) -> None:
         """Delete an expired backup, unless it is the cluster's newest."""
         newer = (
             each["ClusterId"] == backup["ClusterId"] and each["CreateTimestamp"] > backup["CreateTimestamp"]
@@ -49,11 +59,14 @@ class BackupRetention(Resources):
         if any(newer):
             self._backup_pending_deletion(place, backup, now)
         else:
-            self.update(BACKUP, place, backup, _due=now + DAY)
+            with self.editing(BACKUP, place, backup) as current:
+                current["_due"] = now + DAY
 
-    def _backup_pending_deletion(self, place: Place, backup: Record, now: float) -> None:
+    def _backup_pending_deletion(self, place: Place, backup: BackupRecord, now: float) -> None:
         self.homes.delete_backup(backup["BackupId"])
-        self.update(BACKUP, place, backup, BackupState="DELETED", _due=now + DAY)
+        with self.editing(BACKUP, place, backup) as current:
+            current["BackupState"] = "DELETED"
+            current["_due"] = now + DAY
 
-    def _backup_deleted(self, place: Place, backup: Record, _now: float) -> None:
+    def _backup_deleted(self, place: Place, backup: BackupRecord, _now: float) -> None:
         self.records.delete(BACKUP, place, backup["BackupId"])

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bridge.aws.cloudhsm.backup_retention import (
-    BACKUP_RESTORE_SECONDS,
-    BackupRetention,
-)
+from bridge.aws.cloudhsm.backup_retention import BACKUP_RESTORE_SECONDS, BackupRetention
 from bridge.aws.cloudhsm.describe_filters import filter_backups
+from bridge.aws.cloudhsm.model import BackupBasics, BackupRecord
 from bridge.aws.cloudhsm.resource_records import BACKUP, invalid, missing, require_ready
 from bridge.aws.cloudhsm.tags import new_tags
 from bridge.aws.core.errors import AwsError
@@ -28,7 +26,11 @@ class Backups(BackupRetention):
 
     def describe_backups(self, call: Call) -> Record:
         params = call.params
-        visible = self._shared_backups(call) if params.get("Shared") else self.records.all(BACKUP, call.place).values()
+        if params.get("Shared"):
+            visible = self._shared_backups(call)
+        else:
+            visible = list(self.records.all(BACKUP, call.place).values())
+
         found = filter_backups(visible, params)
         newest = not params.get("SortAscending")
         listed, more = cloudhsm_page(found, params, _PAGE_SIZE, "CreateTimestamp", "BackupId", newest=newest)
@@ -47,7 +49,9 @@ class Backups(BackupRetention):
         with self.records.transaction():
             backup = require_ready(self.backup(call))
             end = call.now + BACKUP_RESTORE_SECONDS
-            backup |= {"BackupState": "PENDING_DELETION", "DeleteTimestamp": end, "_due": end}
+            backup["BackupState"] = "PENDING_DELETION"
+            backup["DeleteTimestamp"] = end
+            backup["_due"] = end
             self.save(BACKUP, call.place, backup)
         return {"Backup": public_fields(backup)}
 
@@ -56,8 +60,10 @@ class Backups(BackupRetention):
             backup = self.backup(call)
             if backup["BackupState"] != "PENDING_DELETION":
                 raise invalid(f"The backup '{backup['BackupId']}' is not in the state PENDING_DELETION.")
+
             del backup["DeleteTimestamp"]
-            backup |= {"BackupState": "READY", "_due": self.expiry(call.place, backup)}
+            backup["BackupState"] = "READY"
+            backup["_due"] = self.expiry(call.place, backup)
             self.save(BACKUP, call.place, backup)
         return {"Backup": public_fields(backup)}
 
@@ -70,23 +76,30 @@ class Backups(BackupRetention):
             raise invalid(f"Backups cannot be copied from {call.place.region} to {region}.")
         if not is_region(region):
             raise invalid(f"There is no region {region}.")
+
         with self.records.transaction():
             backup = require_ready(self.backup(call))
             destination = Place(call.place.account, region)
             identifier = new_identifier("backup")
-            copied = {
+            origin: BackupBasics = {
                 "CreateTimestamp": backup["CreateTimestamp"],
                 "SourceRegion": call.place.region,
                 "SourceBackup": backup["BackupId"],
                 "SourceCluster": backup.get("ClusterId") or backup["SourceCluster"],
             }
+
             # The source may be deleted before the copy is READY.
             self.homes.copy_backup(backup["BackupId"], identifier)
-            requested = call.params.get("TagList")
-            tags = backup["TagList"] if requested is None else new_tags(requested)
-            members = {**copied, "CopyTimestamp": call.now, "TagList": tags}
-            self.add_backup(destination, identifier, backup, call.now, **members)
-        return {"DestinationBackup": copied}
+
+            copy = self.new_backup(destination, identifier, backup, call.now, origin)
+            copy["CopyTimestamp"] = call.now
+            if call.params.get("TagList") is None:
+                copy["TagList"] = backup["TagList"]
+            else:
+                copy["TagList"] = new_tags(call.params["TagList"])
+            self.save(BACKUP, destination, copy)
+
+        return {"DestinationBackup": origin}
 
     def put_resource_policy(self, call: Call) -> Record:
         """Set a backup's policy. Other accounts see the backup at once, without AWS RAM."""
@@ -95,14 +108,19 @@ class Backups(BackupRetention):
             read_policy(text, BACKUP_POLICY)
         except AwsError as error:
             raise invalid(error.message) from None
+
         with self.records.transaction():
             backup = require_ready(self._policy_backup(call))
-            self.update(BACKUP, call.place, backup, _policy=text, _policy_form=POLICY_FORMAT)
+            with self.editing(BACKUP, call.place, backup) as current:
+                current["_policy"] = text
+                current["_policy_form"] = POLICY_FORMAT
         return {"ResourceArn": backup["BackupArn"], "Policy": text}
 
     def get_resource_policy(self, call: Call) -> Record:
         text = self._policy_backup(call).get("_policy")
-        return {"Policy": text} if text else {}
+        if not text:
+            return {}
+        return {"Policy": text}
 
     def delete_resource_policy(self, call: Call) -> Record:
         with self.records.transaction():
@@ -110,20 +128,23 @@ class Backups(BackupRetention):
             text = backup.get("_policy")
             if text is None:
                 raise missing("policy of", backup["BackupArn"])
-            self.update(BACKUP, call.place, backup, _policy=None)
+
+            with self.editing(BACKUP, call.place, backup) as current:
+                del current["_policy"]
         return {"ResourceArn": backup["BackupArn"], "Policy": text}
 
-    def _policy_backup(self, call: Call) -> Record:
+    def _policy_backup(self, call: Call) -> BackupRecord:
         name = call.params.get("ResourceArn")
         if not name or ":backup/" not in name:
             raise invalid("Specify the ResourceArn of a backup: only backups have policies.")
+
         identifier = name.rpartition("/")[2]
         found = self.require(BACKUP, call.place, identifier)
         if found["BackupArn"] != name:
             raise missing(BACKUP, name)
         return found
 
-    def _shared_backups(self, call: Call) -> Sequence[Record]:
+    def _shared_backups(self, call: Call) -> Sequence[BackupRecord]:
         return [
             backup
             for place, _, backup in self.records.scan(BACKUP)

@@ -18,6 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.types import CertificateIssuerPri
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
+from bridge.aws.cloudhsm.model import ClusterCertificates
 from bridge.aws.cloudhsm.resource_records import invalid
 from bridge.ca.certificates import private_pem
 from bridge.engine.keys.private_keys import load_key_file
@@ -26,10 +27,13 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import HARDWARE, HSM, MAKER
 from bridge.store.disk.private_files import make_folder, replace_file
 
-AWS_ROOT, MAKER_ROOT = "AWS_CloudHSM_Root-G1.crt", "liquid_security_certificate.crt"
-"""File names of the roots, as AWS and the manufacturer publish them."""
+# File names of the roots, as AWS and the manufacturer publish them.
+AWS_ROOT = "AWS_CloudHSM_Root-G1.crt"
+MAKER_ROOT = "liquid_security_certificate.crt"
 
-_NOT_BEFORE, _NOT_AFTER = datetime(2018, 1, 1, tzinfo=UTC), datetime(2099, 12, 31, tzinfo=UTC)  # for any clock
+# Wide enough for any clock.
+_NOT_BEFORE = datetime(2018, 1, 1, tzinfo=UTC)
+_NOT_AFTER = datetime(2099, 12, 31, tzinfo=UTC)
 
 
 class _Authority(NamedTuple):
@@ -38,7 +42,9 @@ class _Authority(NamedTuple):
 
     @classmethod
     def new(cls, name: str) -> _Authority:
-        return cls(x509.Name.from_rfc4514_string(f"CN=hsmbridge {name}"), ec.generate_private_key(ec.SECP256R1()))
+        subject = x509.Name.from_rfc4514_string(f"CN=hsmbridge {name}")
+        key = ec.generate_private_key(ec.SECP256R1())
+        return cls(subject, key)
 
     def issue(self, name: x509.Name, key: CertificatePublicKeyTypes, *, ca: bool) -> str:
         certificate = (
@@ -55,27 +61,28 @@ class _Authority(NamedTuple):
         return certificate.public_bytes(Encoding.PEM).decode()
 
 
-def hsm_certificates(folder: Path, key: bytes, mode: Mode) -> dict[str, str]:
+def hsm_certificates(folder: Path, key: bytes, mode: Mode) -> ClusterCertificates:
     """Return the certificates of a new cluster with the PEM private ``key``. ``folder`` holds the two roots."""
     cluster_key = _load_key(key)
-    kind = r"\, for FIPS mode" if mode is Mode.FIPS else ""
-    common = f"HSM:{secrets.token_hex(16).upper()}:PARTN:1{kind}"
+    common = f"HSM:{secrets.token_hex(16).upper()}:PARTN:1"
+    if mode is Mode.FIPS:
+        common += r"\, for FIPS mode"
     name = x509.Name.from_rfc4514_string(f"CN={common},O=Marvell,L=SanJose,OU=LS2,ST=CA,C=US")
+
     hardware = _Authority.new("emulated hardware")
-    aws, maker = (
-        _load_or_create_root(folder / file).issue(hardware.name, hardware.key.public_key(), ca=True)
-        for file in (AWS_ROOT, MAKER_ROOT)
-    )
+    aws_root = _load_or_create_root(folder / AWS_ROOT)
+    maker_root = _load_or_create_root(folder / MAKER_ROOT)
+
     request = x509.CertificateSigningRequestBuilder().subject_name(name).sign(cluster_key, SHA256())
     return {
         "ClusterCsr": request.public_bytes(Encoding.PEM).decode(),
         "HsmCertificate": hardware.issue(name, cluster_key.public_key(), ca=False),
-        "AwsHardwareCertificate": aws,
-        "ManufacturerHardwareCertificate": maker,
+        "AwsHardwareCertificate": aws_root.issue(hardware.name, hardware.key.public_key(), ca=True),
+        "ManufacturerHardwareCertificate": maker_root.issue(hardware.name, hardware.key.public_key(), ca=True),
     }
 
 
-def certificate_files(folder: Path, certificates: Mapping[str, str]) -> Mapping[str, bytes]:
+def certificate_files(folder: Path, certificates: ClusterCertificates) -> Mapping[str, bytes]:
     """Return the files in which an HSM stores the result of :func:`hsm_certificates`."""
     return {
         MAKER: (folder / MAKER_ROOT).read_bytes(),
@@ -89,20 +96,24 @@ def sign_with_new_ca(request: str) -> tuple[str, str]:
     customer = _Authority.new("customer")
     csr = x509.load_pem_x509_csr(request.encode())
     certificate = customer.issue(csr.subject, csr.public_key(), ca=False)
-    return certificate, customer.issue(customer.name, customer.key.public_key(), ca=True)
+    anchor = customer.issue(customer.name, customer.key.public_key(), ca=True)
+    return certificate, anchor
 
 
 def _load_or_create_root(path: Path) -> _Authority:
     if not path.exists():
         root = _Authority.new(f"emulation of {path.stem}")
+        certificate = root.issue(root.name, root.key.public_key(), ca=True)
         with translate_errors(path.parent):
             make_folder(path.parent)
             # Write the certificate last: a key without it is ignored.
             replace_file(path.with_suffix(".key"), private_pem(root.key))
-            replace_file(path, root.issue(root.name, root.key.public_key(), ca=True).encode(), private=False)
+            replace_file(path, certificate.encode(), private=False)
+
     with translate_errors(path.parent):
         name = x509.load_pem_x509_certificate(path.read_bytes()).subject
-        return _Authority(name, _load_key(path.with_suffix(".key").read_bytes()))
+        key = _load_key(path.with_suffix(".key").read_bytes())
+        return _Authority(name, key)
 
 
 def new_key() -> bytes:
@@ -117,25 +128,35 @@ def _load_key(key: bytes) -> CertificateIssuerPrivateKeyTypes:
 def require_signed(request: str, signed: str, anchor: str, now: datetime) -> None:
     """Refuse a certificate unless the customer's CA issued it for the CSR (user guide, "initialize-cluster").
 
-    ``anchor`` is the issuing CA's certificate, optionally followed by its chain.
+    Args:
+        anchor: the issuing CA's certificate, optionally followed by its chain.
+
+    Raises:
+        AwsError: ``CloudHsmInvalidRequestException`` if a certificate is malformed or has expired, is for another key,
+            or does not lead through CAs to a self-signed one.
     """
     certificate, *_ = _parse_certificates(signed, "SignedCert")
     chain = _parse_certificates(anchor, "TrustAnchor")
     csr = x509.load_pem_x509_csr(request.encode())
     if certificate.public_key() != csr.public_key():
         raise invalid("The SignedCert is not for this cluster: its public key differs from the CSR's.")
-    for below, above in zip([certificate, *chain], [*chain, chain[-1]], strict=True):
+
+    issuers = [*chain, chain[-1]]  # the last one signs itself
+    for below, above in zip([certificate, *chain], issuers, strict=True):
         try:
             below.verify_directly_issued_by(above)
         except (ValueError, TypeError, InvalidSignature):
+            if below is certificate:
+                raise invalid("The TrustAnchor did not sign the SignedCert.") from None
             raise invalid(
-                "The TrustAnchor did not sign the SignedCert."
-                if below is certificate
-                else "The TrustAnchor is neither self-signed nor a chain that ends with a self-signed certificate."
+                "The TrustAnchor is neither self-signed nor a chain that ends with a self-signed certificate."
             ) from None
-    for name, each in [("SignedCert", certificate), *(("TrustAnchor", each) for each in chain)]:
-        if each.not_valid_after_utc < now:
-            raise invalid(f"The {name} has expired.")
+
+    if certificate.not_valid_after_utc < now:
+        raise invalid("The SignedCert has expired.")
+    if any(each.not_valid_after_utc < now for each in chain):
+        raise invalid("The TrustAnchor has expired.")
+
     for each in chain:
         found = [extension.value for extension in each.extensions]
         if found and not any(isinstance(value, x509.BasicConstraints) and value.ca for value in found):

@@ -9,8 +9,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import closing, suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
+from bridge.aws.cloudhsm.model import ClusterCertificates
 from bridge.aws.core.records import Place
 from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.cluster.identifiers import cluster_identifier, devices
@@ -35,7 +35,10 @@ from bridge.store.home.summary import Device
 
 
 class Homes:
-    """The files of all clusters in the default ``home``. After a kill, calling a method again finishes its work."""
+    """The files of all clusters in the default ``home``. After a kill, calling a method again finishes its work.
+
+    Methods raise HsmError if the disk fails, or a cluster cannot be opened.
+    """
 
     def __init__(self, home: Path, passphrase: Passphrase = passphrase_from_environment) -> None:
         self.home = home
@@ -62,7 +65,9 @@ class Homes:
         """Return the IDs of the clusters that have a home."""
         found = {path.parent.name for path in self.home.glob(f"{CLUSTERS}/cluster-*/{DATABASE}")}
         own = cluster_identifier(self.home)
-        return found if own is None else found | {own}
+        if own is not None:
+            found.add(own)
+        return found
 
     def initialized_homes(self) -> list[Path]:
         """Return the homes of the initialized clusters, which have a certificate."""
@@ -80,7 +85,11 @@ class Homes:
         return Cluster(self.folder(cluster), self.passphrase)
 
     def create(self, cluster: str, hsm_type: HsmType, mode: Mode, hsm: Membership, key: Callable[[], bytes]) -> None:
-        """Create a cluster's home, with an unactivated first HSM and a new private key."""
+        """Create a cluster's home with an unactivated first HSM, unless it has one.
+
+        Args:
+            key: generates the cluster's private key, in PEM.
+        """
         if not self.devices(cluster):
             create_unactivated_home(
                 self.folder(cluster),
@@ -123,14 +132,20 @@ class Homes:
                 hsm_lifecycle.remove(opened, hsm)
 
     def drop(self, cluster: str) -> None:
-        """Delete a cluster's home atomically; the report keeps its uses."""
+        """Delete a cluster's home atomically; the report keeps its uses.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` for the cluster of the default home itself.
+        """
         folder = self.folder(cluster)
         if folder == self.home:
             raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{folder} holds other clusters too: remove it yourself.")
+
         with translate_errors(folder):
             if folder.exists():
                 record_twin(folder)
                 retire_uses(folder)
+
                 draft = draft_of(folder)
                 folder.rename(draft)
                 sync(folder.parent)
@@ -153,6 +168,7 @@ class Homes:
         """Write a backup of a cluster."""
         with closing(self.open(cluster)) as opened:
             contents = backups.take(opened)
+
         with translate_errors(self._backups):
             secret = self.secret(self._backups).hex()
             replace_file(self._backups / name, seal(contents, secret, _ignore_progress, random=True))
@@ -161,9 +177,14 @@ class Homes:
         """Create a cluster's home with one HSM from a backup."""
         if self.devices(cluster):
             return
+
         found = self._read_backup(name)
         settings = encode(replace(found.settings, hsm_type=hsm_type))
-        records = [settings if each[0] == SETTINGS_NAME else each for each in found.records]
+        records = list(found.records)
+        for index, record in enumerate(records):
+            if record[0] == SETTINGS_NAME:
+                records[index] = settings
+
         backups.restore(
             replace(found, records=records),
             self.folder(cluster),
@@ -178,7 +199,7 @@ class Homes:
         with translate_errors(self._backups):
             return unseal(file, file.read_bytes(), self.secret(self._backups).hex())
 
-    def certificates(self, name: str) -> dict[str, str]:
+    def certificates(self, name: str) -> ClusterCertificates:
         """Return the ``Certificates`` member of a cluster that is restored from a backup."""
         found = self._read_backup(name).files.get(f"{IDENTITY}/{CERTIFICATE}")
         if not found:
@@ -234,9 +255,10 @@ class Homes:
         """Return the folders of a cluster's saved logs by HSM ID."""
         if cluster not in self.clusters_with_logs(place):
             return {}  # the name comes from a caller, and could be any path
+
         found = self._logs.joinpath(*place, cluster).glob(f"*/{DATABASE}")
         return {path.parent.name: path.parent for path in found}
 
 
-def _ignore_progress(*_: Any) -> None:
+def _ignore_progress(*_: object) -> None:
     """Ignore progress reports."""

@@ -6,26 +6,24 @@ import secrets
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from ipaddress import IPv4Address, IPv4Network
-from typing import Any
+from typing import NamedTuple
 
-from bridge.aws.cloudhsm.backup_retention import (
-    DEFAULT_RETENTION,
-    BackupRetention,
-    validate_retention,
-)
+from bridge.aws.cloudhsm.backup_retention import DEFAULT_RETENTION, BackupRetention, validate_retention
 from bridge.aws.cloudhsm.certificates import require_signed
 from bridge.aws.cloudhsm.delays import REALISTIC, ROLLBACK_SECONDS
 from bridge.aws.cloudhsm.describe_filters import filter_clusters
+from bridge.aws.cloudhsm.model import BackupRecord, ClusterRecord, HsmBasics, HsmRecord, NetworkInterface, SubnetRecord
 from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     CLUSTER,
     HSM,
     PORT,
-    hsm_record,
+    hsm_basics,
     invalid,
     is_changing,
     missing,
     named_backup,
+    new_cluster,
     require_ready,
 )
 from bridge.aws.cloudhsm.subnets import block_of
@@ -49,6 +47,11 @@ _RESERVED_ADDRESSES = 4  # at the start of a subnet
 PORTS = "x-hsmbridge-ports"  # header with the clusters' published ports; DescribeClusters has no member for them
 
 
+class _Addresses(NamedTuple):
+    reported: str
+    real: str  # on this machine
+
+
 class Clusters(BackupRetention, Waiting):
     """The operations on clusters and their HSMs."""
 
@@ -59,35 +62,31 @@ class Clusters(BackupRetention, Waiting):
         if params["HsmType"] != CREATABLE:
             raise invalid("Provided HsmType is not supported.")
         retention = validate_retention(params.get("BackupRetentionPolicy") or DEFAULT_RETENTION)
-        listed = new_tags(params.get("TagList"))
+        tags = new_tags(params.get("TagList"))
+
         with self.records.transaction():
             existing = [each for each in self.records.all(CLUSTER, place).values() if each["State"] != "DELETED"]
             if len(existing) >= self.max_clusters:
                 raise invalid(f"The account has {len(existing)} clusters in this region, which is the limit.")
+
             source = self._source_backup(call)
             identifier = new_identifier("cluster")
             subnets = self._require_subnets(place, params["SubnetIds"])
             mode = _mode(params.get("Mode"), source)
-            more = {}
+
+            cluster = new_cluster(
+                identifier, call.now, subnets, retention, HsmType=CREATABLE, Mode=mode, State="CREATE_IN_PROGRESS"
+            )
+            cluster["NetworkType"] = params.get("NetworkType") or "IPV4"
+            cluster["TagList"] = tags
+            cluster["_due"] = call.now + self.delays.create_cluster
             if source:
                 # The backup may be deleted before the cluster has an HSM.
                 self.homes.copy_backup(source["BackupId"], identifier)
-                certificates = self.homes.certificates(source["BackupId"])
-                more = {"SourceBackupId": source["BackupId"], "Certificates": certificates}
-            cluster = self.add_cluster(
-                place,
-                identifier,
-                call.now,
-                subnets,
-                retention,
-                HsmType=params["HsmType"],
-                Mode=mode,
-                NetworkType=params.get("NetworkType") or "IPV4",
-                State="CREATE_IN_PROGRESS",
-                TagList=listed,
-                _due=call.now + self.delays.create_cluster,
-                **more,
-            )
+                cluster["SourceBackupId"] = source["BackupId"]
+                cluster["Certificates"] = self.homes.certificates(source["BackupId"])
+            self.save(CLUSTER, place, cluster)
+
         for subnet in subnets:
             if subnet.get("_only_named"):
                 call.additions.use("any-subnet", subnet["SubnetId"])
@@ -95,12 +94,15 @@ class Clusters(BackupRetention, Waiting):
         if not is_permitted(call, "iam:CreateServiceLinkedRole", _service_linked_role(place)):
             call.additions.use("service-linked-role")
         call.additions.expect(identifier, REALISTIC.create_cluster)
+
         return {"Cluster": self._describe(call, cluster)}
 
-    def _source_backup(self, call: Call) -> Record | None:
-        """Return the backup to restore, which this account owns or another one shares."""
-        if not (name := call.params.get("SourceBackupId")):
+    def _source_backup(self, call: Call) -> BackupRecord | None:
+        """Return the backup to restore, which this account owns or another one shares; None if the call names none."""
+        name = call.params.get("SourceBackupId")
+        if not name:
             return None
+
         place, identifier = named_backup(call, name)
         found = self.records.get(BACKUP, place, identifier)
         own = place == call.place
@@ -108,11 +110,12 @@ class Clusters(BackupRetention, Waiting):
             raise missing(BACKUP, name)
         return require_ready(found)
 
-    def _require_subnets(self, place: Place, identifiers: list[str]) -> Sequence[Record]:
+    def _require_subnets(self, place: Place, identifiers: list[str]) -> Sequence[SubnetRecord]:
         try:
             subnets = self.subnets.find(place, identifiers)
         except AwsError as error:
             raise invalid(error.message) from None
+
         if len({subnet["AvailabilityZone"] for subnet in subnets}) < len(identifiers):
             raise invalid("Only one subnet can be specified for each Availability Zone.")
         if len({subnet["VpcId"] for subnet in subnets}) > 1:
@@ -123,16 +126,20 @@ class Clusters(BackupRetention, Waiting):
         clusters = self.records.all(CLUSTER, call.place).values()
         found = filter_clusters(clusters, call.params, lambda each: self._describe(call, each)["State"])
         listed, more = cloudhsm_page(found, call.params, _PAGE_SIZE, "CreateTimestamp", "ClusterId")
-        ports = ",".join(str(cluster[PORT]) for cluster in listed if PORT in cluster)
-        headers = {HEADERS: {PORTS: ports}} if ports else {}
         described = [self._describe(call, cluster) for cluster in listed]
+
         hsms = [hsm["HsmId"] for cluster in described for hsm in cluster["Hsms"]]
         if CONFIGURE_AGENT not in call.client.agent:
             self.note_described(call)
         elif hsms and all(map(call.additions.is_early, hsms)):
             # A client's configure tool asks once, and AWS would have no address for it yet.
             call.additions.use("hsm-at-once", "configure --cluster-id")
-        return {"Clusters": described, **more, **headers}
+
+        output: Record = {"Clusters": described, **more}
+        ports = [str(cluster[PORT]) for cluster in listed if PORT in cluster]
+        if ports:
+            output[HEADERS] = {PORTS: ",".join(ports)}
+        return output
 
     def modify_cluster(self, call: Call) -> Record:
         """Change the backup retention or the HSM type. A change of type can be rolled back for a day."""
@@ -140,44 +147,58 @@ class Clusters(BackupRetention, Waiting):
         place = call.place
         if not (params.get("HsmType") or params.get("BackupRetentionPolicy")):
             raise invalid("Specify an HsmType or a BackupRetentionPolicy.")
+
         with self.records.transaction():
             cluster = self.cluster(call)
             if policy := params.get("BackupRetentionPolicy"):
                 cluster["BackupRetentionPolicy"] = validate_retention(policy)
-            if (wanted := params.get("HsmType")) and wanted != cluster["HsmType"]:
+            wanted = params.get("HsmType")
+            if wanted and wanted != cluster["HsmType"]:
                 self._change_type(call, cluster, wanted)
             self.save(CLUSTER, place, cluster)
+
             for backup in self.records.all(BACKUP, place).values():
                 if backup.get("ClusterId") == cluster["ClusterId"] and backup["BackupState"] == "READY":
-                    self.update(BACKUP, place, backup, _due=self.expiry(place, backup))
+                    with self.editing(BACKUP, place, backup) as current:
+                        current["_due"] = self.expiry(place, backup)
+
         return {"Cluster": self._describe(call, cluster)}
 
-    def _change_type(self, call: Call, cluster: Record, wanted: str) -> None:
+    def _change_type(self, call: Call, cluster: ClusterRecord, wanted: str) -> None:
+        """Begin a migration or a rollback in ``cluster``. The caller stores it."""
         is_rollback = cluster.get("_before") == wanted and cluster.get("HsmTypeRollbackExpiration", 0) > call.now
-        if not (is_rollback or (wanted == CREATABLE and cluster["HsmType"] == HsmType.HSM1_MEDIUM)):
+        is_upgrade = wanted == CREATABLE and cluster["HsmType"] == HsmType.HSM1_MEDIUM
+        if not (is_rollback or is_upgrade):
             raise invalid("Provided HsmType is not supported.")
-        if is_rollback and cluster["State"] == "MODIFY_IN_PROGRESS":
+
+        state = cluster["State"]
+        if is_rollback and state == "MODIFY_IN_PROGRESS":
             # Inferred: AWS's model has this state, but no documentation explains it.
             cluster["State"] = "PENDING_ROLLBACK"
-        elif cluster["State"] == "ACTIVE":
-            if not is_rollback:
-                self._require_room_to_migrate(call, cluster)
-                check_active(call, cluster)
-            cluster |= {"State": "ROLLBACK_IN_PROGRESS" if is_rollback else "MODIFY_IN_PROGRESS", "_due": call.now}
-        else:
+        elif state != "ACTIVE":
             raise _wrong_state(cluster, "ACTIVE")
+        elif is_rollback:
+            cluster["State"] = "ROLLBACK_IN_PROGRESS"
+            cluster["_due"] = call.now
+        else:
+            self._require_room_to_migrate(call, cluster)
+            check_active(call, cluster)
+            cluster["State"] = "MODIFY_IN_PROGRESS"
+            cluster["_due"] = call.now
+
         cluster["_before"] = cluster["HsmType"]
         cluster["HsmType"] = wanted
         # AWS loses nothing if the migration is still under way.
         if cluster["State"] == "ROLLBACK_IN_PROGRESS" and not call.additions.is_early(cluster["ClusterId"]):
             call.additions.use("rollback")
         self.begin_migration(call, cluster)
+
         if is_rollback:
             del cluster["HsmTypeRollbackExpiration"]
         else:
             cluster["HsmTypeRollbackExpiration"] = call.now + ROLLBACK_SECONDS
 
-    def _require_room_to_migrate(self, call: Call, cluster: Record) -> None:
+    def _require_room_to_migrate(self, call: Call, cluster: ClusterRecord) -> None:
         if len(self.hsms(call.place, cluster)) >= MAX_HSMS:
             raise invalid(f"A cluster can migrate with at most {MAX_HSMS - 1} HSMs: delete one first.")
 
@@ -188,12 +209,12 @@ class Clusters(BackupRetention, Waiting):
                 raise invalid(f"Cluster '{cluster['ClusterId']}' still contains HSMs: delete them first.")
             if is_changing(cluster["State"]):
                 raise _wrong_state(cluster, "UNINITIALIZED, INITIALIZED, ACTIVE")
-            cluster |= {
-                "State": "DELETE_IN_PROGRESS",
-                "StateMessage": "The cluster is being deleted.",
-                "_due": call.now + self.delays.delete_cluster,
-            }
+
+            cluster["State"] = "DELETE_IN_PROGRESS"
+            cluster["StateMessage"] = "The cluster is being deleted."
+            cluster["_due"] = call.now + self.delays.delete_cluster
             self.save(CLUSTER, call.place, cluster)
+
         check_cluster(call, cluster)
         check_hsms_gone(call, cluster)
         call.additions.expect(cluster["ClusterId"], REALISTIC.delete_cluster)
@@ -209,15 +230,16 @@ class Clusters(BackupRetention, Waiting):
             if not request:
                 raise invalid(f"Cluster '{cluster['ClusterId']}' has no HSM and therefore no CSR: create an HSM first.")
             require_signed(request, params["SignedCert"], params["TrustAnchor"], datetime.fromtimestamp(call.now, UTC))
-            cluster |= {
-                "State": "INITIALIZE_IN_PROGRESS",
-                "StateMessage": "Cluster is initializing. State will change to INITIALIZED upon completion.",
-                "_signed": [params["SignedCert"], params["TrustAnchor"]],
-                "_due": call.now + self.delays.initialize,
-            }
+
+            cluster["State"] = "INITIALIZE_IN_PROGRESS"
+            cluster["StateMessage"] = "Cluster is initializing. State will change to INITIALIZED upon completion."
+            cluster["_signed"] = [params["SignedCert"], params["TrustAnchor"]]
+            cluster["_due"] = call.now + self.delays.initialize
+
             # The cluster can be activated from now on, even if no request moves its state forward.
             self.homes.write_identity(cluster["ClusterId"], {CUSTOMER_CA: params["TrustAnchor"].encode()})
             self.save(CLUSTER, call.place, cluster)
+
         if any(call.additions.is_early(hsm["HsmId"]) for hsm in self.hsms(call.place, cluster)):
             call.additions.use("hsm-at-once", call.operation)
         self.begin_initialization(call, cluster)
@@ -232,6 +254,7 @@ class Clusters(BackupRetention, Waiting):
             identifier = cluster["ClusterId"]
             state = cluster["State"]
             existing = self.hsms(place, cluster)
+
             if existing and state != "ACTIVE":
                 raise not_activated(identifier)
             if state not in ("UNINITIALIZED", "INITIALIZED", "ACTIVE"):
@@ -243,9 +266,11 @@ class Clusters(BackupRetention, Waiting):
                 raise invalid(f"Cluster '{identifier}' has no subnet in {params['AvailabilityZone']}, only in {zones}.")
             if len(existing) >= MAX_HSMS or len(self.records.all(HSM, place)) >= self.max_hsms:
                 raise invalid("The cluster, or the account in this region, has reached its limit of HSMs.")
-            hsm = self.new_hsm(place, cluster, params["AvailabilityZone"], params.get("IpAddress"))
-            hsm |= {"State": "CREATE_IN_PROGRESS", "_due": call.now + self.delays.create_hsm}
+
+            planned = self.new_hsm(place, cluster, params["AvailabilityZone"], params.get("IpAddress"))
+            hsm: HsmRecord = {**planned, "State": "CREATE_IN_PROGRESS", "_due": call.now + self.delays.create_hsm}
             self.save(HSM, place, hsm)
+
         check_active(call, cluster)
         if state != "ACTIVE":
             # Before the activation, a cluster has room for one HSM.
@@ -253,13 +278,21 @@ class Clusters(BackupRetention, Waiting):
         self.begin_new_hsm(call, cluster, hsm)
         return {"Hsm": public_fields(hsm)}
 
-    def new_hsm(self, place: Place, cluster: Record, zone: str, wanted: str | None) -> Record:
-        """Return the record of a new HSM, without a state."""
-        address, real = self._choose_address(place, cluster["SubnetMapping"][zone], wanted)
-        interface = {"EniId": f"eni-{secrets.token_hex(9)[:17]}", "EniIp": address}
-        return hsm_record(new_identifier(), cluster, zone, real) | {"_shown": interface}
+    def new_hsm(self, place: Place, cluster: ClusterRecord, zone: str, wanted: str | None) -> HsmBasics:
+        """Choose the ID and the addresses of a new HSM.
 
-    def _choose_address(self, place: Place, subnet: str, wanted: str | None) -> tuple[str, str]:
+        Args:
+            wanted: the address that it should report; None for any.
+
+        Raises:
+            AwsError: ``CloudHsmInvalidRequestException`` if the zone's subnet is deleted or full, or the address is
+                malformed, in use or outside the subnet.
+        """
+        addresses = self._choose_addresses(place, cluster["SubnetMapping"][zone], wanted)
+        interface: NetworkInterface = {"EniId": f"eni-{secrets.token_hex(9)[:17]}", "EniIp": addresses.reported}
+        return {**hsm_basics(new_identifier(), cluster, zone, addresses.real), "_shown": interface}
+
+    def _choose_addresses(self, place: Place, subnet: str, wanted: str | None) -> _Addresses:
         """Return an HSM's reported address and its real one on this machine.
 
         They differ if the caller wants one outside 127.0.0.0/8. The last octet is then the same, if it is free.
@@ -268,27 +301,34 @@ class Clusters(BackupRetention, Waiting):
         network = IPv4Network(block_of(found))
         hsms = self.records.all(HSM, place).values()
         taken = {each["_address"] for each in hsms}
-        free = [str(address) for address in list(network)[_RESERVED_ADDRESSES:-1] if str(address) not in taken]
+        usable = map(str, list(network)[_RESERVED_ADDRESSES:-1])
+        free = [address for address in usable if address not in taken]
         if not free:
             raise invalid(f"The subnet '{subnet}' has no free address.")
         if wanted is None:
             picked = secrets.choice(free)
-            return picked, picked
+            return _Addresses(picked, picked)
+
         try:
             address = IPv4Address(wanted)
         except ValueError:
             raise invalid(f"'{wanted}' is not an IP address.") from None
-        if wanted in taken | {each.get("EniIp") or each["_shown"]["EniIp"] for each in hsms}:
+        reported = {each.get("EniIp") or each["_shown"]["EniIp"] for each in hsms}
+        if wanted in taken | reported:
             raise invalid(f"The address {wanted} is in use.")
+
         if not address.is_loopback:
             block = IPv4Network(found["CidrBlock"])
             if not block.is_loopback and address not in block:
                 raise invalid(f"The address {wanted} is not in the subnet '{subnet}', {block}.")
-            same = str(network[int(address) % network.num_addresses])
-            return wanted, same if same in free else secrets.choice(free)
+            real = str(network[int(address) % network.num_addresses])
+            if real not in free:
+                real = secrets.choice(free)
+            return _Addresses(wanted, real)
+
         if address not in network:
             raise invalid(f"The address {wanted} is not in the subnet '{subnet}', {network}.")
-        return wanted, wanted
+        return _Addresses(wanted, wanted)
 
     def delete_hsm(self, call: Call) -> Record:
         params = call.params
@@ -296,6 +336,7 @@ class Clusters(BackupRetention, Waiting):
         if len(named) != 1:
             raise invalid("Specify exactly one of HsmId, EniId and EniIp.")
         ((name, value),) = named.items()
+
         with self.records.transaction():
             cluster = self.cluster(call)
             existing = self._published_hsms(call, cluster)
@@ -306,28 +347,44 @@ class Clusters(BackupRetention, Waiting):
                 raise invalid(f"HSM '{hsm['HsmId']}' or its cluster is changing: wait until that ends.")
             remaining = [each for each in existing if each["State"] != "DELETE_IN_PROGRESS"]
             if len(remaining) == 1 and self.homes.folder(cluster["ClusterId"]) == self.homes.home:
-                message = f"HSM '{hsm['HsmId']}' is the last one of the cluster that `hsmbridge init` created"
-                raise invalid(f"{message}: remove its folder yourself.")
-            self.update(HSM, call.place, hsm, State="DELETE_IN_PROGRESS", _due=call.now + self.delays.delete_hsm)
+                raise invalid(
+                    f"HSM '{hsm['HsmId']}' is the last one of the cluster that `hsmbridge init` created: "
+                    "remove its folder yourself."
+                )
+
+            with self.editing(HSM, call.place, hsm) as current:
+                current["State"] = "DELETE_IN_PROGRESS"
+                current["_due"] = call.now + self.delays.delete_hsm
+
         if call.additions.is_early(hsm["HsmId"]):
             call.additions.use("hsm-at-once", call.operation)
         check_cluster(call, cluster)
         self.begin_hsm_deletion(call, cluster, hsm)
         return {"HsmId": hsm["HsmId"]}
 
-    def _published_hsms(self, call: Call, cluster: Record) -> Sequence[Record]:
+    def _published_hsms(self, call: Call, cluster: ClusterRecord) -> Sequence[HsmRecord]:
         """Return the HSMs of a cluster, with the address at which the caller reaches them."""
         hsms = self.hsms(call.place, cluster)
         host = published_host(call.client.host)
         if self.outside is None or not host:
             return hsms
-        address = {"EniIp": "127.0.0.1" if host == "localhost" else host}
-        return [hsm | address if "EniIp" in hsm else hsm for hsm in hsms]
 
-    def _describe(self, call: Call, cluster: Record) -> Any:
-        hsms = [] if cluster["State"] == "DELETED" else self._published_hsms(call, cluster)
-        failed = cluster["State"] == "ACTIVE" and any(hsm["State"] == "DEGRADED" for hsm in hsms)
-        return public_fields(cluster | {"Hsms": hsms} | ({"State": "DEGRADED"} if failed else {}))
+        if host == "localhost":
+            host = "127.0.0.1"
+        for hsm in hsms:
+            if "EniIp" in hsm:
+                hsm["EniIp"] = host
+        return hsms
+
+    def _describe(self, call: Call, cluster: ClusterRecord) -> Record:
+        hsms: Sequence[HsmRecord] = []
+        if cluster["State"] != "DELETED":
+            hsms = self._published_hsms(call, cluster)
+
+        described: Record = public_fields({**cluster, "Hsms": hsms})
+        if cluster["State"] == "ACTIVE" and any(hsm["State"] == "DEGRADED" for hsm in hsms):
+            described["State"] = "DEGRADED"
+        return described
 
 
 def _service_linked_role(place: Place) -> Resource:
@@ -336,18 +393,19 @@ def _service_linked_role(place: Place) -> Resource:
     return Resource(arn, context={"iam:AWSServiceName": service})
 
 
-def _wrong_state(cluster: Record, states: str) -> AwsError:
+def _wrong_state(cluster: ClusterRecord, states: str) -> AwsError:
     return invalid(f"Cluster '{cluster['ClusterId']}' is {cluster['State']}, but must be {states}.")
 
 
-def _mode(wanted: str | None, source: Record | None) -> str:
+def _mode(wanted: str | None, source: BackupRecord | None) -> str:
     if source is None:
         if wanted is None:
             raise invalid("Mode is a required argument for this hsm type.")
         return wanted
+
     if wanted not in (None, source["Mode"]):
         raise invalid(f"The backup '{source['BackupId']}' is of a cluster in {source['Mode']} mode, not {wanted}.")
-    return str(source["Mode"])
+    return source["Mode"]
 
 
 def not_activated(identifier: str) -> AwsError:

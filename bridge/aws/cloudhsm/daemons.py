@@ -39,8 +39,11 @@ class Daemons:
         self._homes = homes
         self.set_strictness(homes)
         for home, address in homes.items():
-            if not is_served(home) and time.monotonic() - self._failed.get(home, -_RETRY_SECONDS) >= _RETRY_SECONDS:
+            if not is_served(home) and not self._has_just_failed(home):
                 self._start(home, address)
+
+    def _has_just_failed(self, home: Path) -> bool:
+        return home in self._failed and time.monotonic() - self._failed[home] < _RETRY_SECONDS
 
     def set_strictness(self, homes: Iterable[Path]) -> None:
         """Give homes the server's strictness, for all their clients."""
@@ -53,11 +56,14 @@ class Daemons:
 
     def _start(self, home: Path, address: Address | None) -> None:
         command = [*own_command(), "serve", "--on-demand", "--idle-exit", str(_IDLE_EXIT_SECONDS)]
-        command += ["--listen", str(address)] if address else []
+        if address:
+            command += ["--listen", str(address)]
         environment = {**os.environ, "HSMBRIDGE_HOME": str(home)}
+
         if self._foreground:
             self._start_child(home, command, environment)
             return
+
         result = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, check=False)
         if result.returncode:
             self._note_failure(home, reason=result.stderr.decode().strip())
@@ -72,7 +78,9 @@ class Daemons:
             stdout=subprocess.DEVNULL,
             start_new_session=True,
         )
-        self._children = [child, *(other for other in self._children if other.poll() is None)]
+        running = [other for other in self._children if other.poll() is None]
+        self._children = [child, *running]
+
         while child.poll() is None and not wait_until_answering(home):
             time.sleep(_POLL_SECONDS)
         if child.returncode:
@@ -88,6 +96,7 @@ class Daemons:
             child.terminate()
         for child in self._children:
             child.wait()
+
         for home in self._homes:
             if is_served(home):
                 stop_if_on_demand(home)

@@ -3,39 +3,58 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any
+from typing import Any, TypeVar
 
+from bridge.aws.cloudhsm.model import BackupRecord, ClusterRecord
 from bridge.aws.cloudhsm.resource_records import invalid
-from bridge.aws.core.records import Record
 
-_Filter = Callable[[Record], Any]
+_Item = TypeVar("_Item")
+_Filters = Mapping[str, Callable[[_Item], str | None]]  # for each filter's name, how to read the value that it compares
 
 
-def filter_clusters(clusters: Iterable[Record], params: Mapping[str, Any], state: _Filter) -> list[Record]:
-    """Return the clusters that a call asks for; ``state`` returns the state that a cluster shows."""
-    filters = {"clusterIds": lambda each: each["ClusterId"], "vpcIds": lambda each: each["VpcId"], "states": state}
-    if not {"clusterIds", "states"} & (params.get("Filters") or {}).keys():
+def filter_clusters(
+    clusters: Iterable[ClusterRecord], params: Mapping[str, Any], state: Callable[[ClusterRecord], str]
+) -> list[ClusterRecord]:
+    """Return the clusters that a call asks for; ``state`` returns the state that a cluster shows.
+
+    Raises:
+        AwsError: ``CloudHsmInvalidRequestException`` for an unknown filter.
+    """
+    filters: _Filters[ClusterRecord] = {
+        "clusterIds": lambda each: each["ClusterId"],
+        "vpcIds": lambda each: each["VpcId"],
+        "states": state,
+    }
+
+    wanted = params.get("Filters") or {}
+    if {"clusterIds", "states"}.isdisjoint(wanted):
         clusters = [each for each in clusters if each["State"] != "DELETED"]
-    return _apply(clusters, params, filters)
+    return _apply(clusters, wanted, filters)
 
 
-def filter_backups(backups: Iterable[Record], params: Mapping[str, Any]) -> list[Record]:
-    """Return the backups that a call asks for."""
-    filters: dict[str, _Filter] = {
+def filter_backups(backups: Iterable[BackupRecord], params: Mapping[str, Any]) -> list[BackupRecord]:
+    """Return the backups that a call asks for.
+
+    Raises:
+        AwsError: ``CloudHsmInvalidRequestException`` for an unknown filter.
+    """
+    filters: _Filters[BackupRecord] = {
         "backupIds": lambda each: each["BackupId"],
         "sourceBackupIds": lambda each: each.get("SourceBackup"),
         "clusterIds": lambda each: each.get("ClusterId"),
         "states": lambda each: each["BackupState"],
         "neverExpires": lambda each: str(each["NeverExpires"]).lower(),
     }
-    if not {"backupIds", "sourceBackupIds", "states"} & (params.get("Filters") or {}).keys():
-        backups = [each for each in backups if each["BackupState"] != "DELETED"]
-    return _apply(backups, params, filters)
 
-
-def _apply(records: Iterable[Record], params: Mapping[str, Any], filters: Mapping[str, _Filter]) -> list[Record]:
     wanted = params.get("Filters") or {}
+    if {"backupIds", "sourceBackupIds", "states"}.isdisjoint(wanted):
+        backups = [each for each in backups if each["BackupState"] != "DELETED"]
+    return _apply(backups, wanted, filters)
+
+
+def _apply(records: Iterable[_Item], wanted: Mapping[str, list[str]], filters: _Filters[_Item]) -> list[_Item]:
     for name in wanted:
         if name not in filters:
             raise invalid(f"There is no filter '{name}'. Choose from {', '.join(filters)}.")
+
     return [record for record in records if all(filters[name](record) in values for name, values in wanted.items())]

@@ -14,7 +14,7 @@ from botocore import xform_name
 from bridge.aws.cloudhsm.backup_retention import DEFAULT_RETENTION
 from bridge.aws.cloudhsm.certificates import sign_with_new_ca
 from bridge.aws.cloudhsm.delays import AT_ONCE
-from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.cloudhsm.resource_records import CLUSTER, new_cluster
 from bridge.aws.cloudhsm.service import CloudHsm
 from bridge.aws.core.service import Call, Caller
 from bridge.cluster.identifiers import new_identifier
@@ -40,9 +40,18 @@ def begin_cluster(clusters: CloudHsm, now: float, plan: Plan = _DEFAULT_PLAN, id
     """Create a cluster's record and return its ID. Unlike CreateCluster, this allows retired HSM types."""
     identifier = identifier or new_identifier("cluster")
     place = clusters.home_place
-    kind = {"HsmType": plan.hsm_type.value, "Mode": plan.mode.name}
     subnets = clusters.subnets.default_subnets(place)
-    clusters.add_cluster(place, identifier, now, subnets, DEFAULT_RETENTION, State="UNINITIALIZED", **kind)
+
+    cluster = new_cluster(
+        identifier,
+        now,
+        subnets,
+        DEFAULT_RETENTION,
+        State="UNINITIALIZED",
+        HsmType=plan.hsm_type.value,
+        Mode=plan.mode.name,
+    )
+    clusters.save(CLUSTER, place, cluster)
     return identifier
 
 
@@ -53,10 +62,12 @@ def finish_cluster(clusters: CloudHsm, now: float, cluster: str, users: Users, p
     clusters.max_hsms = sys.maxsize
     call = partial(_call, clusters, now, ClusterId=cluster)
     record = partial(clusters.require, CLUSTER, clusters.home_place, cluster)
+
     zones = cycle(sorted(record()["SubnetMapping"]))
     call("CreateHsm", AvailabilityZone=next(zones))
     certificate, authority = sign_with_new_ca(record()["Certificates"]["ClusterCsr"])
     call("InitializeCluster", SignedCert=certificate, TrustAnchor=authority)
+
     with closing(clusters.homes.open(cluster)) as opened:
         with closing(opened.open_session(SessionRules(internal=True))) as session:
             session.activate(users.admin_password)
@@ -64,6 +75,7 @@ def finish_cluster(clusters: CloudHsm, now: float, cluster: str, users: Users, p
             session.create_user(Role.CRYPTO_USER, users.name, users.password)
         fill(opened, plan, users.admin_password, users.password)
     clusters.run_due_tasks(now)
+
     for _ in range(1, plan.hsms or 1):
         call("CreateHsm", AvailabilityZone=next(zones))
     log_summary(plan, users.name)
@@ -81,5 +93,8 @@ def abandon_cluster(clusters: CloudHsm, now: float, cluster: str) -> None:
 
 def _call(clusters: CloudHsm, now: float, operation: str, **params: object) -> None:
     place = clusters.home_place
-    getattr(clusters, xform_name(operation))(Call(operation, params, Caller(place.account, "", ""), place, now, ""))
+    call = Call(operation, params, Caller(place.account, user="", access_key=""), place, now, request_id="")
+    method = getattr(clusters, xform_name(operation))
+
+    method(call)
     clusters.run_due_tasks(now)

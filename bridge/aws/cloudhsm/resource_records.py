@@ -4,20 +4,33 @@ from __future__ import annotations
 
 import json
 import threading
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from copy import copy
 from dataclasses import dataclass
 from functools import partial
 from itertools import count
 from pathlib import Path
-from typing import Any
+from typing import Any, Final, TypeVar, Unpack
 
 from bridge.aws.cloudhsm import quotas
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.daemons import Daemons
 from bridge.aws.cloudhsm.delays import AT_ONCE, Delays
+from bridge.aws.cloudhsm.model import (
+    BackupBasics,
+    BackupRecord,
+    ClusterBasics,
+    ClusterRecord,
+    HsmBasics,
+    HsmRecord,
+    ResourceRecord,
+    RetentionPolicy,
+    SubnetRecord,
+)
 from bridge.aws.cloudhsm.subnets import Subnets
 from bridge.aws.core.errors import AwsError
-from bridge.aws.core.records import Place, Record, Records, tag_dict
+from bridge.aws.core.records import Place, RecordKind, Records, tag_dict
 from bridge.aws.core.service import Call, Resource
 from bridge.aws.iam.authorization import is_permitted
 from bridge.aws.iam.policies import upgrade_policy
@@ -25,15 +38,13 @@ from bridge.engine import HsmError
 from bridge.engine.state.membership import Membership
 from bridge.server.listeners import Address
 
-CLUSTER = "cluster"
-HSM = "hsm"
-BACKUP = "backup"
-_ID_MEMBERS = {CLUSTER: "ClusterId", HSM: "HsmId", BACKUP: "BackupId"}
-_STATE_MEMBERS = {CLUSTER: "State", HSM: "State", BACKUP: "BackupState"}
+CLUSTER = RecordKind[ClusterRecord]("cluster")
+HSM = RecordKind[HsmRecord]("hsm")
+BACKUP = RecordKind[BackupRecord]("backup")
 
+PORT: Final = "_port"  # member of a cluster's record: the port at which other machines reach it
 
-PORT = "_port"  # member of a cluster's record: the port at which other machines reach it
-
+_Stored = TypeVar("_Stored", bound=ResourceRecord)
 
 invalid = partial(AwsError, "CloudHsmInvalidRequestException")
 
@@ -45,8 +56,15 @@ def missing(what: str, identifier: str) -> AwsError:
 
 def named_backup(call: Call, name: str) -> tuple[Place, str]:
     """Return the place and ID of a backup that a call names by ID or ARN."""
-    account = name.split(":")[4] if name.startswith("arn:") else call.place.account
-    return call.place._replace(account=account), name.rpartition("/")[2]
+    place = call.place
+    if name.startswith("arn:"):
+        place = place._replace(account=name.split(":")[4])
+    return place, name.rpartition("/")[2]
+
+
+def kind_of(identifier: str) -> RecordKind[ClusterRecord | BackupRecord]:
+    """Return the kind of record that the ID of a cluster or backup begins with."""
+    return RecordKind(identifier.partition("-")[0])
 
 
 def is_changing(state: str) -> bool:
@@ -54,16 +72,35 @@ def is_changing(state: str) -> bool:
     return state.endswith(("_IN_PROGRESS", "PENDING_ROLLBACK"))
 
 
-def require_ready(backup: Record) -> Record:
-    """Return a backup, or raise if it is not READY."""
+def require_ready(backup: BackupRecord) -> BackupRecord:
+    """Return a backup after checking its state.
+
+    Raises:
+        AwsError: ``CloudHsmInvalidRequestException`` if it is not READY.
+    """
     if backup["BackupState"] != "READY":
         raise invalid(f"The backup '{backup['BackupId']}' is not READY.")
     return backup
 
 
-def state_of(kind: str, record: Record) -> str:
+def state_of(record: ResourceRecord) -> str:
     """Return the state of a resource."""
-    return str(record[_STATE_MEMBERS[kind]])
+    if "BackupState" in record:
+        return record["BackupState"]
+    return record["State"]
+
+
+def _identifier_of(record: ResourceRecord) -> str:
+    if "BackupId" in record:
+        return record["BackupId"]
+    if "HsmId" in record:
+        return record["HsmId"]
+    return record["ClusterId"]
+
+
+def _drop_empty_due(record: ResourceRecord) -> None:
+    if record.get("_due") is None:
+        record.pop("_due", None)
 
 
 @dataclass(eq=False)
@@ -88,33 +125,31 @@ class Resources:
         self.subnets = Subnets(self.records)
         self._working = threading.RLock()
 
-    def save(self, kind: str, place: Place, record: Record) -> None:
+    def save(self, kind: RecordKind[_Stored], place: Place, record: _Stored) -> None:
         """Write a resource."""
-        self.records.put(kind, place, record[_ID_MEMBERS[kind]], record)
+        self.records.put(kind, place, _identifier_of(record), record)
 
-    def add_cluster(
-        self, place: Place, identifier: str, now: float, subnets: Sequence[Record], retention: Record, **members: object
-    ) -> Record:
-        """Store a new cluster; ``members`` override the defaults."""
-        cluster = {
-            "ClusterId": identifier,
-            "BackupPolicy": "DEFAULT",
-            "BackupRetentionPolicy": retention,
-            "CreateTimestamp": now,
-            "NetworkType": "IPV4",
-            "SecurityGroup": f"sg-{identifier.encode().hex()[-17:]}",
-            "SubnetMapping": {subnet["AvailabilityZone"]: subnet["SubnetId"] for subnet in subnets},
-            "VpcId": subnets[0]["VpcId"],
-            "Certificates": {},
-            "TagList": [],
-            **members,
-        }
-        self.save(CLUSTER, place, cluster)
-        return cluster
+    @contextmanager
+    def editing(self, kind: RecordKind[_Stored], place: Place, record: _Stored) -> Iterator[_Stored]:
+        """Read a resource again, let the block change it, and write it, all in one transaction.
 
-    def add_backup(self, place: Place, identifier: str, source: Record, now: float, **members: object) -> None:
-        """Store a new backup of a cluster, or a copy of a backup."""
-        backup = {
+        ``record`` itself stays as it is. If the resource no longer exists, the block's changes are dropped.
+        """
+        with self.records.transaction():
+            current = self.records.get(kind, place, _identifier_of(record))
+            if current is None:
+                yield copy(record)
+                return
+
+            yield current
+            _drop_empty_due(current)
+            self.save(kind, place, current)
+
+    def new_backup(
+        self, place: Place, identifier: str, source: ClusterRecord | BackupRecord, now: float, origin: BackupBasics
+    ) -> BackupRecord:
+        """Return the record of a new backup of a cluster, or of a copy of a backup. The caller stores it."""
+        return {
             "BackupId": identifier,
             "BackupArn": place.arn("cloudhsm", f"{BACKUP}/{identifier}"),
             "BackupState": "CREATE_IN_PROGRESS",
@@ -123,43 +158,40 @@ class Resources:
             "Mode": source["Mode"],
             "TagList": [],
             "_due": now + self.delays.back_up,
-            **members,
+            **origin,
         }
-        self.save(BACKUP, place, backup)
 
-    def update(self, kind: str, place: Place, record: Record, **members: object) -> None:
-        """Update members of a resource's current record. None removes a member."""
-        with self.records.transaction():
-            current = self.records.get(kind, place, record[_ID_MEMBERS[kind]])
-            if current is not None:
-                changed = {name: value for name, value in (current | members).items() if value is not None}
-                self.save(kind, place, changed)
-
-    def cluster(self, call: Call) -> Record:
-        """Return the cluster that a call names."""
+    def cluster(self, call: Call) -> ClusterRecord:
+        """Return the cluster that a call names, as :meth:`require` does."""
         return self.require(CLUSTER, call.place, call.params["ClusterId"])
 
-    def backup(self, call: Call) -> Record:
-        """Return the backup that a call names."""
+    def backup(self, call: Call) -> BackupRecord:
+        """Return the backup that a call names, as :meth:`require` does."""
         return self.require(BACKUP, call.place, call.params["BackupId"])
 
-    def require(self, kind: str, place: Place, identifier: str) -> Record:
-        """Return a resource, or raise ``CloudHsmResourceNotFoundException``."""
+    def require(self, kind: RecordKind[_Stored], place: Place, identifier: str) -> _Stored:
+        """Return a resource.
+
+        Raises:
+            AwsError: ``CloudHsmResourceNotFoundException`` if it does not exist or is DELETED.
+        """
         found = self.records.get(kind, place, identifier)
-        if found is None or state_of(kind, found) == "DELETED":
+        if found is None or state_of(found) == "DELETED":
             raise missing(kind, identifier)
         return found
 
-    def is_shared(self, call: Call, backup: Record, action: str) -> bool:
+    def is_shared(self, call: Call, backup: BackupRecord, action: str) -> bool:
         """Return whether a backup's policy and the caller's allow an action from another account."""
-        policy = upgrade_policy(json.loads(backup.get("_policy") or '{"Statement": []}'), backup.get("_policy_form", 1))
+        text = backup.get("_policy") or '{"Statement": []}'
+        policy = upgrade_policy(json.loads(text), backup.get("_policy_form", 1))
         return is_permitted(call, action, Resource(backup["BackupArn"], tags(backup), policy=policy))
 
-    def last_backup(self, place: Place, cluster: Record) -> str | None:
-        """Return the backup from which a cluster without HSMs restores its next one."""
+    def last_backup(self, place: Place, cluster: ClusterRecord) -> str | None:
+        """Return the backup from which a cluster without HSMs restores its next one; None if it has none."""
         identifier = cluster["ClusterId"]
         if self.homes.has_backup(identifier):
-            return str(identifier)
+            return identifier
+
         backups = [
             each
             for each in self.records.all(BACKUP, place).values()
@@ -167,7 +199,8 @@ class Resources:
         ]
         if not backups:
             return None
-        return str(max(backups, key=lambda each: each["CreateTimestamp"])["BackupId"])
+        newest = max(backups, key=lambda each: each["CreateTimestamp"])
+        return newest["BackupId"]
 
     def served_homes(self) -> Mapping[Path, Address | None]:
         """Return the homes of initialized clusters, each with its address for other machines.
@@ -177,9 +210,11 @@ class Resources:
         homes = {home.name: home for home in self.homes.initialized_homes()}
         if self.outside is None:
             return dict.fromkeys(homes.values())
+
         clusters = sorted(self.records.scan(CLUSTER), key=lambda each: float(each[2]["CreateTimestamp"]))
         # A cluster without HSMs keeps its port.
         taken = {record.get(PORT) for _, _, record in clusters if record["State"] != "DELETED"}
+
         found = {}
         for place, name, record in clusters:
             if name not in homes:
@@ -187,45 +222,88 @@ class Resources:
             if PORT not in record:
                 record[PORT] = next(port for port in count(self.outside.port) if port not in taken)
                 taken.add(record[PORT])
-                self.update(CLUSTER, place, record, **{PORT: record[PORT]})
+                with self.editing(CLUSTER, place, record) as current:
+                    current[PORT] = record[PORT]
             found[homes[name]] = self.outside._replace(port=record[PORT])
         return found
 
-    def hsms(self, place: Place, cluster: Record) -> Sequence[Record]:
-        """Return a cluster's HSMs in a stable order, including changes that were made outside of AWS's API."""
+    def hsms(self, place: Place, cluster: ClusterRecord) -> Sequence[HsmRecord]:
+        """Return a cluster's HSMs in a stable order. All are DEGRADED if its files cannot be read.
+
+        This also adds and deletes the records of HSMs that were added or removed outside of AWS's API.
+        """
         identifier = cluster["ClusterId"]
         records = [each for each in self.records.all(HSM, place).values() if each["ClusterId"] == identifier]
         hsms = {each["HsmId"]: each for each in records}
+
         try:
             on_disk = {each.membership.identifier: each.membership for each in self.homes.devices(identifier)}
         except HsmError as error:
             message = error.message[: quotas.MAX_STATE_MESSAGE_LENGTH]
             return [each | {"State": "DEGRADED", "StateMessage": message} for each in records]
+
         for name, membership in on_disk.items():
             if name not in hsms:
                 stored = self.records.get(HSM, place, name)
                 hsms[name] = stored or self._adopt_hsm(place, cluster, len(hsms), membership)
             if hsms[name]["State"] in ("ACTIVE", "DEGRADED"):
                 hsms[name]["State"] = "ACTIVE" if membership.reachable else "DEGRADED"
+
         for name, record in list(hsms.items()):
             if name not in on_disk and record["State"] in ("ACTIVE", "DEGRADED"):
                 self.records.delete(HSM, place, name)
                 del hsms[name]
-        return sorted(hsms.values(), key=lambda each: str(each["HsmId"]))
 
-    def _adopt_hsm(self, place: Place, cluster: Record, number: int, membership: Membership) -> Record:
+        return sorted(hsms.values(), key=lambda each: each["HsmId"])
+
+    def _adopt_hsm(self, place: Place, cluster: ClusterRecord, number: int, membership: Membership) -> HsmRecord:
         """Create the record of an HSM that was not created through AWS's API."""
-        zone = sorted(cluster["SubnetMapping"])[number % len(cluster["SubnetMapping"])]
-        hsm = hsm_record(membership.identifier, cluster, zone, membership.address)
-        hsm |= {"EniId": f"eni-{membership.number:017x}", "EniIp": membership.address, "State": "ACTIVE"}
+        zones = sorted(cluster["SubnetMapping"])
+        zone = zones[number % len(zones)]
+        hsm: HsmRecord = {
+            **hsm_basics(membership.identifier, cluster, zone, membership.address),
+            "EniId": f"eni-{membership.number:017x}",
+            "EniIp": membership.address,
+            "State": "ACTIVE",
+        }
+
         self.save(HSM, place, hsm)
         return hsm
 
 
-def hsm_record(identifier: str, cluster: Record, zone: str, address: str) -> Record:
+def new_cluster(
+    identifier: str,
+    now: float,
+    subnets: Sequence[SubnetRecord],
+    retention: RetentionPolicy,
+    **basics: Unpack[ClusterBasics],
+) -> ClusterRecord:
+    """Return the record of a new cluster. The caller stores it."""
+    return {
+        "ClusterId": identifier,
+        "BackupPolicy": "DEFAULT",
+        "BackupRetentionPolicy": retention,
+        "CreateTimestamp": now,
+        "NetworkType": "IPV4",
+        "SecurityGroup": f"sg-{identifier.encode().hex()[-17:]}",
+        "SubnetMapping": {subnet["AvailabilityZone"]: subnet["SubnetId"] for subnet in subnets},
+        "VpcId": subnets[0]["VpcId"],
+        "Certificates": {},
+        "TagList": [],
+        **basics,
+    }
+
+
+def hsm_basics(identifier: str, cluster: ClusterRecord, zone: str, address: str) -> HsmBasics:
     """Return an HSM's record without state and network interface. ``address`` is its real one on this machine."""
-    location = {"ClusterId": cluster["ClusterId"], "AvailabilityZone": zone, "SubnetId": cluster["SubnetMapping"][zone]}
-    return {"HsmId": identifier, **location, "HsmType": cluster["HsmType"], "_address": address}
+    return {
+        "HsmId": identifier,
+        "ClusterId": cluster["ClusterId"],
+        "AvailabilityZone": zone,
+        "SubnetId": cluster["SubnetMapping"][zone],
+        "HsmType": cluster["HsmType"],
+        "_address": address,
+    }
 
 
 def tags(record: Mapping[str, Any] | None) -> dict[str, str]:

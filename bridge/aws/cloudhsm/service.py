@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 
 from bridge.aws.cloudhsm.backups import Backups
 from bridge.aws.cloudhsm.clusters import Clusters
-from bridge.aws.cloudhsm.resource_records import CLUSTER, named_backup, tags
+from bridge.aws.cloudhsm.resource_records import CLUSTER, kind_of, named_backup, tags
 from bridge.aws.cloudhsm.state_transitions import StateTransitions
 from bridge.aws.cloudhsm.tags import Tags
 from bridge.aws.core.errors import AwsError
@@ -32,6 +32,7 @@ class CloudHsm(Clusters, Backups, Tags, StateTransitions, Service):
         place = call.place
         action = f"cloudhsm:{call.operation}"
         new = tags(params)
+
         if "ResourceArn" in params:
             resource = self._resource(*named_backup(call, params["ResourceArn"]), new)
         elif call.operation == "CreateCluster":
@@ -42,13 +43,14 @@ class CloudHsm(Clusters, Backups, Tags, StateTransitions, Service):
             resource = self._resource(place, identifier, new)
         else:
             resource = Resource()
+
         yield action, resource
         if new and call.operation in ("CreateCluster", "CopyBackupToRegion"):
             yield "cloudhsm:TagResource", resource
 
     def _resource(self, place: Place, identifier: str, new: Mapping[str, str]) -> Resource:
         """Return a resource for policies, even if it does not exist."""
-        kind = identifier.partition("-")[0]
+        kind = kind_of(identifier)
         current = tags(self.records.get(kind, place, identifier))
         return Resource(place.arn("cloudhsm", f"{kind}/{identifier}"), current, new)
 

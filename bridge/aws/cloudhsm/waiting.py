@@ -9,27 +9,27 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bridge.aws.cloudhsm.delays import DAY, REALISTIC
+from bridge.aws.cloudhsm.model import ClusterRecord, HsmRecord
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM, Resources, is_changing
-from bridge.aws.core.records import Record
 from bridge.aws.core.service import Call
 from bridge.store.home.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
 
 
-def _activation(cluster: Record) -> str:
+def _activation(cluster: ClusterRecord) -> str:
     return f"{cluster['ClusterId']} is being activated"
 
 
-def _loss(cluster: Record, subnet: str) -> str:
+def _loss(cluster: ClusterRecord, subnet: str) -> str:
     return f"{cluster['ClusterId']} is losing an HSM in {subnet}"
 
 
-def check_cluster(call: Call, cluster: Record) -> None:
+def check_cluster(call: Call, cluster: ClusterRecord) -> None:
     """Record a call that needs the end of a cluster's creation, initialization, migration or deletion."""
     if call.additions.is_early(cluster["ClusterId"]):
         call.additions.use("cluster-at-once", call.operation)
 
 
-def check_active(call: Call, cluster: Record) -> None:
+def check_active(call: Call, cluster: ClusterRecord) -> None:
     """Do the same for a call that also needs the state ACTIVE, which AWS shows some time after the activation."""
     is_just_activated = call.now < cluster.get("_activated_at", 0) + REALISTIC.activate
     if is_just_activated and call.additions.is_early(_activation(cluster)):
@@ -38,9 +38,12 @@ def check_active(call: Call, cluster: Record) -> None:
         check_cluster(call, cluster)
 
 
-def check_hsms_gone(call: Call, cluster: Record, subnets: Iterable[str] | None = None) -> None:
+def check_hsms_gone(call: Call, cluster: ClusterRecord, subnets: Iterable[str] | None = None) -> None:
     """Record a call that needs the end of the deletion of a cluster's HSMs: of all, or of those in some subnets."""
-    for subnet in cluster["SubnetMapping"].values() if subnets is None else subnets:
+    if subnets is None:
+        subnets = cluster["SubnetMapping"].values()
+
+    for subnet in subnets:
         if call.additions.is_early(_loss(cluster, subnet)):
             call.additions.use("deleted-hsm-at-once", call.operation)
             return
@@ -49,24 +52,24 @@ def check_hsms_gone(call: Call, cluster: Record, subnets: Iterable[str] | None =
 class Waiting(Resources):
     """Keeps track of the changes whose end a script has not seen."""
 
-    def begin_initialization(self, call: Call, cluster: Record) -> None:
+    def begin_initialization(self, call: Call, cluster: ClusterRecord) -> None:
         """Expect the script to wait for INITIALIZED, and after the activation for ACTIVE."""
         call.additions.expect(cluster["ClusterId"], REALISTIC.initialize)
         call.additions.expect(_activation(cluster), DAY)
         self._tell_clients(call, cluster, INITIALIZATION, REALISTIC.initialize)
 
-    def begin_migration(self, call: Call, cluster: Record) -> None:
+    def begin_migration(self, call: Call, cluster: ClusterRecord) -> None:
         """Expect the script to wait until the HSMs have their new type."""
         seconds = REALISTIC.modify_hsm * len(self.hsms(call.place, cluster))
         call.additions.expect(cluster["ClusterId"], seconds)
         self._tell_clients(call, cluster, MIGRATION, seconds)
 
-    def begin_new_hsm(self, call: Call, cluster: Record, hsm: Record) -> None:
+    def begin_new_hsm(self, call: Call, cluster: ClusterRecord, hsm: HsmRecord) -> None:
         """Expect the script to wait until an HSM is ACTIVE."""
         call.additions.expect(hsm["HsmId"], REALISTIC.create_hsm)
         self._tell_clients(call, cluster, hsm["HsmId"], REALISTIC.create_hsm)
 
-    def begin_hsm_deletion(self, call: Call, cluster: Record, hsm: Record) -> None:
+    def begin_hsm_deletion(self, call: Call, cluster: ClusterRecord, hsm: HsmRecord) -> None:
         """Expect the script to wait until an HSM is gone."""
         call.additions.expect(_loss(cluster, hsm["SubnetId"]), REALISTIC.delete_hsm)
         self._unseen(cluster).remove(hsm["HsmId"])
@@ -82,7 +85,7 @@ class Waiting(Resources):
             if named is None or identifier in named:
                 self._note_seen(call, cluster, [hsm for hsm in hsms if hsm["ClusterId"] == identifier])
 
-    def _note_seen(self, call: Call, cluster: Record, hsms: list[Record]) -> None:
+    def _note_seen(self, call: Call, cluster: ClusterRecord, hsms: list[HsmRecord]) -> None:
         ready = [hsm["HsmId"] for hsm in hsms if not is_changing(hsm["State"])]
         call.additions.forget(*ready)
 
@@ -101,9 +104,9 @@ class Waiting(Resources):
             for name in unseen.names().intersection(ready):
                 unseen.remove(name)
 
-    def _tell_clients(self, call: Call, cluster: Record, change: str, seconds: float) -> None:
+    def _tell_clients(self, call: Call, cluster: ClusterRecord, change: str, seconds: float) -> None:
         if call.additions.is_reported:
             self._unseen(cluster).add(change, seconds)
 
-    def _unseen(self, cluster: Record) -> UnseenChanges:
+    def _unseen(self, cluster: ClusterRecord) -> UnseenChanges:
         return UnseenChanges(self.homes.folder(cluster["ClusterId"]))

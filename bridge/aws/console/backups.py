@@ -19,7 +19,7 @@ def _list(visit: Visit) -> Mapping[str, Any]:
     return {"backups": backups, "expiry": _expiry(visit, backups), "after": found.get("NextToken"), "cluster": cluster}
 
 
-def _expiry(visit: Visit, backups: Sequence[Mapping[str, Any]]) -> Mapping[str, float]:
+def _expiry(visit: Visit, backups: Sequence[Any]) -> Mapping[str, float]:
     """Return the expiry times by backup ID, for the clusters that the user may describe."""
     names = {backup["ClusterId"] for backup in backups if "ClusterId" in backup}
     clusters: dict[str, Any] = {}

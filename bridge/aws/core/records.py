@@ -13,7 +13,7 @@ import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypedDict, TypeVar, overload
 
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
@@ -85,12 +85,19 @@ def public_fields(content: Any) -> Any:
     return content
 
 
+class Tag(TypedDict):
+    """An item of AWS's list of tags."""
+
+    Key: str
+    Value: str
+
+
 def tag_dict(tags: Iterable[Mapping[str, Any]] | None) -> dict[str, str]:
     """Convert AWS's list of tags to a dict."""
     return {tag["Key"]: tag.get("Value") or "" for tag in tags or ()}
 
 
-def tag_list(tags: Mapping[str, str]) -> list[Record]:
+def tag_list(tags: Mapping[str, str]) -> list[Tag]:
     """Convert a dict to AWS's list of tags."""
     return [{"Key": key, "Value": value} for key, value in tags.items()]
 

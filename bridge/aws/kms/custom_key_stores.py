@@ -5,6 +5,7 @@ from __future__ import annotations
 import secrets
 from typing import Any
 
+from bridge.aws.cloudhsm.model import ClusterRecord, HsmRecord
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.cloudhsm.waiting import check_active
 from bridge.aws.core.errors import AwsError
@@ -99,7 +100,7 @@ class KeyStores(KmsBase):
         same_password = secrets.compare_digest(password, call.params["KeyStorePassword"].encode())
         return same and same_password and store["ConnectionState"] == "DISCONNECTED"
 
-    def _find_free_cluster(self, place: Place, identifier: str, own: str = "") -> Record:
+    def _find_free_cluster(self, place: Place, identifier: str, own: str = "") -> ClusterRecord:
         """Return an active cluster if no store other than ``own`` uses it or one of its clones."""
         cluster = self.records.get(CLUSTER, place, identifier)
         if cluster is None or cluster["State"] == "DELETED":
@@ -114,14 +115,14 @@ class KeyStores(KmsBase):
                 raise AwsError("CloudHsmClusterInUseException", message)
         return cluster
 
-    def _trust_anchor(self, cluster: Record) -> str | None:
+    def _trust_anchor(self, cluster: ClusterRecord) -> str | None:
         """Return the customer's CA certificate, or None if the cluster is not initialized or has no HSM."""
         try:
             return _normalize(self.clusters.homes.identity(cluster["ClusterId"], CUSTOMER_CA).decode())
         except HsmError:
             return None
 
-    def _require_hsms(self, call: Call, cluster: Record) -> None:
+    def _require_hsms(self, call: Call, cluster: ClusterRecord) -> None:
         hsms = self.active_hsms(call.place, cluster)
         if len({hsm["AvailabilityZone"] for hsm in hsms}) < MIN_STORE_HSMS:
             message = f"{cluster['ClusterId']} must have {MIN_STORE_HSMS} active HSMs in different Availability Zones."
@@ -131,7 +132,7 @@ class KeyStores(KmsBase):
         check_active(call, cluster)
         check_no_mutual_tls(call, self.clusters.homes, cluster["ClusterId"])
 
-    def active_hsms(self, place: Place, cluster: Record) -> list[Record]:
+    def active_hsms(self, place: Place, cluster: ClusterRecord) -> list[HsmRecord]:
         return [hsm for hsm in self.clusters.hsms(place, cluster) if hsm["State"] == "ACTIVE"]
 
     def _stores(self, place: Place) -> list[Record]:
@@ -275,7 +276,7 @@ def _normalize(certificate: str) -> str:
     return certificates(certificate.encode()).strip()
 
 
-def _identity(cluster: Record) -> str:
+def _identity(cluster: ClusterRecord) -> str:
     """Return a value that a cluster shares with all of its clones."""
     return str(cluster["Certificates"].get("ClusterCertificate") or cluster["ClusterId"])
 
@@ -307,7 +308,7 @@ def _name_in_use(store: Record) -> AwsError:
     return AwsError("CustomKeyStoreNameInUseException", message)
 
 
-def inactive_cluster(cluster: Record) -> AwsError:
+def inactive_cluster(cluster: ClusterRecord) -> AwsError:
     """Return the error for a cluster that is not active."""
     message = f"{cluster['ClusterId']} is {cluster['State']}: initialize and activate it."
     return AwsError("CloudHsmClusterNotActiveException", message)
