@@ -8,7 +8,7 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 from bridge.aws.cloudhsm.cluster_files import Homes
-from bridge.aws.cloudhsm.clusters import not_activated
+from bridge.aws.cloudhsm.hsms import not_activated
 from bridge.aws.cloudhsm.model import ClusterRecord, HsmBasics, HsmRecord
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.cloudhsm.service import CloudHsm

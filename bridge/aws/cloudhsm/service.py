@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from bridge.aws.cloudhsm.backups import Backups
-from bridge.aws.cloudhsm.clusters import Clusters
+from bridge.aws.cloudhsm.hsms import Hsms
 from bridge.aws.cloudhsm.resource_records import CLUSTER, kind_of, named_backup, tags
 from bridge.aws.cloudhsm.state_transitions import StateTransitions
 from bridge.aws.cloudhsm.tags import Tags
@@ -17,7 +17,7 @@ from bridge.engine import HsmError, ReturnCode
 _RETRYABLE_FAILURES = (ReturnCode.DEVICE_ERROR, ReturnCode.DEVICE_MEMORY, ReturnCode.FUNCTION_FAILED)
 
 
-class CloudHsm(Clusters, Backups, Tags, StateTransitions, Service):
+class CloudHsm(Hsms, Backups, Tags, StateTransitions, Service):
     """The service ``cloudhsmv2``."""
 
     source = "cloudhsm.amazonaws.com"
