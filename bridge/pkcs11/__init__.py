@@ -5,7 +5,7 @@ from bridge.contract.request_dispatch import interface_of
 from bridge.pkcs11.application import Application
 from bridge.pkcs11.program_state import program_rules
 
-INTERFACE = interface_of(Application)._replace(
-    rules=program_rules, reword=for_c_program
-)  # for the module's connections
+# For the module's connections.
+INTERFACE = interface_of(Application)._replace(rules=program_rules, reword=for_c_program)
+
 __all__ = ["INTERFACE", "Application"]

@@ -12,21 +12,20 @@ from bridge.engine.habits import Request
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
 from bridge.engine.operations.marks import operation
 from bridge.pkcs11.attributes import long_bytes
+from bridge.pkcs11.constants import CK_UNAVAILABLE_INFORMATION, CkfToken, Cks, Cku
 from bridge.pkcs11.crypto_operations import Operations
 from bridge.pkcs11.mechanisms import find_mechanism
 from bridge.pkcs11.objects import ObjectCalls
-from bridge.pkcs11.program_state import SessionState
+from bridge.pkcs11.program_state import READ_WRITE_BIT, SessionState
 
 _SLOT = 0
-_OFFICER = 0
-_USER = 1
-_PUBLIC_SESSION, _USER_FUNCTIONS, _READ_WRITE = 0, 1, 2  # CKS_ numbers are sums of these
-_TOKEN_FLAGS = 0x1 | 0x4 | 0x400  # CKF_RNG, CKF_LOGIN_REQUIRED, CKF_TOKEN_INITIALIZED
-_PIN_SET = 0x8  # CKF_USER_PIN_INITIALIZED, which NSS needs and AWS's library does not set
-_PIN_LENGTHS = (MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH)
-_MEMORY = 4 * (2**64 - 1,)  # CK_UNAVAILABLE_INFORMATION
+_TOKEN_FLAGS = CkfToken.RNG | CkfToken.LOGIN_REQUIRED | CkfToken.TOKEN_INITIALIZED
+_LABEL = "hsm1"
+_MANUFACTURER = "CloudHSM"
+_MODEL = "LS2"
 _HARDWARE = (5, 4)
 _FIRMWARE = (10, 23)
+_NO_TIME = b" " * 16
 
 
 class Application(ObjectCalls, Operations):
@@ -42,17 +41,33 @@ class Application(ObjectCalls, Operations):
     def describe(self, _session: int) -> object:
         """Return the HSM's ``CK_TOKEN_INFO``; the module adds its session counts."""
         serial = str(self._session.hsm_info()["serial-number"])
-        flags = _TOKEN_FLAGS | (_PIN_SET if self._standard else 0)
+        flags = _TOKEN_FLAGS
+        if self._standard:
+            flags |= CkfToken.USER_PIN_INITIALIZED  # NSS needs it, and AWS's library does not set it
+        versions = _HARDWARE + _FIRMWARE
         if self._is_first_release:
-            return ["hsm1", "LS2", serial[:16], flags, *reversed(_PIN_LENGTHS), *_HARDWARE, *_FIRMWARE]
-        numbers = (flags, MAX_PKCS11_SESSIONS, 0, MAX_PKCS11_SESSIONS, 0, *_PIN_LENGTHS, *_MEMORY)
-        texts = f"{'hsm1':32}{'CloudHSM':32}{'LS2':16}{serial:16.16}".encode()
-        return b"".join((texts, *map(long_bytes, numbers), bytes((*_HARDWARE, *_FIRMWARE)), b" " * 16))
+            return [_LABEL, _MODEL, serial[:16], flags, MIN_PASSWORD_LENGTH, MAX_PASSWORD_LENGTH, *versions]
+
+        texts = f"{_LABEL:32}{_MANUFACTURER:32}{_MODEL:16}{serial:16.16}".encode()
+        numbers = (
+            flags,
+            MAX_PKCS11_SESSIONS,  # ulMaxSessionCount
+            0,  # ulSessionCount
+            MAX_PKCS11_SESSIONS,  # ulMaxRwSessionCount
+            0,  # ulRwSessionCount
+            MAX_PASSWORD_LENGTH,  # ulMaxPinLen
+            MIN_PASSWORD_LENGTH,  # ulMinPinLen
+            CK_UNAVAILABLE_INFORMATION,  # ulTotalPublicMemory
+            CK_UNAVAILABLE_INFORMATION,  # ulFreePublicMemory
+            CK_UNAVAILABLE_INFORMATION,  # ulTotalPrivateMemory
+            CK_UNAVAILABLE_INFORMATION,  # ulFreePrivateMemory
+        )
+        return texts + b"".join(map(long_bytes, numbers)) + bytes(versions) + _NO_TIME
 
     @operation(quick=True)
     def mechanisms(self, _session: int) -> list[int]:
         """Return the numbers of all mechanisms."""
-        return list(self._mechanisms)
+        return [int(number) for number in self._mechanisms]
 
     @operation(quick=True)
     def mechanism(self, _session: int, number: int) -> list[int]:
@@ -68,16 +83,23 @@ class Application(ObjectCalls, Operations):
         """Log a crypto user in, whose PIN is ``user:password``.
 
         The module logs in for the slot when it has lost its daemon. The program then has handles from the old one.
+
+        Raises:
+            HsmError: ``USER_TYPE_INVALID`` unless the type is ``CKU_USER``; ``USER_ALREADY_LOGGED_IN``, or
+                ``USER_ANOTHER_ALREADY_LOGGED_IN`` for ``CKU_SO``; ``PIN_INCORRECT`` if the PIN names no user;
+                and like :meth:`Session.login`.
         """
-        if user_type == _OFFICER and self._session.logged_in:
+        if user_type == Cku.SO and self._session.logged_in:
             raise HsmError(ReturnCode.USER_ANOTHER_ALREADY_LOGGED_IN, "A crypto user is logged in already.")
-        if user_type != _USER:
+        if user_type != Cku.USER:
             raise HsmError(ReturnCode.USER_TYPE_INVALID, "Crypto users log in here, with CKU_USER.")
+
         name, colon, password = pin.partition(b":")
         try:
             user = name.decode()
         except UnicodeDecodeError:
             user = ""
+
         if self._session.logged_in:
             self._note(Request.LOGIN, hash(user), "C_Login")
             raise HsmError(ReturnCode.USER_ALREADY_LOGGED_IN, "A user is logged in to this slot already.")
@@ -109,8 +131,11 @@ class Application(ObjectCalls, Operations):
     @operation(quick=True)
     def state(self, session: int) -> int:
         """Return the ``CKS_`` number of a session."""
-        login = _USER_FUNCTIONS if self._session.logged_in else _PUBLIC_SESSION
-        return login + (_READ_WRITE if session & 1 else 0)
+        if session & READ_WRITE_BIT:
+            state = Cks.RW_USER_FUNCTIONS if self._session.logged_in else Cks.RW_PUBLIC_SESSION
+        else:
+            state = Cks.RO_USER_FUNCTIONS if self._session.logged_in else Cks.RO_PUBLIC_SESSION
+        return int(state)
 
     def close_session(self, session: int) -> None:
         """End a session, and destroy the session keys that it made."""

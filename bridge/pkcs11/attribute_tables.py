@@ -10,7 +10,8 @@ from enum import Enum
 from typing import NamedTuple
 
 from bridge.engine import Attribute, KeyType, ObjectClass, ReturnCode
-from bridge.pkcs11.attributes import PARAMETER_SET, RSA_SECRETS, SIGN_RECOVER, VERIFY_RECOVER, attribute_name
+from bridge.pkcs11.attributes import RSA_SECRETS, attribute_name
+from bridge.pkcs11.constants import CK_FALSE, Cka
 
 A = Attribute
 
@@ -81,8 +82,8 @@ _SUPPORTED: Mapping[Call, Mapping[Kind, _Numbers]] = {
         Kind.EC_PUBLIC: _RSA_PUBLIC | {A.EC_PARAMS},
         Kind.RSA_PRIVATE: _RSA_PRIVATE,
         Kind.RSA_PUBLIC: _RSA_PUBLIC | {A.MODULUS_BITS, A.PUBLIC_EXPONENT},
-        Kind.ML_DSA_PRIVATE: _PRIVATE | {PARAMETER_SET, A.PARAMETER_SET},
-        Kind.ML_DSA_PUBLIC: _PUBLIC | {PARAMETER_SET, A.PARAMETER_SET},
+        Kind.ML_DSA_PRIVATE: _PRIVATE | {Cka.CLOUDHSM_PARAMETER_SET, A.PARAMETER_SET},
+        Kind.ML_DSA_PUBLIC: _PUBLIC | {Cka.CLOUDHSM_PARAMETER_SET, A.PARAMETER_SET},
         Kind.AES: _CIPHER | {A.VALUE_LEN},
         Kind.DES3: _CIPHER,
         Kind.GENERIC: _GENERIC | {A.VALUE_LEN},
@@ -125,17 +126,15 @@ _ALWAYS_READABLE = _OF_ALL | (_COMPUTED - {A.CHECK_VALUE}) | {A.DERIVE_TEMPLATE}
 _READABLE: Mapping[Kind, _Numbers] = {
     Kind.EC_PRIVATE: _EC_PRIVATE | {A.EC_PARAMS, A.VALUE, A.CHECK_VALUE},
     Kind.EC_PUBLIC: _EC_PUBLIC | {A.EC_PARAMS, A.EC_POINT, A.CHECK_VALUE},
-    Kind.RSA_PRIVATE: _RSA_PRIVATE | _RSA_NUMBERS | {SIGN_RECOVER, A.CHECK_VALUE, *RSA_SECRETS},
-    Kind.RSA_PUBLIC: _RSA_PUBLIC | _RSA_NUMBERS | {VERIFY_RECOVER, A.MODULUS_BITS, A.CHECK_VALUE},
+    Kind.RSA_PRIVATE: _RSA_PRIVATE | _RSA_NUMBERS | {Cka.SIGN_RECOVER, A.CHECK_VALUE, *RSA_SECRETS},
+    Kind.RSA_PUBLIC: _RSA_PUBLIC | _RSA_NUMBERS | {Cka.VERIFY_RECOVER, A.MODULUS_BITS, A.CHECK_VALUE},
     # The table gives no way to read an ML-DSA public key, which is hard to believe.
-    Kind.ML_DSA_PRIVATE: _PRIVATE | {PARAMETER_SET},
-    Kind.ML_DSA_PUBLIC: _PUBLIC | {PARAMETER_SET, A.PUBLIC_KEY_INFO},
+    Kind.ML_DSA_PRIVATE: _PRIVATE | {Cka.CLOUDHSM_PARAMETER_SET},
+    Kind.ML_DSA_PUBLIC: _PUBLIC | {Cka.CLOUDHSM_PARAMETER_SET, A.PUBLIC_KEY_INFO},
     Kind.AES: _CIPHER | {A.VALUE, A.VALUE_LEN, A.CHECK_VALUE},
     Kind.DES3: _CIPHER | {A.VALUE, A.CHECK_VALUE},
     Kind.GENERIC: _GENERIC | {A.VALUE, A.VALUE_LEN, A.TRUSTED},
 }
-
-_FALSE = b"\0"
 
 
 def kind_of(object_class: object, key_type: object) -> Kind | None:
@@ -160,7 +159,7 @@ def findings_in(call: Call, kind: Kind | None, template: Mapping[int, object]) -
             yield Finding("doubtful-attribute", detail)
         elif number not in supported:
             yield Finding("unsupported-attribute", detail)
-        elif number == A.SENSITIVE and value == _FALSE and _is_always_sensitive(call, kind):
+        elif number == A.SENSITIVE and value == CK_FALSE and _is_always_sensitive(call, kind):
             code = ReturnCode.ATTRIBUTE_VALUE_INVALID
             yield Finding("unsupported-attribute", f"CKA_SENSITIVE false of {call.value} {kind.value}s", code)
 
@@ -168,13 +167,14 @@ def findings_in(call: Call, kind: Kind | None, template: Mapping[int, object]) -
 def _is_in_doubt(call: Call, kind: Kind, number: int, value: object) -> bool:
     """Return whether AWS's pages leave it open that an attribute is refused."""
     if number == A.DERIVE and kind in (Kind.EC_PUBLIC, Kind.RSA_PUBLIC):
-        return value != _FALSE  # the tables allow it, and the page "modify-attr" does not
+        return value != CK_FALSE  # the tables allow it, and the page "modify-attr" does not
     if number == A.VALUE_LEN and kind is Kind.DES3:
         return True  # a published probe generated such keys with their length
     if number in _UNLISTED[call]:
-        return not (number == A.TRUSTED and value == _FALSE)
+        return not (number == A.TRUSTED and value == CK_FALSE)
+
     # Libraries set every flag, and no report shows that client SDK 5 refuses one that is false.
-    return value == _FALSE and number not in _OF_ALL | _COMPUTED | _SUPPORTED[call][kind]
+    return value == CK_FALSE and number not in _OF_ALL | _COMPUTED | _SUPPORTED[call][kind]
 
 
 def _is_always_sensitive(call: Call, kind: Kind) -> bool:

@@ -22,8 +22,15 @@ _SOURCES = _HERE / "native"
 _LOCATE = _HERE.parent / "locate"
 
 _OPTIONS = (
-    *("-std=c11", "-O2", "-fPIC", "-fvisibility=hidden", "-D_DEFAULT_SOURCE"),
-    *("-Wall", "-Wextra", "-Wpedantic", "-Wconversion"),
+    "-std=c11",
+    "-O2",
+    "-fPIC",
+    "-fvisibility=hidden",
+    "-D_DEFAULT_SOURCE",
+    "-Wall",
+    "-Wextra",
+    "-Wpedantic",
+    "-Wconversion",
 )
 
 
@@ -35,7 +42,11 @@ class _Library(NamedTuple):
     folders: tuple[str, ...] = ()
 
 
-_LIBRARIES = _Library(MODULE), _Library(TREE_MODULE, "pkcs11", ("tree",)), _Library(ENGINE, "dyn", ("tree", "engine"))
+_LIBRARIES = (
+    _Library(MODULE),
+    _Library(TREE_MODULE, "pkcs11", ("tree",)),
+    _Library(ENGINE, "dyn", ("tree", "engine")),
+)
 
 
 class BuildError(Exception):
@@ -53,9 +64,14 @@ def compiler() -> list[str] | None:
 def rule_macros() -> list[str]:
     """Return the compiler options that define the rules for finding the HSM; a list becomes several strings."""
     rules = runpy.run_path(str(_LOCATE / "rules.py"))["RULES"]
-    names = [name for name in rules if name.startswith(("home.", "file.", "daemon.", "tree."))]
-    strings = {name: '", "'.join(rules[name].split(", ")) for name in names}
-    return [f'-DRULE_{name.upper().replace(".", "_")}="{value}"' for name, value in strings.items()]
+
+    options = []
+    for name, value in rules.items():
+        if name.startswith(("home.", "file.", "daemon.", "tree.")):
+            macro = name.upper().replace(".", "_")
+            strings = ", ".join(f'"{item}"' for item in value.split(", "))
+            options.append(f"-DRULE_{macro}={strings}")
+    return options
 
 
 def is_current() -> bool:
@@ -66,17 +82,23 @@ def is_current() -> bool:
 
 
 def build(*, strict: bool = False) -> Path:
-    """Compile the libraries unless they are up to date, and return the module's path; raises BuildError.
+    """Compile the libraries unless they are up to date, and return the module's path.
 
-    ``strict`` turns warnings into errors. It is not for users, whose newer compiler may warn about more.
+    Args:
+        strict: always compile, with warnings as errors. It is not for users, whose newer compiler may warn about more.
+
+    Raises:
+        BuildError: if there is no C compiler, or it fails.
     """
     if is_current() and not strict:
         return MODULE
+
     if (command := compiler()) is None:
         raise BuildError("There is no C compiler: install one (gcc or clang), or name it with CC.")
     command += [*rule_macros(), *_OPTIONS, f"-I{HEADERS}", "-shared", "-pthread"]
     if strict:
         command.append("-Werror")
+
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda library: _compile(command, library), _LIBRARIES))
     return MODULE

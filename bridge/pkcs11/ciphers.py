@@ -16,8 +16,13 @@ M = MechanismType
 
 # Block sizes of the mechanisms that process data as it arrives; the others wait for all of it.
 _BLOCKS = {
-    **dict.fromkeys((M.AES_ECB, M.AES_CBC, M.AES_CBC_PAD, M.AES_CTR), 16),
-    **dict.fromkeys((M.DES3_ECB, M.DES3_CBC, M.DES3_CBC_PAD), 8),
+    M.AES_ECB: 16,
+    M.AES_CBC: 16,
+    M.AES_CBC_PAD: 16,
+    M.AES_CTR: 16,
+    M.DES3_ECB: 8,
+    M.DES3_CBC: 8,
+    M.DES3_CBC_PAD: 8,
 }
 _PADDED = {M.AES_CBC_PAD: M.AES_CBC, M.DES3_CBC_PAD: M.DES3_CBC}  # for all blocks but the last
 _CHAINED = {M.AES_CBC, M.DES3_CBC}
@@ -27,12 +32,17 @@ _RSA = {M.RSA_PKCS, M.RSA_X_509, M.RSA_PKCS_OAEP}
 
 
 def with_gcm_iv(session: Session, parameter: Parameter | None) -> tuple[Parameter, bytes]:
-    """Replace the caller's zero IV by one from the HSM."""
+    """Replace the caller's zero IV by one from the HSM; return the new parameter and that IV.
+
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` for any other IV.
+    """
     if not isinstance(parameter, Gcm) or parameter.iv != bytes(IV_BYTES):
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} zero bytes, into which it is written.",
         )
+
     iv = session.make_iv()
     return replace(parameter, iv=iv), iv
 
@@ -52,26 +62,40 @@ class Ciphering:
         encrypts: bool,
         refuse_as_aws: Callable[[str, str, ReturnCode, str], None],
     ) -> None:
-        self._session = session
-        self._refuse_as_aws = refuse_as_aws
         if isinstance(parameter, Gcm) and parameter.tag_bits not in GCM_TAG_BITS:
             raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(GCM_TAG_BITS)} bits.")
-        self._transform = session.encrypt if encrypts else session.decrypt
+
+        self._session = session
+        self._refuse_as_aws = refuse_as_aws
+        self.encrypts = encrypts
         # A ciphertext's size is known exactly, so a short buffer is detected without using up the HSM's IV.
-        self.encrypts = self.exact = encrypts
-        self._range_code = ReturnCode.DATA_LEN_RANGE if encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE
+        self.exact = encrypts
+        if encrypts:
+            self._transform = session.encrypt
+            self._range_code = ReturnCode.DATA_LEN_RANGE
+        else:
+            self._transform = session.decrypt
+            self._range_code = ReturnCode.ENCRYPTED_DATA_LEN_RANGE
+
         self._key = key
         self._mechanism = row.data_mechanism
         self._unpadded = _PADDED.get(self._mechanism, self._mechanism)
         self._parameter = parameter
         self._block = _BLOCKS.get(self._mechanism, 0)
         self._buffer = b""
-        self._limit = row.max_bytes and row.max_bytes + (0 if encrypts else _OVERHEAD.get(self._mechanism, 0))
+
+        self._limit = row.max_bytes
+        if self._limit and not encrypts:
+            self._limit += _OVERHEAD.get(self._mechanism, 0)
+
         self.in_parts = row.in_parts
-        # The addition that data in parts need, if AWS's library takes none.
-        self.parts_addition = "gcm-in-parts" if self._mechanism in _OVERHEAD else ""
-        # The maximum result size; 0 if it depends on the data.
-        self.size = number(attributes, Attribute.MODULUS_BITS) // 8 if self._mechanism in _RSA else 0
+        self.parts_addition = ""  # the addition that data in parts need, if AWS's library takes none
+        if self._mechanism in _OVERHEAD:
+            self.parts_addition = "gcm-in-parts"
+
+        self.size = 0  # the maximum result size; 0 if it depends on the data
+        if self._mechanism in _RSA:
+            self.size = number(attributes, Attribute.MODULUS_BITS) // 8
 
     def max_size(self, length: int) -> int:
         """Return the maximum size of the final result, given ``length`` more bytes."""
@@ -88,6 +112,7 @@ class Ciphering:
         """Return the final result with the remaining data; CloudHSM's library accepts less at once than in parts."""
         if self._limit and len(data) > self._limit:
             self._use_large_data(len(data))
+
         rest = self._buffer + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""
@@ -95,11 +120,16 @@ class Ciphering:
 
     def _use_large_data(self, length: int) -> None:
         """Refuse or record more data in one call than AWS's library is known to accept."""
-        why = f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}"
         if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
-            raise HsmError(self._range_code, f"{why}: split them, and encrypt each piece with an IV of its own.")
+            raise HsmError(
+                self._range_code,
+                f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: "
+                "split them, and encrypt each piece with an IV of its own.",
+            )
+
         if self._mechanism in _WITH_PUBLISHED_LIMIT:
-            self._refuse_as_aws("standard-size", self._mechanism.name, self._range_code, f"{why}: send them in parts.")
+            why = f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: send them in parts."
+            self._refuse_as_aws("standard-size", self._mechanism.name, self._range_code, why)
         else:
             self._session.use_addition("unlisted-size", self._mechanism.name)
 
@@ -107,14 +137,17 @@ class Ciphering:
         """Return the number of bytes that can be processed, given ``length`` more."""
         if not self._block:
             return 0
-        whole = len(self._buffer) + length
-        # Hold back the last block of padded data: it may be the final one.
-        return (whole - (self._mechanism in _PADDED and not self.encrypts and whole > 0)) // self._block * self._block
+
+        available = len(self._buffer) + length
+        if self._mechanism in _PADDED and not self.encrypts and available > 0:
+            available -= 1  # hold back the last block of padded data: it may be the final one
+        return available - available % self._block
 
     def compute_part(self, data: bytes) -> bytes:
         """Return the result for the blocks that the next part completes."""
         if not self._block and len(self._buffer) + len(data) > MAX_DATA_BYTES:
             raise HsmError(self._range_code, f"The mechanism accepts at most {MAX_DATA_BYTES} bytes in all.")
+
         blocks = (self._buffer + data)[: self.ready_bytes(len(data))]
         if not blocks:
             return b""
@@ -130,6 +163,8 @@ class Ciphering:
 
     def _next_iv(self, data: bytes, result: bytes) -> bytes:
         if self._unpadded in _CHAINED:
-            return (result if self.encrypts else data)[-self._block :]
+            ciphertext = result if self.encrypts else data
+            return ciphertext[-self._block :]
+
         counter = int.from_bytes(self._parameter.iv, "big") + len(data) // self._block  # type: ignore[union-attr]
         return (counter % (1 << 8 * self._block)).to_bytes(self._block, "big")

@@ -1,6 +1,7 @@
 """Encrypt, decrypt, digest, sign and verify, in one part or several.
 
 A call returns its result as bytes, or the needed size as a number if the caller's ``room`` is too small.
+``room`` is in bytes, and None if the caller asks only for the size.
 """
 
 from __future__ import annotations
@@ -35,11 +36,17 @@ class Operations(Calls):
 
     @operation(quick=True)
     def begin(self, session: int, name: str, mechanism: tuple[object, ...], key: int) -> bytes | None:
-        """Begin an operation; return the IV that the HSM generated, if the caller must know it."""
+        """Begin an operation; return the IV that the HSM generated, if the caller must know it.
+
+        Raises:
+            HsmError: ``OPERATION_ACTIVE``, ``MECHANISM_INVALID``, ``MECHANISM_PARAM_INVALID``, ``KEY_HANDLE_INVALID``;
+                ``FUNCTION_FAILED`` for what FIPS mode forbids; and like :meth:`Session.check_use`.
+        """
         state = self._state(session)
         operations = state.operations
         if name in operations:
             raise active_error(name)
+
         row, sent = self._mechanism(mechanism)
         if name == "digest":
             if row.engine is not None:
@@ -47,31 +54,44 @@ class Operations(Calls):
             row.parameter(sent, {})
             operations[name] = Digest(row.digest)
             return None
+
         with map_codes(KEY_CODES):
-            if state.key is None or state.key[0] != key:
-                state.key = key, self._key_attributes(key)
-            attributes = state.key[1]
+            if state.key_attributes is None or state.key != key:
+                state.key_attributes = self._key_attributes(key)
+                state.key = key
+            attributes = state.key_attributes
             if self._keys.implicit_uses and name in ("sign", "verify", "encrypt", "decrypt"):
                 self._record_use(key, Attribute[name.upper()])
+
             parameter = self._parameter(row, sent, attributes)
             iv = None
             if name == "encrypt" and row.engine is MechanismType.AES_GCM:
                 parameter, iv = with_gcm_iv(self._session, parameter)
+
             # The length of a digest matters to the rules of FIPS mode.
-            data = bytes(hashlib.new(row.digest).digest_size) if row.digest else _SAMPLE_DATA
+            data = _SAMPLE_DATA
+            if row.digest:
+                data = bytes(hashlib.new(row.digest).digest_size)
             try:
                 self._session.check_use(name, key, row.data_mechanism, parameter, data)
             except HsmError as error:
                 code = row.fips_codes(name).get(error.code, error.code)
                 if name != "decrypt" or code is not ReturnCode.FUNCTION_FAILED:  # decryption fails later, with the data
                     raise HsmError(code, error.message) from None
+
             if name in ("sign", "verify"):
                 operations[name] = Signing(self._session, key, row, parameter, attributes)
             else:
                 encrypts = name == "encrypt"
-                refuse = self._refuse_as_aws
-                operations[name] = Ciphering(self._session, key, row, parameter, attributes, encrypts, refuse)
-        state.last = None if iv else ((name, mechanism, key), operations[name])
+                operations[name] = Ciphering(
+                    self._session, key, row, parameter, attributes, encrypts, self._refuse_as_aws
+                )
+
+        if iv:
+            state.last = None  # an IV serves only once
+        else:
+            state.last = (name, mechanism, key), operations[name]
+
         if self._refused.open:
             self._refused.settle(self._session)
         return iv
@@ -84,6 +104,7 @@ class Operations(Calls):
         state.last = None
         if name not in operations:
             raise inactive_error(name)
+
         try:
             with map_codes(_DATA_CODES):
                 yield operations[name]
@@ -128,12 +149,22 @@ class Operations(Calls):
 
     @operation(quick=True, name="whole")
     def process_whole(self, session: int, name: str, data: bytes, room: int | None) -> int | bytes:
-        """Run a single-part operation."""
-        operations = self._states[session].operations if session in self._states else {}
+        """Run a single-part operation. It stays active only if the answer is a size.
+
+        Raises:
+            HsmError: ``OPERATION_NOT_INITIALIZED`` if it was not begun, or has got parts; and the engine's refusals.
+        """
+        if session not in self._states:
+            raise inactive_error(name)
+        operations = self._states[session].operations
         running = operations.pop(name, None)
         if running is None or running.has_parts:
             raise inactive_error(name)
-        size = running.max_size(len(data)) if isinstance(running, Ciphering) else running.size
+
+        if isinstance(running, Ciphering):
+            size = running.max_size(len(data))
+        else:
+            size = running.size
         if room is not None and (room >= size or not running.exact):
             try:
                 result = running.compute(data)
@@ -142,6 +173,7 @@ class Operations(Calls):
             size = len(result)
             if room >= size:
                 return result
+
         operations[name] = running
         return size
 
@@ -153,7 +185,11 @@ class Operations(Calls):
         state = self._states.get(session)
         if state and state.last and not state.operations and init == name and not self._refused.open:
             begun, running = state.last
-            size = running.max_size(len(data)) if isinstance(running, Ciphering) and running.exact else running.size
+            if isinstance(running, Ciphering) and running.exact:
+                size = running.max_size(len(data))
+            else:
+                size = running.size
+
             if begun == (name, mechanism, key) and data and room and room >= size:
                 # The engine checks each use of the key, so beginning again would add nothing.
                 try:
@@ -164,19 +200,26 @@ class Operations(Calls):
                     return result
                 state.operations[name] = running
                 return len(result)
+
         self.begin(session, init, mechanism, key)
         return self.process_whole(session, name, data, room)
 
     @operation(quick=True, name="next")
     def process_part(self, session: int, name: str, data: bytes, room: int | None) -> int | bytes:
-        """Encrypt or decrypt the blocks that the next part completes."""
+        """Encrypt or decrypt the blocks that the next part completes.
+
+        Raises:
+            HsmError: ``OPERATION_NOT_INITIALIZED``; ``FUNCTION_NOT_SUPPORTED`` if the mechanism takes no parts.
+        """
         self._begin_parts(session, name)
         with self._continue_operation(session, name) as running:
             if not running.in_parts:
                 raise _single_part_error()
+
             size = running.ready_bytes(len(data))
             if room is None or room < size:
                 return int(size)
+
             result = running.compute_part(data)
             running.commit_part(data, result)
             running.has_parts = True
@@ -190,6 +233,7 @@ class Operations(Calls):
                 self._expect_parts(running)
             has_parts = running.has_parts
             running.has_parts = False
+
         result = self.process_whole(session, name, b"", room)
         running.has_parts = has_parts
         return result

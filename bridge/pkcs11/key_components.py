@@ -13,9 +13,9 @@ from bridge.engine.keys.curves import curve_of
 from bridge.engine.keys.material import PrivateKey, PublicKey, encode
 from bridge.engine.keys.private_keys import rsa_key
 from bridge.pkcs11.attributes import RSA_SECRETS, engine_template, parse_long
+from bridge.pkcs11.constants import Cka
 
 A = Attribute
-_PRIVATE_EXPONENT, _PRIME_1, _PRIME_2, *_ = RSA_SECRETS
 _PARTS = {A.MODULUS, A.PUBLIC_EXPONENT, A.EC_POINT, A.VALUE, *RSA_SECRETS}
 
 _MAX_NUMBER_BYTES = 1024  # twice the largest key's; the work grows steeply with the size
@@ -24,20 +24,16 @@ _MAX_NUMBER_BYTES = 1024  # twice the largest key's; the work grows steeply with
 def import_template(template: Mapping[int, object]) -> dict[Attribute, Value]:
     """Convert the template of a new key for the engine's import.
 
-    Raises ``TEMPLATE_INCOMPLETE`` for a missing component, ``ATTRIBUTE_VALUE_INVALID`` if they do not form a key.
+    Raises:
+        HsmError: ``TEMPLATE_INCOMPLETE`` for a missing component, ``ATTRIBUTE_VALUE_INVALID`` if the components do not
+            form a key, and like :func:`engine_template`.
     """
-    object_class = template.get(A.CLASS)
-    class_number = parse_long(object_class) if isinstance(object_class, bytes) else None
-    if class_number not in set(ObjectClass):
-        # CloudHSM's library reports the template of a data object as incomplete.
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID if class_number else ReturnCode.TEMPLATE_INCOMPLETE,
-            "An object to create needs CLASS: a public, a private or a secret key.",
-        )
+    class_number = _key_class(template)
     _get_bytes(template, A.KEY_TYPE)
     if class_number == ObjectClass.SECRET_KEY:
         _get_bytes(template, A.VALUE)
         return engine_template(template)
+
     others = engine_template({number: value for number, value in template.items() if number not in _PARTS})
     try:
         if class_number == ObjectClass.PUBLIC_KEY:
@@ -47,10 +43,25 @@ def import_template(template: Mapping[int, object]) -> dict[Attribute, Value]:
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, "The key's components do not belong together.") from None
 
 
+def _key_class(template: Mapping[int, object]) -> int:
+    # CloudHSM's library reports the template of a data object, whose class is 0, as incomplete.
+    code = ReturnCode.TEMPLATE_INCOMPLETE
+    value = template.get(A.CLASS)
+    if isinstance(value, bytes):
+        number = parse_long(value)
+        if number in set(ObjectClass):
+            return number
+        if number:
+            code = ReturnCode.ATTRIBUTE_VALUE_INVALID
+    raise HsmError(code, "An object to create needs CLASS: a public, a private or a secret key.")
+
+
 def _get_bytes(template: Mapping[int, object], number: int) -> bytes:
     value = template.get(number)
     if not isinstance(value, bytes):
-        name = Attribute(number).name if number in Attribute.__members__.values() else f"0x{number:x}"
+        name = f"0x{number:x}"
+        if number in Attribute.__members__.values():
+            name = Attribute(number).name
         raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, f"The key to create needs the attribute {name}.")
     return value
 
@@ -68,25 +79,41 @@ def _is_rsa(template: Mapping[int, object]) -> bool:
 
 def _public_key(template: Mapping[int, object]) -> PublicKey:
     if _is_rsa(template):
-        e, n = (_get_number(template, part) for part in (A.PUBLIC_EXPONENT, A.MODULUS))
+        e = _get_number(template, A.PUBLIC_EXPONENT)
+        n = _get_number(template, A.MODULUS)
         return rsa.RSAPublicNumbers(e, n).public_key()
     return parse_point(_get_bytes(template, A.EC_PARAMS), _get_bytes(template, A.EC_POINT))
 
 
 def _private_key(template: Mapping[int, object]) -> PrivateKey:
     if not _is_rsa(template):
-        return ec.derive_private_key(_get_number(template, A.VALUE), curve_of(_get_bytes(template, A.EC_PARAMS)).curve)
-    n, e, d = (_get_number(template, part) for part in (A.MODULUS, A.PUBLIC_EXPONENT, _PRIVATE_EXPONENT))
-    p, q = (_get_number(template, part) if part in template else 0 for part in (_PRIME_1, _PRIME_2))
+        scalar = _get_number(template, A.VALUE)
+        curve = curve_of(_get_bytes(template, A.EC_PARAMS)).curve
+        return ec.derive_private_key(scalar, curve)
+
+    template = {Cka.PRIME_1: b"", Cka.PRIME_2: b"", **template}  # the primes are optional
+    n = _get_number(template, A.MODULUS)
+    e = _get_number(template, A.PUBLIC_EXPONENT)
+    d = _get_number(template, Cka.PRIVATE_EXPONENT)
+    p = _get_number(template, Cka.PRIME_1)
+    q = _get_number(template, Cka.PRIME_2)
     return rsa_key(n, e, d, (p, q))
 
 
 def parse_point(params: bytes, point: bytes) -> ec.EllipticCurvePublicKey:
-    """Parse an EC point, plain or in a DER OCTET STRING; raises ValueError."""
+    """Parse an EC point, plain or in a DER OCTET STRING.
+
+    Raises:
+        ValueError: if it is not a point of the curve.
+        HsmError: like :func:`curve_of`.
+    """
     curve = curve_of(params).curve
+    uncompressed_length = 1 + 2 * ((curve.key_size + 7) // 8)
+
     # An uncompressed point begins with the same byte, and what follows may look like a length.
-    if point[:1] == bytes([OCTET_STRING]) and len(point) != 1 + 2 * ((curve.key_size + 7) // 8):
-        header = 3 if point[1:2] == b"\x81" else 2
+    if point[:1] == bytes([OCTET_STRING]) and len(point) != uncompressed_length:
+        has_long_length = point[1:2] == b"\x81"
+        header = 3 if has_long_length else 2
         if len(point) == header + point[header - 1]:
             point = point[header:]
     return ec.EllipticCurvePublicKey.from_encoded_point(curve, point)

@@ -15,7 +15,8 @@ from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Gcm
 from bridge.pkcs11.attribute_tables import Call, Finding, findings_in, kind_of
 from bridge.pkcs11.attributes import RECOVER, engine_template, with_defaults
-from bridge.pkcs11.program_state import KEY_CODES, Calls, map_codes
+from bridge.pkcs11.constants import CK_TRUE
+from bridge.pkcs11.program_state import KEY_CODES, READ_WRITE_BIT, Calls, map_codes
 
 NEW_KEY_CODES = {
     ReturnCode.KEY_SIZE_RANGE: ReturnCode.ATTRIBUTE_VALUE_INVALID,
@@ -59,6 +60,7 @@ class KeyCalls(Calls):
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
                 "The HSM has no keys of this KEY_TYPE. Those for HMAC are CKK_GENERIC_SECRET.",
             )
+
         # Tools ask for keys that are visible without login, and for public keys that derive; the HSM has neither.
         if wanted.pop(Attribute.PRIVATE, True) is False:
             why = "PRIVATE is true on all keys: leave it out."
@@ -66,17 +68,19 @@ class KeyCalls(Calls):
             self._ask_for("standard-usage", "CKA_PRIVATE false", ReturnCode.ATTRIBUTE_VALUE_INVALID)
         if object_class is ObjectClass.PUBLIC_KEY:
             wanted.pop(Attribute.DERIVE, None)
+
         if self._standard:
             return wanted
         return with_defaults(wanted, object_class)
 
     def _without_implicit_uses(self, wanted: Attributes, template: Iterable[object]) -> Attributes:
         """In the strict mode, let a secret key that is not generated sign and verify only if its template says so."""
-        if wanted.get(Attribute.CLASS) != ObjectClass.SECRET_KEY or not self._session.strictness.refuses(
-            "secret-usage"
-        ):
+        is_secret = wanted.get(Attribute.CLASS) == ObjectClass.SECRET_KEY
+        if not is_secret or not self._session.strictness.refuses("secret-usage"):
             return wanted
-        return {**wanted, **dict.fromkeys({Attribute.SIGN, Attribute.VERIFY} - _named(template), False)}
+
+        unnamed_uses = {Attribute.SIGN, Attribute.VERIFY} - _named(template)
+        return {**wanted, **dict.fromkeys(unnamed_uses, False)}
 
     @contextmanager
     def _with_findings(self, findings: Iterable[Finding]) -> Iterator[None]:
@@ -99,10 +103,12 @@ class KeyCalls(Calls):
                 "ECDH without a KDF is off: use one of CloudHSM's KDFs, or switch it on with "
                 "`hsmbridge configure --enable-ecdh-without-kdf`.",
             )
+
         if Attribute.VALUE_LEN not in wanted:
             why = "A secret of ECDH without a KDF needs VALUE_LEN."
             self._require_standard(ReturnCode.TEMPLATE_INCOMPLETE, why)
             self._ask_for("standard-usage", "ECDH without CKA_VALUE_LEN", ReturnCode.TEMPLATE_INCOMPLETE)
+
         if False in (wanted.get(Attribute.SENSITIVE), wanted.get(Attribute.EXTRACTABLE)):
             why = "SENSITIVE and EXTRACTABLE are true on a secret of ECDH without a KDF: leave them out."
             detail = "ECDH with CKA_SENSITIVE or CKA_EXTRACTABLE false"
@@ -119,8 +125,9 @@ class KeyCalls(Calls):
             self._note(Request.SESSION_KEY, key, _FUNCTIONS[call])
 
         defaults = with_defaults({}, ObjectClass(number(attributes, Attribute.CLASS)))
-        # AWS has the defaults of a secret key only for generated ones.
-        denied = set() if call is Call.GENERATE else {use for use, allowed in defaults.items() if allowed}
+        denied: set[Attribute] = set()
+        if call is not Call.GENERATE:  # AWS has the defaults of a secret key only for generated ones
+            denied |= {use for use, allowed in defaults.items() if allowed}
         if self._wants_standard:
             denied |= {use for use, allowed in defaults.items() if not allowed}
         if implicit := denied - _named(template):
@@ -129,17 +136,24 @@ class KeyCalls(Calls):
 
     def _require_write(self, session: int, *templates: tuple[object, ...], is_token: bool = False) -> None:
         """Refuse a read-only session; PKCS#11 lets it create session objects, but AWS's library does not."""
-        is_token = is_token or any((int(Attribute.TOKEN), b"\1") in template for template in templates)
-        if not session & 1:
-            refusal = ReturnCode.SESSION_READ_ONLY, "The session is read-only: open it with CKF_RW_SESSION."
-            if is_token:
-                raise HsmError(*refusal)
-            self._refuse_as_aws("standard-sessions", "a key in a read-only session", *refusal)
+        if session & READ_WRITE_BIT:
+            return
+
+        why = "The session is read-only: open it with CKF_RW_SESSION."
+        if is_token or any((Attribute.TOKEN, CK_TRUE) in template for template in templates):
+            raise HsmError(ReturnCode.SESSION_READ_ONLY, why)
+        self._refuse_as_aws("standard-sessions", "a key in a read-only session", ReturnCode.SESSION_READ_ONLY, why)
 
     def generate_key(self, session: int, mechanism: tuple[object, ...], template: tuple[object, ...]) -> int:
-        """Generate a secret key, and return its handle."""
+        """Generate a secret key, and return its handle.
+
+        Raises:
+            HsmError: ``SESSION_READ_ONLY``; ``ATTRIBUTE_VALUE_INVALID`` for a size that the HSM lacks;
+                ``FUNCTION_FAILED`` for what FIPS mode forbids; and like :meth:`Session.generate_key`.
+        """
         self._require_write(session, template)
         row, _ = self._mechanism(mechanism)
+
         with map_codes({**NEW_KEY_CODES, **row.fips_codes("generate")}):
             found = self._parse_template(template)
             wanted = self._template(found, ObjectClass.SECRET_KEY)
@@ -150,19 +164,27 @@ class KeyCalls(Calls):
     def generate_key_pair(
         self, session: int, mechanism: tuple[object, ...], public: tuple[object, ...], private: tuple[object, ...]
     ) -> tuple[int, int]:
-        """Generate a key pair, and return the handles of the public and the private key."""
+        """Generate a key pair, and return the handles of the public and the private key.
+
+        Raises:
+            HsmError: ``SESSION_READ_ONLY``; ``ATTRIBUTE_VALUE_INVALID`` for a size or a curve that the HSM lacks;
+                and like :meth:`Session.generate_key_pair`.
+        """
         self._require_write(session, public, private)
         with map_codes(NEW_KEY_CODES):
             public_found = self._parse_template(public)
             private_found = self._parse_template(private)
             public_template = self._template(public_found, ObjectClass.PUBLIC_KEY)
             private_template = self._template(private_found, ObjectClass.PRIVATE_KEY)
-            engine = self._mechanism(mechanism)[0].key_mechanism
+
+            row, _ = self._mechanism(mechanism)
+            engine = row.key_mechanism
             if public_template.get(Attribute.EC_PARAMS) == ED25519_PARAMS:
                 if engine is MechanismType.EC_KEY_PAIR_GEN:  # CloudHSM uses this mechanism for Ed25519 too
                     engine = MechanismType.EC_EDWARDS_KEY_PAIR_GEN
                 if private_template.get(Attribute.KEY_TYPE) == KeyType.EC:
                     private_template[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
+
             if engine is MechanismType.RSA_PKCS_KEY_PAIR_GEN and Attribute.PUBLIC_EXPONENT not in public_template:
                 why = "An RSA key pair needs PUBLIC_EXPONENT, such as 65537."
                 self._require_standard(ReturnCode.TEMPLATE_INCOMPLETE, why)
@@ -175,18 +197,30 @@ class KeyCalls(Calls):
             bits = public_template.get(Attribute.MODULUS_BITS)
             if self._is_openssl_engine and isinstance(bits, int) and bits not in _OPENSSL_ENGINE_BITS:
                 findings.append(Finding("engine-rsa-size", f"{bits} bits", ReturnCode.ATTRIBUTE_VALUE_INVALID))
-            codes = _EDWARDS_CODES if engine is MechanismType.EC_EDWARDS_KEY_PAIR_GEN else {}
+
+            codes = {}
+            if engine is MechanismType.EC_EDWARDS_KEY_PAIR_GEN:
+                codes = _EDWARDS_CODES
             with self._with_findings(findings), map_codes(codes):
                 public_key, private_key = self._session.generate_key_pair(engine, public_template, private_template)
-        return (
-            self._register_key(session, public_key, public, Call.GENERATE),
-            self._register_key(session, private_key, private, Call.GENERATE),
-        )
+
+        self._register_key(session, public_key, public, Call.GENERATE)
+        self._register_key(session, private_key, private, Call.GENERATE)
+        return public_key, private_key
 
     def wrap_key(
         self, session: int, mechanism: tuple[object, ...], wrapping: int, key: int, room: int | None
     ) -> list[object]:
-        """Wrap a key; return the HSM's IV, if the mechanism passes it separately, and the result or its length."""
+        """Wrap a key.
+
+        Returns:
+            The HSM's IV, if the mechanism passes it separately, and the wrapped key. If that needs more than ``room``
+            bytes, or ``room`` is None: None and its length.
+
+        Raises:
+            HsmError: ``WRAPPING_KEY_HANDLE_INVALID``; ``WRAPPING_KEY_TYPE_INCONSISTENT``; ``KEY_HANDLE_INVALID``, also
+                for a key that does not match ``CKA_WRAP_TEMPLATE``; and like :meth:`Session.wrap`.
+        """
         row, sent = self._mechanism(mechanism)
         with map_codes(_WRAPPING_KEY_CODES):
             attributes = self._key_attributes(wrapping)
@@ -197,6 +231,7 @@ class KeyCalls(Calls):
                 ReturnCode.MECHANISM_PARAM_INVALID,
                 f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} bytes, into which it is written.",
             )
+
         mismatch = {}
         if nested_template(attributes, Attribute.WRAP_TEMPLATE):
             mismatch[ReturnCode.KEY_NOT_WRAPPABLE] = ReturnCode.KEY_HANDLE_INVALID  # as C_WrapKey specifies
@@ -204,27 +239,36 @@ class KeyCalls(Calls):
             self._key_attributes(key)
             wrapped = self._session.wrap(wrapping, row.key_mechanism, key, parameter)
         self._refused.settle(self._session)
+
         iv = None
         if row.engine is MechanismType.AES_GCM:
             iv = wrapped[:IV_BYTES]
             wrapped = wrapped[IV_BYTES:]
-        fits = room is not None and room >= len(wrapped)
-        return [iv if fits else None, wrapped if fits else len(wrapped)]
+        if room is None or room < len(wrapped):
+            return [None, len(wrapped)]
+        return [iv, wrapped]
 
     def unwrap_key(
         self, session: int, mechanism: tuple[object, ...], unwrapping: int, wrapped: bytes, template: tuple[object, ...]
     ) -> int:
-        """Decrypt a key into the HSM, and return its handle."""
+        """Decrypt a key into the HSM, and return its handle.
+
+        Raises:
+            HsmError: ``SESSION_READ_ONLY``; ``UNWRAPPING_KEY_HANDLE_INVALID``; ``UNWRAPPING_KEY_TYPE_INCONSISTENT``;
+                ``ATTRIBUTE_TYPE_INVALID`` for ``CKA_VALUE_LEN``; and like :meth:`Session.unwrap`.
+        """
         self._require_write(session, template)
         row, sent = self._mechanism(mechanism)
         with map_codes(_UNWRAP_CODES):
             attributes = self._key_attributes(unwrapping)
             self._record_use(unwrapping, Attribute.UNWRAP)
             parameter = self._parameter(row, sent, attributes)
+
             found = self._parse_template(template)
             wanted = engine_template(found)
             if Attribute.VALUE_LEN in wanted:
                 raise HsmError(ReturnCode.ATTRIBUTE_TYPE_INVALID, "A wrapped key has its own length: omit VALUE_LEN.")
+
             prescribed = nested_template(attributes, Attribute.UNWRAP_TEMPLATE)
             wanted = {**dict(prescribed), **wanted}
             # The engine refuses other classes.
@@ -238,22 +282,31 @@ class KeyCalls(Calls):
         return self._register_key(session, key, named, Call.UNWRAP)
 
     def derive_key(self, session: int, mechanism: tuple[object, ...], base: int, template: tuple[object, ...]) -> int:
-        """Derive a key from another, and return its handle."""
+        """Derive a key from another, and return its handle.
+
+        Raises:
+            HsmError: ``SESSION_READ_ONLY``; ``KEY_HANDLE_INVALID``; ``ATTRIBUTE_VALUE_INVALID`` if ECDH without a KDF
+                is off; and like :meth:`Session.derive`.
+        """
         self._require_write(session, template)
         row, sent = self._mechanism(mechanism)
         with map_codes({**KEY_CODES, **NEW_KEY_CODES}):
             attributes = self._key_attributes(base)
             self._record_use(base, Attribute.DERIVE)
+
             prescribed = nested_template(attributes, Attribute.DERIVE_TEMPLATE)
             found = self._parse_template(template)
             wanted = self._template(found, ObjectClass.SECRET_KEY, prescribed)
+
             # A KDF can have the length of the new key in its input.
             length = {Attribute.VALUE_LEN: wanted.get(Attribute.VALUE_LEN, 0)}
             parameter = row.parameter(sent, {**attributes, **length})
             if isinstance(parameter, Ecdh) and parameter.plain:
                 self._require_plain_ecdh(wanted)
-            in_order = isinstance(parameter, CounterKdf)
-            engine = MechanismType.SP800_108_COUNTER_KDF if in_order else row.key_mechanism
+            if isinstance(parameter, CounterKdf):
+                engine = MechanismType.SP800_108_COUNTER_KDF
+            else:
+                engine = row.key_mechanism
 
             named = (*template, *prescribed)
             with self._with_findings(_findings(Call.DERIVE, wanted, found)):

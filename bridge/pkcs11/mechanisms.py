@@ -24,16 +24,23 @@ from bridge.engine.mechanisms.parameters import (
     Pss,
     RsaAesKeyWrap,
 )
-from bridge.pkcs11.attributes import long_bytes, parse_long
+from bridge.pkcs11.attributes import LONG_BYTES, long_bytes, parse_long
+from bridge.pkcs11.constants import SP800_108_DKM_LENGTH_SUM_OF_KEYS, VENDOR_DEFINED, CkfMechanism, Ckg, Ckm, KdfData
 from bridge.pkcs11.key_components import parse_point
 
 M = MechanismType
 
-_HARDWARE = 1
-# CKF_ numbers by function.
 _FLAGS = {
-    **{"encrypt": 0x100, "decrypt": 0x200, "digest": 0x400, "sign": 0x800, "verify": 0x2000, "generate": 0x8000},
-    **{"generate pair": 0x1_0000, "wrap": 0x2_0000, "unwrap": 0x4_0000, "derive": 0x8_0000},
+    "encrypt": CkfMechanism.ENCRYPT,
+    "decrypt": CkfMechanism.DECRYPT,
+    "digest": CkfMechanism.DIGEST,
+    "sign": CkfMechanism.SIGN,
+    "verify": CkfMechanism.VERIFY,
+    "generate": CkfMechanism.GENERATE,
+    "generate pair": CkfMechanism.GENERATE_KEY_PAIR,
+    "wrap": CkfMechanism.WRAP,
+    "unwrap": CkfMechanism.UNWRAP,
+    "derive": CkfMechanism.DERIVE,
 }
 _POINTS_TO_NOTHING = 0x8000_0000  # the module sends it as OAEP's source, for an empty label that is not NULL
 _Parser = Callable[[Any, Attributes], Parameter | None]
@@ -52,14 +59,22 @@ class Row(NamedTuple):
 
     @property
     def data_mechanism(self) -> MechanismType:
-        """The engine's mechanism to sign or encrypt data; raises ``MECHANISM_INVALID`` for a digest."""
+        """The engine's mechanism to sign or encrypt data.
+
+        Raises:
+            HsmError: ``MECHANISM_INVALID`` for a digest.
+        """
         if self.engine is None:
             raise HsmError(ReturnCode.MECHANISM_INVALID, "A digest uses no key: choose another mechanism.")
         return self.engine
 
     @property
     def key_mechanism(self) -> MechanismType:
-        """The engine's mechanism to create or wrap keys; raises ``MECHANISM_INVALID`` for one that hashes data."""
+        """The engine's mechanism to create or wrap keys.
+
+        Raises:
+            HsmError: ``MECHANISM_INVALID`` for a mechanism that hashes data.
+        """
         if self.engine is None or self.digest:
             raise HsmError(ReturnCode.MECHANISM_INVALID, "The mechanism does not support that: choose another.")
         return self.engine
@@ -67,7 +82,10 @@ class Row(NamedTuple):
     @property
     def flags(self) -> int:
         """The flags of ``CK_MECHANISM_INFO``."""
-        return (0 if self.engine is None else _HARDWARE) | sum(_FLAGS[each] for each in self.functions)
+        flags: int = sum(_FLAGS[function] for function in self.functions)
+        if self.engine is not None:
+            flags |= CkfMechanism.HW
+        return flags
 
     def fips_codes(self, use: str) -> Mapping[ReturnCode, ReturnCode]:
         """Return the code mapping of CloudHSM's library for a function of this mechanism that FIPS mode forbids."""
@@ -76,7 +94,14 @@ class Row(NamedTuple):
         return {ReturnCode.MECHANISM_INVALID: ReturnCode.FUNCTION_FAILED}
 
     def parameter(self, sent: object, key: Attributes) -> Parameter | None:
-        """Return the engine's parameter; raises ``MECHANISM_PARAM_INVALID``."""
+        """Return the engine's parameter.
+
+        Args:
+            sent: the fields of a structure with pointers as a tuple, other parameters as bytes, or None.
+
+        Raises:
+            HsmError: ``MECHANISM_PARAM_INVALID``; ``KEY_TYPE_INCONSISTENT`` for ECDH with a key that has no curve.
+        """
         if self.parse is not None:
             return self.parse(sent, key)
         if sent is not None:
@@ -84,7 +109,16 @@ class Row(NamedTuple):
         return None
 
 
-_MGF = {1: M.SHA_1, 2: M.SHA256, 3: M.SHA384, 4: M.SHA512, 5: M.SHA224}  # by CKG_MGF1_ number
+_AES_BLOCK_BYTES = 16
+_KEY_WRAP_IV = bytes([0xA6]) * 8
+_MGF: Mapping[int, MechanismType] = {
+    Ckg.MGF1_SHA1: M.SHA_1,
+    Ckg.MGF1_SHA256: M.SHA256,
+    Ckg.MGF1_SHA384: M.SHA384,
+    Ckg.MGF1_SHA512: M.SHA512,
+    Ckg.MGF1_SHA224: M.SHA224,
+}
+LABELS = {KdfData.PRF_LABEL, KdfData.PRF_CONTEXT}
 
 
 def _iv(length: int) -> _Parser:
@@ -97,9 +131,13 @@ def _iv(length: int) -> _Parser:
 
 
 def _counter(sent: Any, _key: Attributes) -> Parameter:
-    if not isinstance(sent, bytes) or len(sent) != 24 or not 1 <= parse_long(sent[:8]) <= 128:
+    if not isinstance(sent, bytes) or len(sent) != LONG_BYTES + _AES_BLOCK_BYTES:
         raise _invalid_parameter("CK_AES_CTR_PARAMS")
-    return Iv(sent[8:])
+
+    counter_bits = parse_long(sent[:LONG_BYTES])
+    if not 1 <= counter_bits <= 8 * _AES_BLOCK_BYTES:
+        raise _invalid_parameter("CK_AES_CTR_PARAMS")
+    return Iv(sent[LONG_BYTES:])
 
 
 class _Gcm(Gcm):
@@ -109,9 +147,6 @@ class _Gcm(Gcm):
 def _gcm(sent: Any, _key: Attributes) -> Parameter:
     iv, _bits, aad, tag_bits = _fields(sent, 4)
     return _Gcm(iv, aad, tag_bits)
-
-
-_KEY_WRAP_IV = bytes([0xA6]) * 8
 
 
 def _default_iv(sent: Any, _key: Attributes) -> None:
@@ -126,12 +161,14 @@ def _mgf(number: int) -> int:
 
 
 def _pss(required_hash: int | None = None) -> _Parser:
-
     def parse(sent: Any, key: Attributes) -> Parameter:
         digest, mgf, salt = _fields(sent, 3)
         bits = key.get(Attribute.MODULUS_BITS)
         size = hash_of(digest).digest_size
-        if digest != (required_hash or digest) or (isinstance(bits, int) and salt > bits // 8 - size - 2):
+
+        is_other_hash = required_hash is not None and digest != required_hash
+        is_salt_too_long = isinstance(bits, int) and salt > bits // 8 - size - 2  # RFC 8017, section 9.1.1
+        if is_other_hash or is_salt_too_long:
             raise _invalid_parameter("hashAlg or sLen")
         return Pss(digest, _mgf(mgf), salt)
 
@@ -140,14 +177,16 @@ def _pss(required_hash: int | None = None) -> _Parser:
 
 def _oaep(sent: Any, _key: Attributes) -> Parameter:
     digest, mgf, _source, label = _fields(sent, 4)
-    hash_of(digest)
+    hash_of(digest)  # refuses an unknown one
     return Oaep(digest, _mgf(mgf), label)
 
 
 def points_to_empty_label(sent: Any) -> bool:
     """Return whether a valid parameter of OAEP, alone or within RSA-AES, has an empty label that is not NULL."""
-    oaep = sent if len(sent) == 4 else sent[1]
-    return bool(oaep[2] == _POINTS_TO_NOTHING)
+    if len(sent) == 2:
+        _aes_key_bits, sent = sent
+    _digest, _mask, source, _label = sent
+    return bool(source == _POINTS_TO_NOTHING)
 
 
 def _rsa_aes(sent: Any, _key: Attributes) -> Parameter:
@@ -161,58 +200,75 @@ def _ecdh(sent: Any, key: Attributes) -> Parameter:
     params = key.get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
         raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDH derives from EC private keys.")
+
     try:
         info = encode(parse_point(params, public))
     except ValueError:
         raise _invalid_parameter("pPublicData") from None
+
     # AWS's header has numbers of its own for the KDFs of X9.63.
-    return Ecdh(kdf & 0x7FFF_FFFF, shared, info)
+    return Ecdh(kdf % VENDOR_DEFINED, shared, info)
 
 
 def _eddsa(sent: Any, _key: Attributes) -> Parameter:
-    prehashed, context = (0, b"") if sent is None else _fields(sent, 2)
+    if sent is None:
+        return Eddsa(prehashed=0)
+
+    prehashed, context = _fields(sent, 2)
     if context:
         raise _invalid_parameter("a context, which the HSM does not support")
     return Eddsa(prehashed)
-
-
-_COUNTER, _LABEL, _CONTEXT, _LENGTH, _PLAIN = 4, 5, 6, 7, 8  # types of the data in CK_SP800_108_KDF_PARAMS
-LABELS = {_LABEL, _CONTEXT}
 
 
 def _counter_kdf(sent: Any, key: Attributes) -> Parameter:
     """Parse a parameter with a label and a context, or one that lists the whole input in order."""
     prf, elements = _fields(sent, 2)
     data = dict(elements)
-    if _PLAIN in data:
+    if KdfData.BYTE_ARRAY in data:
         return _ordered_counter_kdf(prf, elements, 8 * number(key, Attribute.VALUE_LEN))
-    counter = data.get(_COUNTER, b"")
-    length = data.get(_LENGTH, b"")
-    if len(counter) != 8 or len(length) != 16 or len(data) < len(elements):
+
+    counter_format = data.get(KdfData.COUNTER_FORMAT, b"")
+    length_format = data.get(KdfData.DKM_FORMAT, b"")
+    has_duplicates = len(data) < len(elements)
+    if len(counter_format) != LONG_BYTES or len(length_format) != 2 * LONG_BYTES or has_duplicates:
         raise _invalid_parameter("pDataParams")
-    label = data.get(_LABEL, b"")
-    context = data.get(_CONTEXT, b"")
-    return LabelledKdf(prf, parse_long(counter), parse_long(length[:8]), parse_long(length[8:]), label, context)
+
+    counter_bits = parse_long(counter_format)
+    length_method = parse_long(length_format[:LONG_BYTES])
+    length_bits = parse_long(length_format[LONG_BYTES:])
+    label = data.get(KdfData.PRF_LABEL, b"")
+    context = data.get(KdfData.PRF_CONTEXT, b"")
+    return LabelledKdf(prf, counter_bits, length_method, length_bits, label, context)
 
 
 def _ordered_counter_kdf(prf: int, elements: Any, size: int) -> Parameter:
     """Parse a list of the whole input, which may include ``size``, the bits of the new key."""
-    bits = 0
-    parts = [b"", b""]
+    counter_bits = 0
+    before_counter = b""
+    after_counter = b""
     for kind, value in elements:
-        after_counter = bits > 0
-        width = parse_long(value[8:])
-        if kind == _COUNTER and len(value) == 8 and not after_counter:
-            bits = parse_long(value)
-        elif kind == _PLAIN:
-            parts[after_counter] += value
-        elif kind == _LENGTH and value[:8] == long_bytes(1) and width in (8, 16, 32, 64) and size < 1 << width:
-            parts[after_counter] += size.to_bytes(width // 8)
+        if counter_bits:
+            after_counter += _fixed_input(kind, value, size)
+        elif kind == KdfData.COUNTER_FORMAT and len(value) == LONG_BYTES:
+            counter_bits = parse_long(value)
         else:
-            raise _invalid_parameter("pDataParams")
+            before_counter += _fixed_input(kind, value, size)
+
     if prf != M.AES_CMAC:
         raise _invalid_parameter("prftype, which is AES-CMAC for data in their order")
-    return CounterKdf(bits, *parts)
+    return CounterKdf(counter_bits, before_counter, after_counter)
+
+
+def _fixed_input(kind: int, value: bytes, size: int) -> bytes:
+    """Return what an element other than the counter adds to the input; ``size`` is the bits of the new key."""
+    if kind == KdfData.BYTE_ARRAY:
+        return value
+
+    is_sum_of_keys = value[:LONG_BYTES] == long_bytes(SP800_108_DKM_LENGTH_SUM_OF_KEYS)
+    width = parse_long(value[LONG_BYTES:])
+    if kind == KdfData.DKM_FORMAT and is_sum_of_keys and width in (8, 16, 32, 64) and size < 1 << width:
+        return size.to_bytes(width // 8)
+    raise _invalid_parameter("pDataParams")
 
 
 def _fields(sent: Any, count: int) -> tuple[Any, ...]:
@@ -229,73 +285,78 @@ _EC = (224, 521)
 _ML_DSA = (1312, 2592)
 _NONE = (0, 0)
 _BYTES = (min(limits.AES_KEY_BITS) // 8, max(limits.AES_KEY_BITS) // 8)
-_DES3 = 2 * (limits.DES3_KEY_BYTES,)
+_DES3 = (limits.DES3_KEY_BYTES, limits.DES3_KEY_BYTES)
 _RSA = (limits.MIN_RSA_BITS, limits.MAX_RSA_BITS)
 _HMAC = (1, limits.MAX_GENERIC_SECRET_BYTES)
+
 _CIPHER = ("encrypt", "decrypt")
 _WRAP = ("wrap", "unwrap")
 _SIGN = ("sign", "verify")
 
+# The mechanisms of CloudHSM's library, in the order of C_GetMechanismList.
+MECHANISMS: Mapping[int, Row] = {
+    Ckm.RSA_PKCS_KEY_PAIR_GEN: Row(M.RSA_PKCS_KEY_PAIR_GEN, _RSA, ("generate pair",)),
+    Ckm.RSA_X9_31_KEY_PAIR_GEN: Row(M.RSA_PKCS_KEY_PAIR_GEN, _RSA, ("generate pair",)),
+    Ckm.RSA_PKCS: Row(M.RSA_PKCS, _RSA, (*_CIPHER, *_SIGN, *_WRAP), in_parts=False),
+    Ckm.RSA_X_509: Row(M.RSA_X_509, _RSA, (*_CIPHER, *_SIGN), in_parts=False),
+    Ckm.RSA_PKCS_OAEP: Row(M.RSA_PKCS_OAEP, _RSA, (*_CIPHER, *_WRAP), parse=_oaep, in_parts=False),
+    Ckm.RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, parse=_pss(), in_parts=False),
+    Ckm.RSA_AES_KEY_WRAP: Row(M.RSA_AES_KEY_WRAP, _RSA, _WRAP, parse=_rsa_aes),
+    Ckm.EC_KEY_PAIR_GEN: Row(M.EC_KEY_PAIR_GEN, (256, 521), ("generate pair",)),
+    Ckm.ECDSA: Row(M.ECDSA, _EC, _SIGN, in_parts=False),
+    Ckm.ECDH1_DERIVE: Row(M.ECDH1_DERIVE, _EC, ("derive",), parse=_ecdh),
+    Ckm.AES_KEY_GEN: Row(M.AES_KEY_GEN, _BYTES, ("generate",)),
+    Ckm.AES_ECB: Row(M.AES_ECB, _BYTES, _CIPHER, max_bytes=limits.MAX_AES_BYTES_PKCS11),
+    Ckm.AES_CBC: Row(M.AES_CBC, _BYTES, _CIPHER, parse=_iv(16), max_bytes=limits.MAX_AES_BYTES_PKCS11),
+    Ckm.AES_CBC_PAD: Row(M.AES_CBC_PAD, _BYTES, _CIPHER, parse=_iv(16), max_bytes=limits.MAX_AES_BYTES_PKCS11),
+    Ckm.AES_CTR: Row(M.AES_CTR, _BYTES, _CIPHER, parse=_counter, max_bytes=limits.MAX_AES_BYTES_PKCS11),
+    Ckm.AES_GCM: Row(M.AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=_gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11),
+    Ckm.AES_CMAC: Row(M.AES_CMAC, _BYTES, (*_SIGN, "derive")),
+    Ckm.DES3_KEY_GEN: Row(M.DES3_KEY_GEN, _DES3, ("generate",)),
+    Ckm.DES3_ECB: Row(M.DES3_ECB, _DES3, _CIPHER, max_bytes=limits.MAX_DES3_BYTES_PKCS11),
+    Ckm.DES3_CBC: Row(M.DES3_CBC, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
+    Ckm.DES3_CBC_PAD: Row(M.DES3_CBC_PAD, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
+    Ckm.GENERIC_SECRET_KEY_GEN: Row(M.GENERIC_SECRET_KEY_GEN, _HMAC, ("generate",)),
+    Ckm.CLOUDHSM_SP800_108_COUNTER_KDF: Row(M.CLOUDHSM_SP800_108_COUNTER_KDF, _HMAC, ("derive",), parse=_counter_kdf),
+    Ckm.CLOUDHSM_ML_DSA_KEY_PAIR_GEN: Row(M.ML_DSA_KEY_PAIR_GEN, _ML_DSA, ("generate pair",)),
+    Ckm.CLOUDHSM_ML_DSA: Row(M.ML_DSA, _ML_DSA, _SIGN),
+    Ckm.CLOUDHSM_EXT_MU_ML_DSA: Row(M.ML_DSA_EXTERNAL_MU, _ML_DSA, _SIGN),
+    Ckm.CLOUDHSM_EDDSA: Row(M.EDDSA, (255, 255), _SIGN, parse=_eddsa),
+    Ckm.CLOUDHSM_AES_GCM: Row(
+        M.CLOUDHSM_AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=_gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11
+    ),
+    Ckm.AES_KEY_WRAP: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=_default_iv),
+    Ckm.AES_KEY_WRAP_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=_default_iv),
+    Ckm.CLOUDHSM_AES_KEY_WRAP_NO_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=_default_iv),
+    Ckm.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=_default_iv),
+    Ckm.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, _BYTES, _WRAP),
+    Ckm.SHA_1: Row(None, _NONE, (), "sha1"),
+    Ckm.SHA_1_HMAC: Row(M.SHA_1_HMAC, (1, 64), ("sign",)),
+    Ckm.SHA1_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha1"),
+    Ckm.SHA1_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha1", _pss(Ckm.SHA_1)),
+    Ckm.ECDSA_SHA1: Row(M.ECDSA, _EC, _SIGN, "sha1"),
+    Ckm.SHA224: Row(None, _NONE, (), "sha224"),
+    Ckm.SHA224_HMAC: Row(M.SHA224_HMAC, _HMAC, ("sign",)),
+    Ckm.SHA224_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha224"),
+    Ckm.SHA224_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha224", _pss(Ckm.SHA224)),
+    Ckm.ECDSA_SHA224: Row(M.ECDSA, _EC, _SIGN, "sha224"),
+    Ckm.SHA256: Row(None, _NONE, (), "sha256"),
+    Ckm.SHA256_HMAC: Row(M.SHA256_HMAC, _HMAC, ("sign",)),
+    Ckm.SHA256_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha256"),
+    Ckm.SHA256_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha256", _pss(Ckm.SHA256)),
+    Ckm.ECDSA_SHA256: Row(M.ECDSA, _EC, _SIGN, "sha256"),
+    Ckm.SHA384: Row(None, _NONE, (), "sha384"),
+    Ckm.SHA384_HMAC: Row(M.SHA384_HMAC, _HMAC, ("sign",)),
+    Ckm.SHA384_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha384"),
+    Ckm.SHA384_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha384", _pss(Ckm.SHA384)),
+    Ckm.ECDSA_SHA384: Row(M.ECDSA, _EC, _SIGN, "sha384"),
+    Ckm.SHA512: Row(None, _NONE, (), "sha512"),
+    Ckm.SHA512_HMAC: Row(M.SHA512_HMAC, _HMAC, ("sign",)),
+    Ckm.SHA512_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha512"),
+    Ckm.SHA512_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha512", _pss(Ckm.SHA512)),
+    Ckm.ECDSA_SHA512: Row(M.ECDSA, _EC, _SIGN, "sha512"),
+}
 
-def _rows() -> dict[int, Row]:
-    rows = {
-        0x0000: Row(M.RSA_PKCS_KEY_PAIR_GEN, _RSA, ("generate pair",)),
-        0x000A: Row(M.RSA_PKCS_KEY_PAIR_GEN, _RSA, ("generate pair",)),
-        0x0001: Row(M.RSA_PKCS, _RSA, (*_CIPHER, *_SIGN, *_WRAP), in_parts=False),
-        0x0003: Row(M.RSA_X_509, _RSA, (*_CIPHER, *_SIGN), in_parts=False),
-        0x0009: Row(M.RSA_PKCS_OAEP, _RSA, (*_CIPHER, *_WRAP), parse=_oaep, in_parts=False),
-        0x000D: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, parse=_pss(), in_parts=False),
-        0x1054: Row(M.RSA_AES_KEY_WRAP, _RSA, _WRAP, parse=_rsa_aes),
-        0x1040: Row(M.EC_KEY_PAIR_GEN, (256, 521), ("generate pair",)),
-        0x1041: Row(M.ECDSA, _EC, _SIGN, in_parts=False),
-        0x1050: Row(M.ECDH1_DERIVE, _EC, ("derive",), parse=_ecdh),
-        0x1080: Row(M.AES_KEY_GEN, _BYTES, ("generate",)),
-        0x1081: Row(M.AES_ECB, _BYTES, _CIPHER, max_bytes=limits.MAX_AES_BYTES_PKCS11),
-        0x1082: Row(M.AES_CBC, _BYTES, _CIPHER, parse=_iv(16), max_bytes=limits.MAX_AES_BYTES_PKCS11),
-        0x1085: Row(M.AES_CBC_PAD, _BYTES, _CIPHER, parse=_iv(16), max_bytes=limits.MAX_AES_BYTES_PKCS11),
-        0x1086: Row(M.AES_CTR, _BYTES, _CIPHER, parse=_counter, max_bytes=limits.MAX_AES_BYTES_PKCS11),
-        0x1087: Row(M.AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=_gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11),
-        0x108A: Row(M.AES_CMAC, _BYTES, (*_SIGN, "derive")),
-        0x0131: Row(M.DES3_KEY_GEN, _DES3, ("generate",)),
-        0x0132: Row(M.DES3_ECB, _DES3, _CIPHER, max_bytes=limits.MAX_DES3_BYTES_PKCS11),
-        0x0133: Row(M.DES3_CBC, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
-        0x0136: Row(M.DES3_CBC_PAD, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
-        0x0350: Row(M.GENERIC_SECRET_KEY_GEN, _HMAC, ("generate",)),
-        0x8000_0001: Row(M.CLOUDHSM_SP800_108_COUNTER_KDF, _HMAC, ("derive",), parse=_counter_kdf),
-        0x8000_001C: Row(M.ML_DSA_KEY_PAIR_GEN, _ML_DSA, ("generate pair",)),
-        0x8000_001D: Row(M.ML_DSA, _ML_DSA, _SIGN),
-        0x8000_001E: Row(M.ML_DSA_EXTERNAL_MU, _ML_DSA, _SIGN),
-        0x8000_1057: Row(M.EDDSA, (255, 255), _SIGN, parse=_eddsa),
-        0x8000_1087: Row(
-            M.CLOUDHSM_AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=_gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11
-        ),
-        0x2109: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=_default_iv),
-        0x210A: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=_default_iv),
-        0x8000_2109: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=_default_iv),
-        0x8000_210A: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=_default_iv),
-        0x8000_216F: Row(M.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, _BYTES, _WRAP),
-    }
-    numbers = {
-        "sha1": (0x220, 0x221, 0x06, 0x0E, 0x1042),
-        "sha224": (0x255, 0x256, 0x46, 0x47, 0x1043),
-        "sha256": (0x250, 0x251, 0x40, 0x43, 0x1044),
-        "sha384": (0x260, 0x261, 0x41, 0x44, 0x1045),
-        "sha512": (0x270, 0x271, 0x42, 0x45, 0x1046),
-    }
-    for name, (digest, hmac, pkcs, pss, ecdsa) in numbers.items():
-        rows |= {
-            digest: Row(None, _NONE, (), name),
-            hmac: Row(M(hmac), (1, 64) if name == "sha1" else _HMAC, ("sign",)),
-            pkcs: Row(M.RSA_PKCS, _RSA, _SIGN, name),
-            pss: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, name, _pss(digest)),
-            ecdsa: Row(M.ECDSA, _EC, _SIGN, name),
-        }
-    return rows
-
-
-MECHANISMS: Mapping[int, Row] = _rows()  # those of CloudHSM's library
-
-_ALIASES = {0x210B: 0x8000_216F, 0x210C: 0x8000_210A, 0x1057: 0x8000_1057, 0x1C: 0x8000_001C, 0x1D: 0x8000_001D}
 _STANDARD_FUNCTIONS: Mapping[tuple[str, ...], tuple[str, ...]] = {(): ("digest",), ("sign",): _SIGN}
 # Adds the mechanisms and flags that PKCS#11 specifies and CloudHSM's library lacks.
 STANDARD_MECHANISMS: Mapping[int, Row] = {
@@ -303,25 +364,56 @@ STANDARD_MECHANISMS: Mapping[int, Row] = {
         number: row._replace(functions=_STANDARD_FUNCTIONS.get(row.functions, row.functions))
         for number, row in MECHANISMS.items()
     },
-    **{number: MECHANISMS[same] for number, same in _ALIASES.items()},
-    0x1055: Row(M.EC_EDWARDS_KEY_PAIR_GEN, (255, 255), ("generate pair",)),
+    Ckm.AES_KEY_WRAP_KWP: MECHANISMS[Ckm.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD],
+    Ckm.AES_KEY_WRAP_PKCS7: MECHANISMS[Ckm.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD],
+    Ckm.EDDSA: MECHANISMS[Ckm.CLOUDHSM_EDDSA],
+    Ckm.ML_DSA_KEY_PAIR_GEN: MECHANISMS[Ckm.CLOUDHSM_ML_DSA_KEY_PAIR_GEN],
+    Ckm.ML_DSA: MECHANISMS[Ckm.CLOUDHSM_ML_DSA],
+    Ckm.EC_EDWARDS_KEY_PAIR_GEN: Row(M.EC_EDWARDS_KEY_PAIR_GEN, (255, 255), ("generate pair",)),
 }
-AES_KEY_WRAP = 0x2109
+
+AES_KEY_WRAP = int(Ckm.AES_KEY_WRAP)  # each operation compares with it, and a look-up in an enum is slow
 # The mechanisms to which the configuration can map CKM_AES_KEY_WRAP.
-MAPPED_KEY_WRAPS = {"no-pad": 0x8000_2109, "pkcs5-pad": 0x8000_210A, "zero-pad": 0x8000_216F}
-_KEY_WRAP = "standard-key-wrap", "CloudHSM's library refuses the mechanism: choose one of CKM_CLOUDHSM_AES_KEY_WRAP_…."
-_MAPPING = "`hsmbridge configure --aes-key-wrap-mapping no-pad` chooses the one of RFC 3394 for the program."
-_NUMBERS = "standard-numbers", "CloudHSM's library has another number for the mechanism, in its vendor header."
-# The mechanisms that CloudHSM's library refuses, with the addition's name and the remedy.
-ONLY_STANDARD = {
-    **dict.fromkeys(STANDARD_MECHANISMS.keys() - MECHANISMS.keys(), _NUMBERS),
-    **dict.fromkeys(range(0x210A, 0x210D), _KEY_WRAP),
-    AES_KEY_WRAP: (_KEY_WRAP[0], f"{_KEY_WRAP[1]} {_MAPPING}"),
+MAPPED_KEY_WRAPS = {
+    "no-pad": Ckm.CLOUDHSM_AES_KEY_WRAP_NO_PAD,
+    "pkcs5-pad": Ckm.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD,
+    "zero-pad": Ckm.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD,
+}
+
+
+class Refusal(NamedTuple):
+    """Why CloudHSM's library refuses a mechanism of the standard."""
+
+    addition: str
+    advice: str
+
+
+_KEY_WRAP = Refusal(
+    "standard-key-wrap", "CloudHSM's library refuses the mechanism: choose one of CKM_CLOUDHSM_AES_KEY_WRAP_…."
+)
+_UNMAPPED_KEY_WRAP = Refusal(
+    "standard-key-wrap",
+    "CloudHSM's library refuses the mechanism: choose one of CKM_CLOUDHSM_AES_KEY_WRAP_…. "
+    "`hsmbridge configure --aes-key-wrap-mapping no-pad` chooses the one of RFC 3394 for the program.",
+)
+_OTHER_NUMBER = Refusal(
+    "standard-numbers", "CloudHSM's library has another number for the mechanism, in its vendor header."
+)
+ONLY_STANDARD: Mapping[int, Refusal] = {
+    **dict.fromkeys(STANDARD_MECHANISMS.keys() - MECHANISMS.keys(), _OTHER_NUMBER),
+    Ckm.AES_KEY_WRAP: _UNMAPPED_KEY_WRAP,
+    Ckm.AES_KEY_WRAP_PAD: _KEY_WRAP,
+    Ckm.AES_KEY_WRAP_KWP: _KEY_WRAP,
+    Ckm.AES_KEY_WRAP_PKCS7: _KEY_WRAP,
 }
 
 
 def find_mechanism(mechanisms: Mapping[int, Row], number: int) -> Row:
-    """Return a mechanism; raises ``MECHANISM_INVALID``."""
+    """Return a mechanism by its ``CKM_`` number.
+
+    Raises:
+        HsmError: ``MECHANISM_INVALID`` if the table lacks it.
+    """
     if (row := mechanisms.get(number)) is None:
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"The module has no mechanism 0x{number:x}.")
     return row

@@ -31,7 +31,12 @@ class ObjectCalls(KeyCalls):
     """The calls of PKCS#11's object management."""
 
     def create_object(self, session: int, template: tuple[object, ...]) -> int:
-        """Import a key, and return its handle."""
+        """Import a key or store a certificate, and return its handle.
+
+        Raises:
+            HsmError: ``SESSION_READ_ONLY``; ``FUNCTION_FAILED`` for a private key of a size that the HSM lacks, or if
+                the storage of certificates is off or full; and like :func:`import_template` and the engine's import.
+        """
         self._require_write(session, template)
         with map_codes(_IMPORT_CODES):
             found = self._parse_template(template)
@@ -40,11 +45,15 @@ class ObjectCalls(KeyCalls):
             if not self._session.logged_in:
                 # This raises: without a login, do not start on the key's numbers, which can take long.
                 self._session.import_key({})
+
             wanted = import_template(found)
             object_class = ObjectClass(number(wanted, Attribute.CLASS))
             given = self._without_implicit_uses(self._add_defaults(wanted, object_class), template)
             findings = findings_in(Call.CREATE, kind_of(object_class, wanted.get(Attribute.KEY_TYPE)), found)
-            codes = _PRIVATE_KEY_CODES if object_class is ObjectClass.PRIVATE_KEY else {}
+
+            codes = {}
+            if object_class is ObjectClass.PRIVATE_KEY:
+                codes = _PRIVATE_KEY_CODES
             with self._with_findings(findings), map_codes(codes):
                 key = self._session.import_key(given)
         return self._register_key(session, key, template, Call.CREATE)
@@ -55,9 +64,10 @@ class ObjectCalls(KeyCalls):
                 self._session.use_addition("certificates")  # strict mode requires the setting
             raise HsmError(
                 ReturnCode.FUNCTION_FAILED,
-                "Certificates are stored only if that is configured: `hsmbridge configure "
-                "--enable-certificate-storage`, or HSMBRIDGE_PKCS11=certificates.",
+                "Certificates are stored only if that is configured: "
+                "`hsmbridge configure --enable-certificate-storage`, or HSMBRIDGE_PKCS11=certificates.",
             )
+
         with map_codes({ReturnCode.DEVICE_MEMORY: ReturnCode.FUNCTION_FAILED}):
             certificate = certificates.from_template(template)
             self._use_certificates("write")
@@ -66,7 +76,10 @@ class ObjectCalls(KeyCalls):
     def _use_certificates(self, use: str) -> None:
         """Record a read or a write of certificates, and whether it exceeds the rate of real HSMs.
 
-        Where the limits apply, it waits and tries again, as AWS's library does, and then raises ``FUNCTION_FAILED``.
+        Where the limits apply, it waits and tries again, as AWS's library does.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the last try exceeds the rate too.
         """
         self._session.use_addition("certificates")
         rate = CERTIFICATE_RATES[use] * len(self._session.hsms())
@@ -77,7 +90,9 @@ class ObjectCalls(KeyCalls):
         try:
             self._session.use_addition("certificate-rate", use)
         except HsmError:
-            for pause in _CERTIFICATE_PAUSES if self._retries else ():
+            if not self._retries:
+                raise
+            for pause in _CERTIFICATE_PAUSES:
                 time.sleep(pause)
                 if try_add_load(load, time.time(), rate):
                     return
@@ -108,10 +123,16 @@ class ObjectCalls(KeyCalls):
             self._session.delete_certificate(handle)
 
     def set_values(self, session: int, key: int, template: tuple[object, ...]) -> None:
-        """Change attributes of a certificate, or of a key, which CloudHSM's library refuses."""
+        """Change attributes of a certificate, or of a key, which CloudHSM's library refuses.
+
+        Raises:
+            HsmError: ``FUNCTION_NOT_SUPPORTED`` for a key, unless the program runs with ``standard``;
+                ``SESSION_READ_ONLY`` for a token object in a read-only session.
+        """
         if self._certificate(key) is None:
             why = "CloudHSM's library changes no attributes: use `hsmbridge key set-attribute`."
             self._refuse_as_aws("standard-change", "", ReturnCode.FUNCTION_NOT_SUPPORTED, why)
+
         if (certificate := self._prepare_change(session, key)) is None:
             self._session.set_attributes(key, engine_template(self._parse_template(template)))
             if self._session.attributes(key)[Attribute.TOKEN]:
@@ -126,6 +147,7 @@ class ObjectCalls(KeyCalls):
         if (certificate := self._certificate(handle)) is not None:
             self._use_certificates("read")
             return [certificates.read_attribute(certificate, number) for number in requested]
+
         attributes = self._key_attributes(handle, _FOREIGN_HANDLE)
         self._note(Request.ATTRIBUTES, hash((handle, *requested)), "C_GetAttributeValue")
         return [self._key_attribute(handle, number, attributes) for number in requested]
@@ -150,20 +172,36 @@ class ObjectCalls(KeyCalls):
                 if self._session.settings.clear_extraction and attributes[Attribute.EXTRACTABLE]:
                     self._session.use_addition("secret-value")
                 return self._session.export(handle)
+
         is_edwards = attributes[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS
         if self._standard and is_edwards and number in (Attribute.KEY_TYPE, Attribute.EC_POINT):
             self._session.use_addition("standard-numbers", "CKK_EC_EDWARDS")
+
         ours = self._numbers.attributes.get(number)
-        value = read_attribute(number if ours is None else ours, attributes, self._standard)
-        if ours is None or not isinstance(value, bytes):
+        if ours is None:
+            return read_attribute(number, attributes, self._standard)
+        return self._parameter_set(ours, attributes)
+
+    def _parameter_set(self, number: int, attributes: Attributes) -> object:
+        """Read the vendor's attribute for a parameter set, with the value that the program's header has for it."""
+        value = read_attribute(number, attributes, self._standard)
+        if not isinstance(value, bytes):
             return value
-        return long_bytes(next(theirs for theirs, same in self._numbers.sets.items() if same == parse_long(value)))
+
+        ours = parse_long(value)
+        theirs = next(theirs for theirs, same in self._numbers.sets.items() if same == ours)
+        return long_bytes(theirs)
 
     def begin_search(self, session: int, template: tuple[object, ...]) -> None:
-        """Find the objects that match a template; before login, only certificates are visible."""
+        """Find the objects that match a template; before login, only certificates are visible.
+
+        Raises:
+            HsmError: ``OPERATION_ACTIVE`` if the session's last search has not ended.
+        """
         state = self._state(session)
         if state.found is not None:
             raise active_error("search")
+
         wanted = self._parse_template(template)
         found = []
         if self._stores_certificates:
@@ -171,9 +209,12 @@ class ObjectCalls(KeyCalls):
         # With `standard` alone, a tool that looks for certificates and finds none needs no storage.
         if found or (self._stores_certificates and not self._standard and certificates.is_certificate(wanted)):
             self._use_certificates("read")
+
         if self._session.logged_in and not certificates.is_certificate(wanted):
             keys = self._find_keys(wanted)
-            self._note(Request.SEARCH, max(keys, default=-abs(hash(repr(template)))), "C_FindObjectsInit")
+            # A search that finds nothing is known by its template, under a number that no handle has.
+            subject = max(keys, default=-abs(hash(repr(template))))
+            self._note(Request.SEARCH, subject, "C_FindObjectsInit")
             self._keys.handles.update(keys)
             found += keys
         state.found = found

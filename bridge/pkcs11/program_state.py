@@ -19,6 +19,7 @@ from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import mechanisms
 from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template
 from bridge.pkcs11.ciphers import Ciphering
+from bridge.pkcs11.constants import Ckd
 from bridge.pkcs11.mechanisms import Row
 from bridge.pkcs11.program_keys import keys_of
 from bridge.pkcs11.refused_requests import refusals_of
@@ -35,9 +36,10 @@ _CODES_2_40: Mapping[ReturnCode, ReturnCode] = {
 _AVAILABILITY = "availability"
 
 KEY_CODES = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
+READ_WRITE_BIT = 1  # in the number of a session
 
 _ONLY_PATH = 1
-_STANDARD_KDFS = range(2, 9)  # CKD_SHA1_KDF to CKD_SHA512_KDF
+_STANDARD_KDFS = range(Ckd.SHA1_KDF, Ckd.SHA512_KDF + 1)
 
 
 @contextmanager
@@ -60,7 +62,8 @@ class SessionState:
 
     operations: dict[str, Operation] = field(default_factory=dict)  # the active ones, by name
     last: tuple[tuple[object, ...], Operation] | None = None  # the last reusable one, after its name, mechanism and key
-    key: tuple[int, Attributes] | None = None  # the last key; only its type and size are read, which never change
+    key: int = 0  # the handle of the last key
+    key_attributes: Attributes | None = None  # of that key; only its type and size are read, which never change
     found: list[int] | None = None  # the remaining results of a search
     keys: set[int] = field(default_factory=set)  # the session keys that it has created
 
@@ -75,26 +78,35 @@ class Calls:
         ``availability``. ``configuration``, which older daemons ignore: ``no-address`` (no file names the HSM),
         ``no-check``, ``no-retry``, the key wrap mapping, and from a tree ``component=NAME`` with its switches.
         The option ``program`` ends with the program's name, after a space.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` for an unknown word in ``behavior``.
         """
         self._session: Session = served.session
         self._home = Path(served.home)
         self._numbers = numbers_in(self._home)
+
         behavior = _words(options, "behavior")
         configuration = _words(options, "configuration")
         if unknown := ", ".join(sorted(behavior - {"", "standard", "certificates", _AVAILABILITY})):
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"HSMBRIDGE_PKCS11 is `standard` or not set, not {unknown!r}.")
+
         self._wants_standard = "standard" in behavior
         self._standard = self._wants_standard and self._session.strictness is Strictness.OFF
         self._stores_certificates = self._standard or "certificates" in behavior
-        self._mechanisms = mechanisms.STANDARD_MECHANISMS if self._standard else mechanisms.MECHANISMS
+        self._mechanisms = mechanisms.MECHANISMS
+        if self._standard:
+            self._mechanisms = mechanisms.STANDARD_MECHANISMS
         self._key_wrap = min(configuration & mechanisms.MAPPED_KEY_WRAPS.keys(), default=None)
-        self._states: dict[int, SessionState] = {}
         self._retries = "no-retry" not in configuration
         self._is_openssl_engine = "component=dyn" in configuration
+
+        self._states: dict[int, SessionState] = {}
         self._keys = keys_of(self._session)
         self._refused = refusals_of(self._session)
         self._program_name = str(options.get("program", "")).partition(" ")[2]
         self._is_initializing = "session" not in options
+
         if self._is_openssl_engine:
             self._keys.has_any_handle = True  # its reference files name keys across runs, as AWS's do
         if "no-address" in configuration and self._is_initializing:
@@ -107,7 +119,9 @@ class Calls:
 
     def _note(self, request: Request, subject: int, function: str) -> None:
         """Note a request for the report on habits. The module knows no callers, so the whole program is one path."""
-        place = f"{function} in {self._program_name}" if self._program_name else function
+        place = function
+        if self._program_name:
+            place = f"{function} in {self._program_name}"
         self._session.note_request(request, subject, _ONLY_PATH, place)
 
     def _ask_for(self, name: str, detail: str, code: ReturnCode) -> None:
@@ -138,7 +152,8 @@ class Calls:
     def _key_attributes(self, key: int, row: str = "foreign-handle") -> Attributes:
         """Return the attributes of a key that a call names, and record it if the library never gave out its handle.
 
-        Raises ``OBJECT_HANDLE_INVALID``.
+        Raises:
+            HsmError: ``OBJECT_HANDLE_INVALID`` if the user has no such key.
         """
         attributes = self._session.attributes(key)
         if key not in self._keys.handles and not self._keys.has_any_handle:
@@ -162,7 +177,8 @@ class Calls:
         """Parse a template, and translate its vendor numbers into ours."""
         found = parse_template(template)
         for theirs, ours in self._numbers.attributes.items():
-            if isinstance(value := found.pop(theirs, None), bytes):
+            value = found.pop(theirs, None)
+            if isinstance(value, bytes):
                 self._use_numbers("CKA_CLOUDHSM_PARAMETER_SET")
                 found[ours] = long_bytes(self._numbers.sets.get(parse_long(value), 0))
         return found
@@ -173,15 +189,18 @@ class Calls:
             self._session.use_addition("own-header", names)
 
     def _mechanism(self, encoded: tuple[object, ...]) -> tuple[Row, object]:
+        """Return the row of a mechanism, and its parameter with our vendor numbers."""
         match encoded:
             case (int(number), parameter):
                 if number == mechanisms.AES_KEY_WRAP and self._key_wrap:
                     self._session.use_addition("key-wrap-mapping", self._key_wrap)
                     return mechanisms.MECHANISMS[mechanisms.MAPPED_KEY_WRAPS[self._key_wrap]], parameter
+
                 if number in mechanisms.ONLY_STANDARD:
                     name, advice = mechanisms.ONLY_STANDARD[number]
                     self._require_standard(ReturnCode.MECHANISM_INVALID, advice)
                     self._ask_for(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID)
+
                 row = mechanisms.find_mechanism(self._mechanisms, number)
                 if isinstance(parameter, tuple):
                     parameter = self._translate_parameter(row.engine, parameter)
@@ -205,7 +224,11 @@ class Calls:
         return parameter
 
     def _parameter(self, row: Row, encoded: object, key: Attributes) -> Parameter | None:
-        """Return the engine's parameter; raises ``MECHANISM_PARAM_INVALID``."""
+        """Return the engine's parameter, and record what AWS's library would refuse in it.
+
+        Raises:
+            HsmError: ``MECHANISM_PARAM_INVALID`` if it is invalid, or if the strict mode refuses it.
+        """
         parameter = row.parameter(encoded, key)
         if isinstance(parameter, Oaep | RsaAesKeyWrap):
             if parameter.hash != parameter.mgf_hash:
@@ -226,7 +249,12 @@ def _words(options: Mapping[str, object], name: str) -> set[str]:
 def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
     """Return the rules of a program's session; CloudHSM's availability check needs token keys on two HSMs."""
     words = _words(options, "configuration")
-    least = MIN_KEY_COPIES if _AVAILABILITY in _words(options, "behavior") else 1 if "no-check" in words else None
+    least = None
+    if _AVAILABILITY in _words(options, "behavior"):
+        least = MIN_KEY_COPIES
+    elif "no-check" in words:
+        least = 1
+
     # The addition clear-keys is the JCE's; PKCS#11 records secret-value instead.
     rules: dict[str, object] = {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
 

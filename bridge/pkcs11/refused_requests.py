@@ -35,9 +35,10 @@ class RefusedRequests:
             self.open.clear()
 
         for (name, detail), times in refusals:
+            request = f"{name}: {detail}" if detail else name
             for _ in range(times):
                 session.withdraw_addition(name, detail, "")
-                session.use_addition("refused-request", f"{name}: {detail}" if detail else name)
+                session.use_addition("refused-request", request)
 
 
 _PROGRAMS = WeakKeyDictionary[Session, RefusedRequests]()

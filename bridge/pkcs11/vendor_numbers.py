@@ -11,6 +11,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
+from bridge.pkcs11.constants import VENDOR_DEFINED
 from bridge.text import lines
 
 FILE = "cloudhsm_pkcs11_vendor_defs.h"
@@ -18,8 +19,7 @@ _OURS = Path(__file__).with_name("include") / FILE
 
 _NAME = r"CK[ADP]_CLOUDHSM_\w+|CK_SP800_108_(?:ITERATION_VARIABLE|DKM_LENGTH|BYTE_ARRAY)"
 _DEFINITION = re.compile(rf"^[ \t]*#[ \t]*define[ \t]+({_NAME})[ \t]+([^/\n]+)", re.MULTILINE)
-_TERM = re.compile(r"(0[xX][0-9a-fA-F]+|\d+)[uUlL]*|CK\w+")
-_VENDOR_DEFINED = 0x8000_0000
+_TERM = re.compile(r"(?P<number>0[xX][0-9a-fA-F]+|\d+)[uUlL]*|(?P<name>CK\w+)")
 
 
 class Numbers(NamedTuple):
@@ -45,19 +45,31 @@ def numbers_in(home: Path) -> Numbers:
 def _numbers(file: Path, _mtime: int) -> Numbers:
     ours = _parse_header(_OURS)
     theirs = _parse_header(file)
-    attributes, sets, kdfs, inputs = (
-        {theirs.get(name, number): number for name, number in ours.items() if name.startswith(kind)}
-        for kind in ("CKA_", "CKP_", "CKD_", "CK_")
+
+    def translation(prefix: str) -> dict[int, int]:
+        return {theirs.get(name, number): number for name, number in ours.items() if name.startswith(prefix)}
+
+    return Numbers(
+        attributes=translation("CKA_"),
+        sets=translation("CKP_"),
+        kdfs=translation("CKD_"),
+        inputs=translation("CK_"),
+        are_ours=file == _OURS,
     )
-    return Numbers(attributes, sets, kdfs, inputs, file == _OURS)
 
 
 def _parse_header(file: Path) -> dict[str, int]:
     """Return a header's definitions; their terms are numbers and names, joined with ``|`` or ``+``."""
-    found: dict[str, int] = {}
     with file.open("rb") as header:
         text = "\n".join(lines(header))
+
+    found: dict[str, int] = {}
     for name, expression in _DEFINITION.findall(text):
-        terms = _TERM.finditer(expression)
-        found[name] = sum(int(term[1], 0) if term[1] else found.get(term[0], _VENDOR_DEFINED) for term in terms)
+        value = 0
+        for term in _TERM.finditer(expression):
+            if term["number"]:
+                value += int(term["number"], 0)
+            else:
+                value += found.get(term["name"], VENDOR_DEFINED)
+        found[name] = value
     return found

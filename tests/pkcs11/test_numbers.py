@@ -4,9 +4,10 @@ import json
 import re
 import subprocess
 import sys
+from enum import EnumType
 from pathlib import Path
 
-from bridge.pkcs11 import build
+from bridge.pkcs11 import build, constants
 from bridge.pkcs11.vendor_numbers import FILE, numbers_in
 from pkcs11.conftest import PROGRAMS
 
@@ -38,6 +39,37 @@ def test_numbers_are_those_of_another_binding():
     both = ours.keys() & theirs.keys()
     assert len(both) > 400
     assert not {name for name in both if ours[name] != theirs[name]}
+
+
+def python_constants() -> dict[str, int]:
+    """Return the numbers of bridge.pkcs11.constants by their names in C."""
+    found = {}
+    for name, value in vars(constants).items():
+        if isinstance(value, EnumType):
+            prefix = "SP800_108" if value is constants.KdfData else name[:3].upper()
+            found |= {f"{prefix}_{member}": number for member, number in value.__members__.items()}
+        elif isinstance(value, bytes):
+            found[name] = int.from_bytes(value)
+        elif isinstance(value, int):
+            found[name] = value
+    found["CKM_VENDOR_DEFINED"] = found.pop("VENDOR_DEFINED")
+    return found
+
+
+def test_python_has_the_names_and_numbers_of_the_headers(module, tmp_path):
+    numbers = python_constants()
+    assert len(numbers) > 100
+
+    # Our headers lack these mechanisms of PKCS#11 3.
+    newer = {"CKM_AES_KEY_WRAP_KWP", "CKM_AES_KEY_WRAP_PKCS7", "CKM_ML_DSA", "CKM_ML_DSA_KEY_PAIR_GEN"}
+    lines = ["#include <cryptoki.h>", f"#include <{FILE}>"]
+    lines += [f'_Static_assert({name} == {numbers[name]}UL, "{name}");' for name in sorted(numbers.keys() - newer)]
+    source = tmp_path / "constants.c"
+    source.write_text("\n".join(lines))
+
+    command = [*build.compiler(), "-std=c11", "-fsyntax-only", f"-I{build.HEADERS}", source]
+    compiled = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert compiled.returncode == 0, compiled.stderr
 
 
 def header(folder: Path) -> Path:
