@@ -12,6 +12,7 @@ from engine.samples import refused, software_rsa
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.pkcs11 import build
+from bridge.pkcs11.constants import Ckm, KdfData
 from bridge.pkcs11.mechanisms import MECHANISMS
 
 HEADER = (build.HEADERS / "pkcs11.h").read_text().replace("\\\n", " ")
@@ -24,14 +25,26 @@ NOT_INITIALIZED = 0x190
 HANDLE_INVALID = 0xB3
 SLOT_INVALID = 0x3
 ARGUMENTS_BAD = 0x7
-NOT_PARALLEL = 0x51
 NOT_SUPPORTED = 0x54
-OBSOLETE = {"C_GetFunctionStatus", "C_CancelFunction"}
 # CloudHSM's library does not support these.
 MISSING = {
-    *("C_InitToken", "C_InitPIN", "C_SetPIN", "C_GetOperationState", "C_SetOperationState", "C_CopyObject"),
-    *("C_GetObjectSize", "C_DigestKey", "C_SignRecoverInit", "C_SignRecover", "C_VerifyRecoverInit", "C_VerifyRecover"),
-    *("C_DigestEncryptUpdate", "C_DecryptDigestUpdate", "C_SignEncryptUpdate", "C_DecryptVerifyUpdate", "C_SeedRandom"),
+    "C_InitToken",
+    "C_InitPIN",
+    "C_SetPIN",
+    "C_GetOperationState",
+    "C_SetOperationState",
+    "C_CopyObject",
+    "C_GetObjectSize",
+    "C_DigestKey",
+    "C_SignRecoverInit",
+    "C_SignRecover",
+    "C_VerifyRecoverInit",
+    "C_VerifyRecover",
+    "C_DigestEncryptUpdate",
+    "C_DecryptDigestUpdate",
+    "C_SignEncryptUpdate",
+    "C_DecryptVerifyUpdate",
+    "C_SeedRandom",
     "C_WaitForSlotEvent",
 }
 LIBRARY = {"C_Initialize", "C_Finalize", "C_GetFunctionList"}
@@ -47,11 +60,10 @@ def test_functions_refuse_before_initialization(module, tmp_path):
     copy = tmp_path / "module.so"
     copy.write_bytes(module.path.read_bytes())
     library = ctypes.CDLL(str(copy))
+
     for name in FUNCTIONS.keys() - LIBRARY | {"C_Finalize"}:
-        assert getattr(library, name)(*map(c_size_t, words(name))) in {
-            NOT_INITIALIZED,
-            NOT_PARALLEL if name in OBSOLETE else 0,
-        }, name
+        code = getattr(library, name)(*map(c_size_t, words(name)))
+        assert code == NOT_INITIALIZED, name
 
 
 @pytest.mark.parametrize("number", [0, 999, 2**63])
@@ -59,7 +71,9 @@ def test_an_unknown_session_or_slot_is_refused(program, number):
     for name, kinds in FUNCTIONS.items():
         if expected := {"CK_SESSION_HANDLE": HANDLE_INVALID, "CK_SLOT_ID": SLOT_INVALID}.get(kinds[0]):
             code = program.code(name, *words(name, number))
-            assert code == (NOT_SUPPORTED if name in MISSING else expected), f"{name}: 0x{code:x}"
+            if name in MISSING:
+                expected = NOT_SUPPORTED
+            assert code == expected, f"{name}: 0x{code:x}"
 
 
 def test_null_pointers_are_refused_with_any_length(program):
@@ -69,7 +83,7 @@ def test_null_pointers_are_refused_with_any_length(program):
         given = {"CK_SESSION_HANDLE": program.session, "CK_SLOT_ID": program.slot}
         arguments = [given.get(kind, 0 if kind in pointers else length) for kind in FUNCTIONS[name]]
         code = program.code(name, *arguments)
-        assert code != 0 or (name, length) in HARMLESS, f"{name} with {length}"
+        assert (code == 0) == ((name, length) in HARMLESS), f"{name} with {length}: 0x{code:x}"
         assert code < 0x200, f"{name} with {length}: 0x{code:x}"
 
 
@@ -80,11 +94,15 @@ HARMLESS = {("C_FindObjectsInit", 0), ("C_FindObjectsFinal", 0), ("C_GenerateRan
 @pytest.mark.parametrize(
     ("mechanism", "sent"),
     [
-        (0x1086, bytes(24)),  # AES-CTR with a counter of no bits
-        (0x0009, (MechanismType.SHA256, 99, 1, b"")),  # OAEP with an unknown MGF
-        (0x8000_1057, (0, b"context")),  # EdDSA
-        (0x8000_0001, (MechanismType.AES_CMAC, [])),  # the KDF without a counter
-        (0x8000_0001, (MechanismType.AES_CMAC, [(8, b"data"), (5, b"label")])),  # the KDF with both forms of its input
+        (Ckm.AES_CTR, bytes(24)),  # a counter of no bits
+        (Ckm.RSA_PKCS_OAEP, (MechanismType.SHA256, 99, 1, b"")),  # an unknown MGF
+        (Ckm.CLOUDHSM_EDDSA, (0, b"context")),
+        (Ckm.CLOUDHSM_SP800_108_COUNTER_KDF, (MechanismType.AES_CMAC, [])),  # no counter
+        # Both forms of the input.
+        (
+            Ckm.CLOUDHSM_SP800_108_COUNTER_KDF,
+            (MechanismType.AES_CMAC, [(KdfData.BYTE_ARRAY, b"data"), (KdfData.PRF_LABEL, b"label")]),
+        ),
     ],
 )
 def test_invalid_parameter_of_a_mechanism_is_refused(mechanism, sent):
@@ -97,4 +115,4 @@ def test_rsa_public_key_is_created_from_its_numbers(program):
     public = {Attribute.CLASS: ObjectClass.PUBLIC_KEY, Attribute.KEY_TYPE: KeyType.RSA, Attribute.VERIFY: True}
     modulus = pair.public_key().public_numbers().n.to_bytes(256)
     key = program.create(public | {Attribute.MODULUS: modulus, Attribute.PUBLIC_EXPONENT: b"\1\0\1"})
-    program.verify(key, 0x40, b"data", pair.sign(b"data", PKCS1v15(), hashes.SHA256()))  # CKM_SHA256_RSA_PKCS
+    program.verify(key, Ckm.SHA256_RSA_PKCS, b"data", pair.sign(b"data", PKCS1v15(), hashes.SHA256()))
