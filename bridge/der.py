@@ -1,59 +1,110 @@
-"""ASN.1 values in DER, and in BER, which allows indefinite lengths (X.690)."""
+"""ASN.1 values in DER, and in BER, which allows indefinite lengths (X.690).
+
+A value is its bytes with the header. Damaged input raises ValueError, and empty input may raise IndexError.
+"""
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 INTEGER = 0x02
 OCTET_STRING = 0x04
+OBJECT_IDENTIFIER = 0x06
+UTF8_STRING = 0x0C
+PRINTABLE_STRING = 0x13
+GENERALIZED_TIME = 0x18
 SEQUENCE = 0x30
-RSA_ENCRYPTION = bytes.fromhex("06092a864886f70d010101")
-RSASSA_PSS = bytes.fromhex("06092a864886f70d01010a")
-RSA_ALGORITHMS = (RSA_ENCRYPTION, RSASSA_PSS)
+# The tags [0] and [1] of optional fields: in the place of a primitive value's own tag, or around a value.
+IMPLICIT_0 = 0x80
+IMPLICIT_1 = 0x81
+EXPLICIT_0 = 0xA0
+EXPLICIT_1 = 0xA1
+
+NULL = b"\x05\0"
 
 _CONSTRUCTED = 0x20
 _LONG_TAG = 0x1F
+_LONG_LENGTH = 0x80  # plus the number of bytes that the length has
+_INDEFINITE_LENGTH = 0x80
+_END_OF_CONTENTS = b"\0\0"
 _MAX_DEPTH = 100
 _WRONG_LENGTH = "it was cut off, or has extra bytes at its end"
 
 
+class TbsCertificate(NamedTuple):
+    """The fields that every certificate has (RFC 5280, section 4.1)."""
+
+    serial_number: bytes
+    signature: bytes
+    issuer: bytes
+    validity: bytes
+    subject: bytes
+    subject_public_key_info: bytes
+
+
+def tag_of(data: bytes) -> int:
+    """Return the tag of a value."""
+    return data[0]
+
+
 def parts(data: bytes) -> list[bytes]:
-    """Return the values in a sequence, a set or an explicit tag, each with its header; raises ValueError."""
-    return _read_children(data, 0, 0)[0]
+    """Return the values in a sequence, a set or an explicit tag, each with its header."""
+    children, _end = _read_children(data, at=0, depth=0)
+    return children
 
 
 def items(data: bytes) -> list[Any]:
     """Return the :func:`parts` of exactly one value, with each INTEGER as an ``int``."""
     if length_of(data) != len(data):
         raise ValueError(_WRONG_LENGTH)
-    return [int.from_bytes(octets(part), signed=True) if part[0] == INTEGER else part for part in parts(data)]
+    return [_decode_if_integer(part) for part in parts(data)]
 
 
-def certificate_fields(data: bytes) -> list[bytes]:
-    """Return the fields of a certificate after its serial number: algorithm, issuer, validity, subject, key, …."""
-    # Certificates of version 1 omit their version, which has the tag 0xA0.
-    return [part for part in parts(parts(data)[0]) if part[0] != 0xA0][1:]
+def _decode_if_integer(data: bytes) -> int | bytes:
+    if tag_of(data) == INTEGER:
+        return int.from_bytes(octets(data), signed=True)
+    return data
+
+
+def certificate_fields(data: bytes) -> TbsCertificate:
+    """Return the fields of a certificate, without checking what they hold."""
+    tbs_certificate, *_ = parts(data)
+    # Skip the version, which certificates of version 1 omit.
+    fields = [part for part in parts(tbs_certificate) if tag_of(part) != EXPLICIT_0]
+    serial_number, signature, issuer, validity, subject, subject_public_key_info, *_ = fields
+    return TbsCertificate(serial_number, signature, issuer, validity, subject, subject_public_key_info)
 
 
 def encode_value(tag: int, *content: bytes) -> bytes:
     """Return a value with its header."""
     value = b"".join(content)
-    size = len(value).to_bytes((len(value).bit_length() + 7) // 8 or 1)
-    return bytes([tag] if len(value) < 0x80 else [tag, 0x80 + len(size)]) + size + value
+    length = len(value)
+    if length < _LONG_LENGTH:
+        return bytes([tag, length]) + value
+
+    length_bytes = length.to_bytes((length.bit_length() + 7) // 8)
+    return bytes([tag, _LONG_LENGTH + len(length_bytes)]) + length_bytes + value
 
 
 def octets(data: bytes) -> bytes:
     """Return the content of an octet string, which may be in pieces, and have another or an extra tag."""
-    if data[0] & _CONSTRUCTED:
+    if tag_of(data) & _CONSTRUCTED:
         return b"".join(map(octets, parts(data)))
     if length_of(data) != len(data):
         raise ValueError(_WRONG_LENGTH)
-    return data[_read_header(data, 0)[0] :]
+
+    start, _length = _read_header(data, 0)
+    return data[start:]
+
+
+def bits(data: bytes) -> bytes:
+    """Return the content of a BIT STRING, without the byte that counts its unused bits."""
+    return octets(data)[1:]
 
 
 def unsigned(data: bytes) -> int:
     """Return an INTEGER as unsigned: some programs omit the leading zero, and others write too many."""
-    if data[0] != INTEGER:
+    if tag_of(data) != INTEGER:
         raise ValueError("a number is missing")
     return int.from_bytes(octets(data))
 
@@ -61,7 +112,9 @@ def unsigned(data: bytes) -> int:
 def algorithm(data: bytes) -> tuple[str, bytes]:
     """Return the object identifier of an algorithm, and its parameters, which may be empty."""
     name, *parameters = items(data)
-    return identifier(name), parameters[0] if parameters else b""
+    if not parameters:
+        return identifier(name), b""
+    return identifier(name), parameters[0]
 
 
 def identifier(data: bytes) -> str:
@@ -73,10 +126,25 @@ def identifier(data: bytes) -> str:
 
 
 def encode_identifier(dotted: str) -> bytes:
-    """Return an object identifier with its header."""
-    from Cryptodome.Util.asn1 import DerObjectId
+    """Return an object identifier with its header (X.690, section 8.19).
 
-    return DerObjectId(dotted).encode()
+    Raises:
+        ValueError: if the text is not one.
+    """
+    first, second, *others = map(int, dotted.split("."))
+    if min(first, second, *others) < 0 or first > 2 or (first < 2 and second > 39):
+        raise ValueError(f"{dotted} is not an object identifier")
+
+    subidentifiers = [40 * first + second, *others]
+    return encode_value(OBJECT_IDENTIFIER, *map(_base_128, subidentifiers))
+
+
+def _base_128(number: int) -> bytes:
+    """Encode a number with seven bits in a byte; the eighth is set in all bytes but the last."""
+    digits = [number & 0x7F]
+    while number := number >> 7:
+        digits.append(0x80 | number & 0x7F)
+    return bytes(reversed(digits))
 
 
 def length_of(data: bytes) -> int | None:
@@ -91,8 +159,9 @@ def length_of(data: bytes) -> int | None:
 
 
 def to_der(data: bytes) -> bytes:
-    """Return the first value with definite lengths, which NSS's PKCS#12 files lack; raises ValueError."""
-    return _read_value(data, 0, 0)[0]
+    """Return the first value with definite lengths, which NSS's PKCS#12 files lack."""
+    value, _end = _read_value(data, at=0, depth=0)
+    return value
 
 
 def split_sequences(data: bytes) -> list[bytes]:
@@ -110,25 +179,35 @@ def _read_value(data: bytes, at: int, depth: int) -> tuple[bytes, int]:
     start, length = _read_header(data, at)
     if (length is not None and start + length > len(data)) or depth > _MAX_DEPTH:
         raise ValueError("it was cut off, or is nested too deeply")
-    if data[at] & _CONSTRUCTED:
+
+    tag = data[at]
+    if tag & _CONSTRUCTED:
         content, end = _read_children(data, at, depth)
-        return encode_value(data[at], *content), end
+        return encode_value(tag, *content), end
+
     if length is None:
         raise ValueError("a value without an end")
-    return encode_value(data[at], data[start : start + length]), start + length
+    end = start + length
+    return encode_value(tag, data[start:end]), end
 
 
 def _read_children(data: bytes, at: int, depth: int) -> tuple[list[bytes], int]:
     """Return the values inside the one at a position, and its end."""
-    start, length = _read_header(data, at)
-    at = start
+    at, length = _read_header(data, at)
     found = []
-    while data[at : at + 2] != b"\0\0" if length is None else at < start + length:
+    if length is None:
+        while data[at : at + 2] != _END_OF_CONTENTS:
+            part, at = _read_value(data, at, depth + 1)
+            found.append(part)
+        return found, at + len(_END_OF_CONTENTS)
+
+    end = at + length
+    while at < end:
         part, at = _read_value(data, at, depth + 1)
         found.append(part)
-    if length is not None and at != start + length:
+    if at != end:
         raise ValueError("a value that is longer than the one around it")
-    return found, at + 2 if length is None else at
+    return found, end
 
 
 def _read_header(data: bytes, at: int) -> tuple[int, int | None]:
@@ -136,8 +215,19 @@ def _read_header(data: bytes, at: int) -> tuple[int, int | None]:
     header = data[at : at + 2]
     if len(header) < 2 or header[0] & _LONG_TAG == _LONG_TAG:
         raise ValueError("no header")
-    first = header[1]
-    if first <= 0x80:
-        return at + 2, None if first == 0x80 else first
-    start = at + 2 + (first & 0x7F)
-    return start, int.from_bytes(data[at + 2 : start])
+
+    _tag, length = header
+    at += len(header)
+    if length == _INDEFINITE_LENGTH:
+        return at, None
+    if length < _LONG_LENGTH:
+        return at, length
+
+    start = at + length - _LONG_LENGTH
+    return start, int.from_bytes(data[at:start])
+
+
+# RFC 8017, appendix C
+RSA_ENCRYPTION = encode_identifier("1.2.840.113549.1.1.1")
+RSASSA_PSS = encode_identifier("1.2.840.113549.1.1.10")
+RSA_ALGORITHMS = (RSA_ENCRYPTION, RSASSA_PSS)

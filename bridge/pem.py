@@ -5,15 +5,25 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, NamedTuple, cast
 
-from bridge.der import RSA_ALGORITHMS, SEQUENCE, certificate_fields, octets, parts, split_sequences, to_der, unsigned
+from bridge.der import (
+    RSA_ALGORITHMS,
+    SEQUENCE,
+    bits,
+    certificate_fields,
+    parts,
+    split_sequences,
+    tag_of,
+    to_der,
+    unsigned,
+)
 from bridge.text import base64_bytes, decode_text
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.types import PublicKeyTypes
 
-_BOUNDARY = re.compile(r"-----(BEGIN|END) ([^-\r\n]+)-----")
+_BOUNDARY = re.compile(r"-----(?P<side>BEGIN|END) (?P<kind>[^-\r\n]+)-----")
 _HEADERS = re.compile(r"\s*((?:[A-Za-z][A-Za-z-]*+: [^\r\n]*\s+)+)")
 _ENCRYPTION = re.compile(r"\s*Proc-Type:\s*4,\s*ENCRYPTED\s*DEK-Info:\s*([\w-]+),\s*")
 """The headers of OpenSSL's old encryption up to the IV (RFC 1421, 4.6.1.1 and 4.6.1.3), also in one line."""
@@ -34,9 +44,19 @@ _HINTS = (
 )
 _SSH = re.compile(rb"(?:ssh-|ecdsa-)[\w-]{1,20} AAAA\S+")
 _NO_KEY = (
-    "it holds no public key in PEM or DER, or a damaged one. `openssl pkey -in FILE -pubout` prints the public "
-    "half of a private key, and `openssl pkcs7 -inform DER -in FILE -print_certs` the certificates of PKCS#7"
+    "it holds no public key in PEM or DER, or a damaged one. "
+    "`openssl pkey -in FILE -pubout` prints the public half of a private key, "
+    "and `openssl pkcs7 -inform DER -in FILE -print_certs` the certificates of PKCS#7"
 )
+_CERTIFICATE_PARTS = 3  # tbsCertificate, signatureAlgorithm and signatureValue
+
+
+class _NamedKey(NamedTuple):
+    """A public key in DER, with the names in its certificate if it has one."""
+
+    info: bytes
+    issuer: bytes = b""
+    subject: bytes = b""
 
 
 @dataclass(frozen=True)
@@ -49,7 +69,11 @@ class Block:
 
     @property
     def content(self) -> bytes:
-        """The bytes; raises ValueError if they are not Base64."""
+        """The bytes.
+
+        Raises:
+            ValueError: if they are not Base64. The message is a clause for the user.
+        """
         try:
             return base64_bytes(self.base64)
         except ValueError:
@@ -73,12 +97,13 @@ def blocks(data: bytes) -> Iterator[Block]:
         text = decode_text(data)
     except ValueError:
         text = data.decode("latin-1")
+
     begin: re.Match[str] | None = None
     for line in _BOUNDARY.finditer(text):
-        if line[1] == "BEGIN":
+        if line["side"] == "BEGIN":
             begin = line
-        elif begin is not None and begin[2] == line[2]:
-            yield _parse_block(line[2], text[begin.end() : line.start()])
+        elif begin is not None and begin["kind"] == line["kind"]:
+            yield _parse_block(line["kind"], text[begin.end() : line.start()])
             begin = None
 
 
@@ -90,7 +115,9 @@ def certificates(data: bytes) -> str:
 def public_key(data: bytes) -> PublicKeyTypes:
     """Return the one public key of a file in PEM, DER, Base64 or OpenSSH's form; of a chain, that of the leaf.
 
-    A file with none or several raises ValueError with a clause; an unknown kind of key, UnsupportedAlgorithm.
+    Raises:
+        ValueError: if the file has none or several. The message is a clause for the user.
+        UnsupportedAlgorithm: for an unknown kind of key.
     """
     # Imported here and below, because removing private keys from a text does not need it.
     from cryptography.hazmat.primitives.serialization import load_ssh_public_key
@@ -98,41 +125,59 @@ def public_key(data: bytes) -> PublicKeyTypes:
     found = list(blocks(data))
     usable = [block for block in found if block.kind in (*_PUBLIC_KEYS, *CERTIFICATES, "TRUSTED CERTIFICATE")]
     if found and not usable:
-        kinds = ", ".join(dict.fromkeys(block.kind for block in found))
-        raise ValueError(next((why for kind, why in _HINTS if kind in kinds), f"it holds no public key, but {kinds}"))
+        raise ValueError(_explain_blocks(found))
+
     try:
         ders = [to_der(block.content) for block in usable] or split_sequences(data)
-        lines = [] if ders else _SSH.findall(data)
-        entries = [
-            _names_and_key(der) for der in (ders if ders or lines else split_sequences(base64_bytes(decode_text(data))))
-        ]
-        issuers = {issuer for issuer, subject, _ in entries if issuer != subject}
-        leaves = [_load_public_key(info) for _, subject, info in entries if subject not in issuers]
-        first, *others = leaves + [load_ssh_public_key(line) for line in lines]
+        if ders:
+            first, *others = _leaf_keys(ders)
+        elif lines := _SSH.findall(data):
+            first, *others = [cast("PublicKeyTypes", load_ssh_public_key(line)) for line in lines]
+        else:
+            decoded = base64_bytes(decode_text(data))
+            first, *others = _leaf_keys(split_sequences(decoded))
     except (ValueError, IndexError):
         raise ValueError(_NO_KEY) from None
+
     if any(other != first for other in others):
         raise ValueError("it holds more than one public key: save the one you mean, from BEGIN to END, in a file")
-    return cast("PublicKeyTypes", first)
+    return first
 
 
-def _names_and_key(der: bytes) -> tuple[bytes, bytes, bytes]:
-    """Return issuer, subject and key of a certificate, even one that ``cryptography`` refuses; a key has no names."""
-    if len(parts(der)) != 3:
-        return b"", b"", der
-    _, issuer, _, subject, info, *_ = certificate_fields(der)
-    return issuer, subject, info
+def _explain_blocks(found: list[Block]) -> str:
+    """Explain, in a clause, PEM that has no public key."""
+    kinds = ", ".join(dict.fromkeys(block.kind for block in found))
+    for kind, hint in _HINTS:
+        if kind in kinds:
+            return hint
+    return f"it holds no public key, but {kinds}"
+
+
+def _leaf_keys(ders: list[bytes]) -> list[PublicKeyTypes]:
+    """Load public keys, and those of certificates that have issued none of the others."""
+    keys = [_named_key(der) for der in ders]
+    issuers = {key.issuer for key in keys if key.issuer != key.subject}
+    return [_load_public_key(key.info) for key in keys if key.subject not in issuers]
+
+
+def _named_key(der: bytes) -> _NamedKey:
+    """Read a public key or a certificate, even one that ``cryptography`` refuses."""
+    if len(parts(der)) != _CERTIFICATE_PARTS:
+        return _NamedKey(der)
+    fields = certificate_fields(der)
+    return _NamedKey(fields.subject_public_key_info, fields.issuer, fields.subject)
 
 
 def _load_public_key(info: bytes) -> PublicKeyTypes:
     from cryptography.hazmat.primitives.asymmetric.rsa import RSAPublicNumbers
     from cryptography.hazmat.primitives.serialization import load_der_public_key
 
-    algorithm, value = parts(info)
-    if not any(name in algorithm for name in RSA_ALGORITHMS) or algorithm[0] != SEQUENCE:
+    algorithm, subject_public_key = parts(info)
+    if not any(name in algorithm for name in RSA_ALGORITHMS) or tag_of(algorithm) != SEQUENCE:
         return load_der_public_key(info)
+
     # Some programs leave out the zero in front of the modulus, or the NULL behind the algorithm.
-    modulus, exponent = map(unsigned, parts(octets(value)[1:]))
+    modulus, exponent = map(unsigned, parts(bits(subject_public_key)))
     return RSAPublicNumbers(exponent, modulus).public_key()
 
 
@@ -143,17 +188,21 @@ def _parse_block(kind: str, body: str) -> Block:
     if encryption := _ENCRYPTION.match(body):
         return _encrypted_block(kind, encryption[1], body[encryption.end() :])
 
-    headers = _HEADERS.match(body)
-    lines = [line.strip() for line in headers[1].splitlines()] if headers else []
-    return Block(
-        kind, "\n".join(line for line in lines if line), "".join(body[headers.end() if headers else 0 :].split())
-    )
+    headers = ""
+    if found := _HEADERS.match(body):
+        lines = [line.strip() for line in found[1].splitlines()]
+        headers = "\n".join(line for line in lines if line)
+        body = body[found.end() :]
+    return Block(kind, headers, "".join(body.split()))
 
 
 def _encrypted_block(kind: str, cipher: str, rest: str) -> Block:
     """Return a block in OpenSSL's old encryption; ``rest`` begins with the IV."""
-    # If the line breaks were removed, only the cipher's block size shows where the IV ends.
-    digits = 16 if cipher.startswith("DES") else 32
-    iv = _IV.match(rest)
-    end = iv.end() if iv else digits
-    return Block(kind, f"Proc-Type: 4,ENCRYPTED\nDEK-Info: {cipher},{rest[:end]}", "".join(rest[end:].split()))
+    if iv := _IV.match(rest):
+        digits = iv.end()
+    else:
+        # The line breaks were removed, so only the cipher's block size shows where the IV ends.
+        digits = 16 if cipher.startswith("DES") else 32
+
+    headers = f"Proc-Type: 4,ENCRYPTED\nDEK-Info: {cipher},{rest[:digits]}"
+    return Block(kind, headers, "".join(rest[digits:].split()))

@@ -14,7 +14,17 @@ from typing import NamedTuple
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
-from bridge.der import INTEGER, RSASSA_PSS, certificate_fields, items, length_of, octets, parts, to_der
+from bridge.der import (
+    GENERALIZED_TIME,
+    RSASSA_PSS,
+    TbsCertificate,
+    certificate_fields,
+    items,
+    length_of,
+    octets,
+    tag_of,
+    to_der,
+)
 from bridge.importing.names import Name, canonical_name
 
 
@@ -33,50 +43,63 @@ class Certificate:
     der: bytes
 
     @cached_property
-    def _fields(self) -> list[bytes]:
+    def _fields(self) -> TbsCertificate:
         return certificate_fields(self.der)
 
     @cached_property
     def issuer(self) -> Name:
         """The issuer's name, in canonical form."""
-        return canonical_name(self._fields[1])
+        return canonical_name(self._fields.issuer)
 
     @cached_property
     def subject(self) -> Name:
         """The subject's name, in canonical form."""
-        return canonical_name(self._fields[3])
+        return canonical_name(self._fields.subject)
 
     @cached_property
     def encoded_fields(self) -> EncodedFields:
         """Serial number, issuer and subject as they are in the certificate."""
-        serial_number = next(part for part in parts(parts(self.der)[0]) if part[0] == INTEGER)
-        return EncodedFields(serial_number, self._fields[1], self._fields[3])
+        return EncodedFields(self._fields.serial_number, self._fields.issuer, self._fields.subject)
 
     @cached_property
     def expiry(self) -> str:
         """The end of validity, as a sortable string."""
-        end: bytes = items(self._fields[2])[1]
-        moment = octets(end).decode("ascii")
-        if end[0] == 0x18:
+        _not_before, not_after, *_ = items(self._fields.validity)
+        moment = octets(not_after).decode("ascii")
+        if tag_of(not_after) == GENERALIZED_TIME:
             return moment
-        return ("19" if moment >= "50" else "20") + moment
+
+        # A UTCTime has two digits for the year (RFC 5280, section 4.1.2.5.1).
+        century = "19" if moment >= "50" else "20"
+        return century + moment
 
     @cached_property
     def public_key(self) -> bytes:
         """The normalized public key."""
-        return normalize_public_key(self._fields[4])
+        return normalize_public_key(self._fields.subject_public_key_info)
 
     @property
     def is_for_pss(self) -> bool:
         """Whether it is for an RSA key that makes RSASSA-PSS signatures only (RFC 4055)."""
-        return bool(items(items(self._fields[4])[0])[0] == RSASSA_PSS)
+        algorithm_identifier, *_ = items(self._fields.subject_public_key_info)
+        algorithm, *_parameters = items(algorithm_identifier)
+        return bool(algorithm == RSASSA_PSS)
 
 
 @lru_cache
 def parse_certificate(der: bytes) -> Certificate:
-    """Parse a certificate, cached because a file may hold many copies; raises ValueError if it is damaged."""
+    """Parse a certificate, cached because a file may hold many copies.
+
+    Raises:
+        ValueError: if it is damaged.
+    """
     length = length_of(der)
-    certificate = Certificate(to_der(der) if length is None else der[:length])
+    if length is None:
+        certificate = Certificate(to_der(der))
+    else:
+        certificate = Certificate(der[:length])
+
+    # Read the lazy fields now, so that damage shows here.
     try:
         _ = certificate.issuer, certificate.subject, certificate.expiry, certificate.public_key
     except (IndexError, TypeError) as error:

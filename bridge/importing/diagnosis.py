@@ -78,32 +78,37 @@ def explain_file(data: bytes) -> str:
 def explain_pem(kinds: Sequence[str]) -> str:
     """Explain PEM that has neither a private key nor a certificate."""
     known = {"PGP PRIVATE KEY BLOCK": _PGP, "PKCS#11 PROVIDER URI": REFERENCE}
-    other = f"it holds no private key, only {', '.join(map(repr, dict.fromkeys(kinds)))}"
     if kinds[0].endswith("PUBLIC KEY"):
         return _PUBLIC
-    return known.get(kinds[0], other)
+    if kinds[0] in known:
+        return known[kinds[0]]
+
+    listed = ", ".join(map(repr, dict.fromkeys(kinds)))
+    return f"it holds no private key, only {listed}"
 
 
 def explain_der(der: bytes) -> str:
     """Explain DER that has no readable private key."""
     if _BCFKS.match(der):
         return _BOUNCY_CASTLE.format("BCFKS")
-    for load, cause in (
-        (load_der_x509_csr, "it is a certificate request, without its key"),
-        (load_der_public_key, _PUBLIC),
-    ):
-        with suppress(ValueError, UnsupportedAlgorithm):
-            load(der)
-            return cause
+
+    with suppress(ValueError, UnsupportedAlgorithm):
+        load_der_x509_csr(der)
+        return "it is a certificate request, without its key"
+    with suppress(ValueError, UnsupportedAlgorithm):
+        load_der_public_key(der)
+        return _PUBLIC
     return explain_file(der)
 
 
 def explain_key(pkcs8: bytes) -> str:
     """Explain, in a sentence, a PKCS#8 key that the engine cannot read; empty if the cause is unknown."""
     try:
-        key = octets(items(pkcs8)[2])
+        _version, _algorithm, private_key, *_ = items(pkcs8)
+        key = octets(private_key)
     except (ValueError, IndexError, TypeError):
         return "It is damaged: export it again."
+
     if length_of(key) not in (None, len(key)):
         return "It has trailing bytes, or was cut off: export it again."
     return ""
@@ -126,6 +131,7 @@ def is_mangled(der: bytes) -> bool:
     plain = der.replace(b"\r\n", b"\n")
     if plain != der and length_of(plain) == len(plain):
         return True
+
     try:
         return not der.decode().isascii()
     except UnicodeDecodeError:

@@ -32,7 +32,9 @@ class SourceKey:
     @property
     def template(self) -> Attributes:
         """The attributes that import it."""
-        return {self.form: self.value} | ({} if self.key_type is None else {Attribute.KEY_TYPE: self.key_type})
+        if self.key_type is None:
+            return {self.form: self.value}
+        return {self.form: self.value, Attribute.KEY_TYPE: self.key_type}
 
 
 @dataclass(frozen=True)
@@ -76,13 +78,19 @@ def secret_key(alias: str, algorithm: str, key_type: KeyType | None, value: byte
     """Return a secret key. ``key_type`` is None if the HSM does not support the algorithm."""
     refusal = ""
     if key_type is None:
-        loose = "of secret keys the HSM holds AES, triple DES and generic ones, such as for HMAC"
-        refusal = f"It is for the algorithm {algorithm}; {loose}."
+        refusal = (
+            f"It is for the algorithm {algorithm}; "
+            "of secret keys the HSM holds AES, triple DES and generic ones, such as for HMAC."
+        )
     return SourceKey(alias, Attribute.VALUE, value, key_type=key_type, refusal=refusal)
 
 
 def certificate(owner: str, der: bytes) -> Certificate:
-    """Parse a certificate; ``owner`` describes it in an error."""
+    """Parse a certificate; ``owner`` describes it in an error.
+
+    Raises:
+        Unreadable: if it is damaged.
+    """
     try:
         return parse_certificate(der)
     except ValueError:
@@ -110,22 +118,43 @@ def build_chains(keys: list[tuple[SourceKey, bytes]], loose: list[LooseCertifica
         if not found.trusted:
             for belongs_to in filter(None, (found.certificate.public_key, found.key_id, found.name)):
                 candidates.setdefault(belongs_to, []).append(found)
+
     issuers = by_subject(found.certificate for found in loose)
     complete = []
     for key, key_id in keys:
-        # A certificate that matches only by ID or alias is for another key; the import reports that.
-        links = (public_key_of(key.value), key_id, key.alias) if key.form is Attribute.PRIVATE_KEY_INFO else ()
-        matches = next((candidates[link] for link in links if link in candidates), [])
-        # If a key has several certificates, prefer the one with its ID.
-        leaf = max(matches, key=lambda found: (found.key_id == key_id, found.certificate.expiry), default=None)
-        complete.append(replace(key, chain=chain_from(leaf.certificate, issuers) if leaf else ()))
-    in_chains = {certificate for key in complete for certificate in key.chain}
+        chain: tuple[Certificate, ...] = ()
+        if leaf := _leaf_of(key, key_id, candidates):
+            chain = chain_from(leaf.certificate, issuers)
+        complete.append(replace(key, chain=chain))
+
+    return Source(complete, _trusted_entries(complete, loose, default_name))
+
+
+def _leaf_of(
+    key: SourceKey, key_id: bytes, candidates: Mapping[object, list[LooseCertificate]]
+) -> LooseCertificate | None:
+    """Return the certificate of a private key; ``candidates`` has each under its public key, its ID and its name."""
+    if key.form is not Attribute.PRIVATE_KEY_INFO:
+        return None
+
+    # A certificate that matches only by ID or alias is for another key; the import reports that.
+    for link in (public_key_of(key.value), key_id, key.alias):
+        if link in candidates:
+            # If a key has several certificates, prefer the one with its ID.
+            return max(candidates[link], key=lambda found: (found.key_id == key_id, found.certificate.expiry))
+    return None
+
+
+def _trusted_entries(keys: list[SourceKey], loose: list[LooseCertificate], default_name: str) -> dict[str, Certificate]:
+    """Return by alias the certificates that are marked as trusted, or are in no chain."""
+    in_chains = {certificate for key in keys for certificate in key.chain}
+    marked = [found for found in loose if found.trusted]
     others = {found.certificate: found for found in loose if not found.trusted and found.certificate not in in_chains}
-    single = [*(found for found in loose if found.trusted), *others.values()]
-    names = unique_names(
-        (found.name or f"{default_name}-certificate" for found in single), (key.alias for key in complete)
-    )
-    return Source(complete, {name: found.certificate for name, found in zip(names, single, strict=True)})
+    single = [*marked, *others.values()]
+
+    wanted_names = [found.name or f"{default_name}-certificate" for found in single]
+    names = unique_names(wanted_names, others=[key.alias for key in keys])
+    return {name: found.certificate for name, found in zip(names, single, strict=True)}
 
 
 def public_key_of(pkcs8: bytes) -> bytes | None:
@@ -143,4 +172,7 @@ def is_placeholder(key: SourceKey) -> bool:
         label = bytes.fromhex(key.alias).decode()
     except ValueError:
         return False
-    return label.isprintable() and bool(key.chain) and public_key_of(key.value) not in (None, key.chain[0].public_key)
+
+    if not label.isprintable() or not key.chain:
+        return False
+    return public_key_of(key.value) not in (None, key.chain[0].public_key)

@@ -16,8 +16,11 @@ from bridge.importing.recognition import JKS_MAGIC
 
 _TYPES = {
     "aes": KeyType.AES,
-    **dict.fromkeys(("desede", "tripledes"), KeyType.DES3),
-    **dict.fromkeys(("generic", "genericsecret", "raw"), KeyType.GENERIC_SECRET),
+    "desede": KeyType.DES3,
+    "tripledes": KeyType.DES3,
+    "generic": KeyType.GENERIC_SECRET,
+    "genericsecret": KeyType.GENERIC_SECRET,
+    "raw": KeyType.GENERIC_SECRET,
 }
 """Key types by Java algorithm name, in lower case. The many HMAC names are matched by prefix."""
 
@@ -33,17 +36,23 @@ def with_empty_password(data: bytes) -> bytes:
 
 
 def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
-    """Read a JKS or JCEKS file."""
+    """Read a JKS or JCEKS file.
+
+    Raises:
+        WrongPassword: for the file or for one of its keys.
+        Unreadable: if the file is damaged.
+        NoJdk: if there is no JDK.
+    """
     from bridge.jvm import keystores  # JPype is slow to load
 
+    store_type = "JKS" if data.startswith(JKS_MAGIC) else "JCEKS"
     try:
-        store = keystores.load_keystore(
-            "JKS" if data.startswith(JKS_MAGIC) else "JCEKS", data, passwords.file_password()
-        )
+        store = keystores.load_keystore(store_type, data, passwords.file_password())
     except keystores.WrongPassword:
         raise WrongPassword from None
     except ValueError as error:
         raise Unreadable(f"the JDK cannot read it ({error}): it is truncated, damaged, or of another program") from None
+
     keys = []
     trusted = {}
     names = list(store.aliases())
@@ -69,7 +78,9 @@ def _key(alias: str, key: Any, chain: Iterable[Any]) -> SourceKey:
 def secret_entry(alias: str, algorithm: str, value: bytes) -> SourceKey:
     """Return a secret key, with the type for its Java algorithm name."""
     name = algorithm.lower()
-    key_type = KeyType.GENERIC_SECRET if name.startswith("hmac") else _TYPES.get(name)
+    key_type = _TYPES.get(name)
+    if name.startswith("hmac"):
+        key_type = KeyType.GENERIC_SECRET
     return entries.secret_key(alias, algorithm, key_type, value)
 
 

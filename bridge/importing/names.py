@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import unicodedata
 
-from bridge.der import SEQUENCE, identifier, octets, parts
+from bridge.der import PRINTABLE_STRING, SEQUENCE, UTF8_STRING, identifier, octets, parts, tag_of
 
 Name = tuple[frozenset[tuple[str, str | bytes]], ...]
 """The relative names of an X.501 name, each with its types and values."""
-
-_UTF8_STRING = 0x0C
-_PRINTABLE_STRING = 0x13
 
 _WITH_A_KEYWORD = {
     "2.5.4.3",  # CN
@@ -27,11 +24,14 @@ _WITH_A_KEYWORD = {
 
 
 def canonical_name(der: bytes) -> Name:
-    """Return a value that is equal for names that Java takes as equal; raises ValueError if the name is damaged.
+    """Return a value that is equal for names that Java takes as equal.
 
     The rules are those of the format CANONICAL in the Javadoc of ``X500Principal.getName(String)``.
+
+    Raises:
+        ValueError: if the name is damaged.
     """
-    if der[0] != SEQUENCE:
+    if tag_of(der) != SEQUENCE:
         raise ValueError("a name is not a sequence")
     return tuple(frozenset(map(_canonical_attribute, parts(relative))) for relative in parts(der))
 
@@ -39,7 +39,7 @@ def canonical_name(der: bytes) -> Name:
 def _canonical_attribute(der: bytes) -> tuple[str, str | bytes]:
     encoded_type, value = parts(der)
     kind = identifier(encoded_type)
-    if kind not in _WITH_A_KEYWORD or value[0] not in (_UTF8_STRING, _PRINTABLE_STRING):
+    if kind not in _WITH_A_KEYWORD or tag_of(value) not in (UTF8_STRING, PRINTABLE_STRING):
         return kind, value
 
     words = octets(value).decode(errors="replace").split(" ")

@@ -18,19 +18,30 @@ _OPENSSH = re.compile(rb"openssh-key-v1\0{4}.([ -~]+)\0.+?\0.(sk-|ssh-dss|ssh-rs
 
 
 def from_openssh(block: Block, alias: str, passwords: Passwords) -> bytes:
-    """Convert an RSA, ECDSA or Ed25519 key. ``cryptography`` would need bcrypt to decrypt it."""
+    """Convert an RSA, ECDSA or Ed25519 key. ``cryptography`` would need bcrypt to decrypt it.
+
+    Raises:
+        Unreadable: for another type of key, or an unsupported cipher.
+        WrongPassword: if no password decrypts it.
+        ValueError: if it is damaged.
+    """
     if not (found := _OPENSSH.match(block.content)):
         raise ValueError("no key")
+
     cipher, kind = found.groups()
-    if kind in (b"sk-", b"ssh-dss"):
-        what = (
-            "only refers to a key in a FIDO token" if kind == b"sk-" else "is a DSA key, which the HSM does not support"
+    if kind == b"sk-":
+        raise Unreadable(
+            "it only refers to a key in a FIDO token: make a new key, with `hsmbridge key generate-asymmetric-pair`"
         )
-        raise Unreadable(f"it {what}: make a new key, with `hsmbridge key generate-asymmetric-pair`")
+    if kind == b"ssh-dss":
+        raise Unreadable(
+            "it is a DSA key, which the HSM does not support: "
+            "make a new key, with `hsmbridge key generate-asymmetric-pair`"
+        )
     if cipher not in (b"none", b"aes256-ctr"):
         raise Unreadable(
-            f"its key is encrypted with {cipher.decode()}, which is not supported: `cp FILE NEW && ssh-keygen -p -N '' "
-            "-f NEW` makes a copy without a passphrase"
+            f"its key is encrypted with {cipher.decode()}, which is not supported: "
+            "`cp FILE NEW && ssh-keygen -p -N '' -f NEW` makes a copy without a passphrase"
         )
 
     reader: Any = RSA if kind == b"ssh-rsa" else ECC
@@ -48,10 +59,20 @@ def from_openssh(block: Block, alias: str, passwords: Passwords) -> bytes:
 
 
 def from_xml(text: str) -> bytes:
-    """Return the key of an ``RSAKeyValue``."""
+    """Return the key of an ``RSAKeyValue``, in PKCS#1.
+
+    Raises:
+        Unreadable: if it has only the public key.
+        ValueError: if a number is not Base64.
+    """
     numbers = dict(re.findall(r"<(Modulus|Exponent|D)>([^<]+)<", text))
     if len(numbers) < 3:
         raise Unreadable("it is an RSAKeyValue without the private key: .NET writes that with ToXmlString(true)")
-    n, e, d = (int.from_bytes(base64_bytes(numbers[name])) for name in ("Modulus", "Exponent", "D"))
-    # The engine recovers the primes.
-    return DerSequence([0, n, e, d, 0, 0, 0, 0, 0]).encode()
+
+    version = 0
+    n = int.from_bytes(base64_bytes(numbers["Modulus"]))
+    e = int.from_bytes(base64_bytes(numbers["Exponent"]))
+    d = int.from_bytes(base64_bytes(numbers["D"]))
+    # The engine recovers prime1, prime2, exponent1, exponent2 and coefficient.
+    missing = [0, 0, 0, 0, 0]
+    return DerSequence([version, n, e, d, *missing]).encode()

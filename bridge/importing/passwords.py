@@ -75,7 +75,10 @@ class Passwords:
     def open_key(self, alias: str, decrypt: Callable[[str], _Key | None]) -> _Key:
         """Try each password with ``decrypt``, which returns None or raises ValueError for a wrong one.
 
-        An empty alias means the file's only key, which has no separate password. Raises WrongPassword.
+        An empty alias means the file's only key, which has no separate password.
+
+        Raises:
+            WrongPassword: if none of them opens the key.
         """
         for typed in self._candidates(alias):
             for password in spellings(typed):

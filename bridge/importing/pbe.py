@@ -15,11 +15,13 @@ from typing import Any
 from Cryptodome.Cipher import AES, ARC2, ARC4, DES, DES3
 from Cryptodome.Util.Padding import unpad
 
-from bridge.der import algorithm, items, length_of, octets, to_der
+from bridge.der import SEQUENCE, algorithm, items, length_of, octets, to_der
 
+# The purposes of derived bytes (RFC 7292, appendix B.3).
 _KEY = 1
 _IV = 2
 _MAC = 3
+
 _MAX_ITERATIONS = 10_000_000
 _MAX_MEMORY = 1 << 28
 
@@ -35,26 +37,39 @@ def password_forms(password: str) -> tuple[str, ...]:
     return ("", "\0")
 
 
-_HASHES = ("sha1", "sha224", "sha256", "sha384", "sha512", "sha512_224", "sha512_256")
-_PRFS = {f"1.2.840.113549.2.{last}": name for last, name in enumerate(_HASHES, 7)}
+PRFS = {
+    "1.2.840.113549.2.7": "sha1",  # id-hmacWithSHA1
+    "1.2.840.113549.2.8": "sha224",  # id-hmacWithSHA224
+    "1.2.840.113549.2.9": "sha256",  # id-hmacWithSHA256
+    "1.2.840.113549.2.10": "sha384",  # id-hmacWithSHA384
+    "1.2.840.113549.2.11": "sha512",  # id-hmacWithSHA512
+    "1.2.840.113549.2.12": "sha512_224",  # id-hmacWithSHA512-224
+    "1.2.840.113549.2.13": "sha512_256",  # id-hmacWithSHA512-256
+}
 """HMAC with these (RFC 8018, appendix B.1.2)."""
 
 _DIGESTS = {
-    "1.3.14.3.2.26": "sha1",
-    **{f"2.16.840.1.101.3.4.2.{last}": name for last, name in enumerate(("sha256", "sha384", "sha512", "sha224"), 1)},
+    "1.3.14.3.2.26": "sha1",  # id-sha1
+    "2.16.840.1.101.3.4.2.1": "sha256",  # id-sha256
+    "2.16.840.1.101.3.4.2.2": "sha384",  # id-sha384
+    "2.16.840.1.101.3.4.2.3": "sha512",  # id-sha512
+    "2.16.840.1.101.3.4.2.4": "sha224",  # id-sha224
 }
 """Hashes of a MAC (RFC 8017, appendix B.1)."""
 
-_PBKDF2, _PBES2_SCHEME, _PBMAC1 = (f"1.2.840.113549.1.5.{last}" for last in (12, 13, 14))
-_SCRYPT = "1.3.6.1.4.1.11591.4.11"
-_RC2 = "1.2.840.113549.3.2"
+_PBKDF2 = "1.2.840.113549.1.5.12"  # id-PBKDF2
+_PBES2_SCHEME = "1.2.840.113549.1.5.13"  # id-PBES2
+_PBMAC1 = "1.2.840.113549.1.5.14"  # id-PBMAC1
+_SCRYPT = "1.3.6.1.4.1.11591.4.11"  # id-scrypt
+_RC2 = "1.2.840.113549.3.2"  # rc2CBC
 
 _Decrypt = Callable[[bytes, bytes, bytes], bytes]  # key, IV, data
 
 
 def _cbc(cipher: Any, **settings: Any) -> _Decrypt:
     def decipher(key: bytes, iv: bytes, data: bytes) -> bytes:
-        return unpad(cipher.new(key, cipher.MODE_CBC, iv=iv, **settings).decrypt(data), cipher.block_size)
+        padded = cipher.new(key, cipher.MODE_CBC, iv=iv, **settings).decrypt(data)
+        return unpad(padded, cipher.block_size)
 
     return decipher
 
@@ -71,75 +86,102 @@ def _rc4(key: bytes, _: bytes, data: bytes) -> bytes:
 _des = _cbc(DES)
 _triple_des = _cbc(DES3)
 
-_PKCS12_CIPHERS = (_rc4, 16), (_rc4, 5), (_triple_des, 24), (_triple_des, 16), (_rc2, 16), (_rc2, 5)
-_PKCS12 = {f"1.2.840.113549.1.12.1.{last}": cipher for last, cipher in enumerate(_PKCS12_CIPHERS, 1)}
+_PKCS12: Mapping[str, tuple[_Decrypt, int]] = {
+    "1.2.840.113549.1.12.1.1": (_rc4, 16),  # pbeWithSHAAnd128BitRC4
+    "1.2.840.113549.1.12.1.2": (_rc4, 5),  # pbeWithSHAAnd40BitRC4
+    "1.2.840.113549.1.12.1.3": (_triple_des, 24),  # pbeWithSHAAnd3-KeyTripleDES-CBC
+    "1.2.840.113549.1.12.1.4": (_triple_des, 16),  # pbeWithSHAAnd2-KeyTripleDES-CBC
+    "1.2.840.113549.1.12.1.5": (_rc2, 16),  # pbeWithSHAAnd128BitRC2-CBC
+    "1.2.840.113549.1.12.1.6": (_rc2, 5),  # pbeWithSHAAnd40BitRC2-CBC
+}
 """The algorithms of PKCS#12 (RFC 7292, appendix C), with their key lengths in bytes."""
 
 _PBES1 = {
-    "1.2.840.113549.1.5.3": (_des, "md5"),
-    "1.2.840.113549.1.5.6": (_rc2, "md5"),
-    "1.2.840.113549.1.5.10": (_des, "sha1"),
-    "1.2.840.113549.1.5.11": (_rc2, "sha1"),
+    "1.2.840.113549.1.5.3": (_des, "md5"),  # pbeWithMD5AndDES-CBC
+    "1.2.840.113549.1.5.6": (_rc2, "md5"),  # pbeWithMD5AndRC2-CBC
+    "1.2.840.113549.1.5.10": (_des, "sha1"),  # pbeWithSHA1AndDES-CBC
+    "1.2.840.113549.1.5.11": (_rc2, "sha1"),  # pbeWithSHA1AndRC2-CBC
 }
 """The oldest algorithms (RFC 8018, appendix A.3), with their hashes."""
 
 _PBES2: Mapping[str, tuple[_Decrypt, int]] = {
-    "2.16.840.1.101.3.4.1.2": (_cbc(AES), 16),
-    "2.16.840.1.101.3.4.1.22": (_cbc(AES), 24),
-    "2.16.840.1.101.3.4.1.42": (_cbc(AES), 32),
-    "1.2.840.113549.3.7": (_triple_des, 24),
-    "1.3.14.3.2.7": (_des, 8),
+    "2.16.840.1.101.3.4.1.2": (_cbc(AES), 16),  # aes128-CBC-PAD
+    "2.16.840.1.101.3.4.1.22": (_cbc(AES), 24),  # aes192-CBC-PAD
+    "2.16.840.1.101.3.4.1.42": (_cbc(AES), 32),  # aes256-CBC-PAD
+    "1.2.840.113549.3.7": (_triple_des, 24),  # des-EDE3-CBC
+    "1.3.14.3.2.7": (_des, 8),  # desCBC
     _RC2: (_rc2, 16),
 }
 """The ciphers of PBES2, with the length of their keys in bytes."""
 
 
 def decrypt_key(encrypted: bytes, text: str) -> bytes | None:
-    """Decrypt a PKCS#8 key, or return None if the password is wrong. Raises Unsupported."""
+    """Decrypt an ``EncryptedPrivateKeyInfo``; return None if the password is wrong, or the key is damaged.
+
+    Raises:
+        Unsupported: for an unknown algorithm.
+    """
     for password in password_forms(text):
         with suppress(ValueError, IndexError, TypeError):
-            scheme, data = items(to_der(encrypted))
-            key = decrypt(scheme, octets(data), password)
+            encryption_algorithm, encrypted_data = items(to_der(encrypted))
+            key = decrypt(encryption_algorithm, octets(encrypted_data), password)
             # With a wrong password, the padding is right once in 256 times.
-            if key.startswith(b"\x30") and length_of(key) == len(key):
+            if key[:1] == bytes([SEQUENCE]) and length_of(key) == len(key):
                 return key
     return None
 
 
 def decrypt(scheme: bytes, data: bytes, password: str) -> bytes:
-    """Decrypt with a DER ``AlgorithmIdentifier``. Raises ValueError for a wrong password or damage, or Unsupported."""
+    """Decrypt with a DER ``AlgorithmIdentifier``, and one of the :func:`password_forms`.
+
+    Raises:
+        ValueError: for a wrong password or damage. Damage may also raise IndexError, TypeError or OverflowError.
+        Unsupported: for an unknown algorithm.
+    """
     name, parameters = algorithm(scheme)
     if name == _PBES2_SCHEME:
         return _decrypt_pbes2(parameters, data, password)
     if name not in _PBES1 and name not in _PKCS12:
         raise Unsupported(name)
-    encoded, times = items(parameters)
-    salt = octets(encoded)
-    iterations = _check_iterations(times)
+
+    encoded_salt, iteration_count = items(parameters)
+    salt = octets(encoded_salt)
+    iterations = _check_iterations(iteration_count)
+
     if name in _PBES1:
         decipher, digest = _PBES1[name]
-        key = _utf_8(password) + salt
+        derived = _utf_8(password) + salt
         for _ in range(iterations):
-            key = hashlib.new(digest, key).digest()
-        return decipher(key[:8], key[8:16], data)
-    decipher, length = _PKCS12[name]
-    key, iv = (
-        derive(hashlib.sha1, purpose, password, salt, iterations, size) for purpose, size in ((_KEY, length), (_IV, 8))
-    )
+            derived = hashlib.new(digest, derived).digest()
+        key = derived[:8]
+        iv = derived[8:16]
+    else:
+        decipher, length = _PKCS12[name]
+        key = derive(hashlib.sha1, _KEY, password, salt, iterations, length)
+        iv = derive(hashlib.sha1, _IV, password, salt, iterations, 8)
     return decipher(key, iv, data)
 
 
 def verify_mac(mac: bytes, content: bytes, password: str) -> bool:
-    """Check the integrity of a file's content with its MAC, a ``MacData`` in DER; raises as :func:`decrypt`."""
-    info, salt, *iterations = items(mac)
-    scheme, expected = items(info)
-    name, parameters = algorithm(scheme)
+    """Check the integrity of a file's content with its MAC, a ``MacData`` in DER.
+
+    Raises:
+        ValueError: for damage, like :func:`decrypt`.
+        Unsupported: for an unknown algorithm.
+    """
+    digest_info, mac_salt, *optional = items(mac)
+    digest_algorithm, expected = items(digest_info)
+    name, parameters = algorithm(digest_algorithm)
+
     if name == _PBMAC1:
         computed = _pbmac1(parameters, content, password)
     elif name in _DIGESTS:
         digest = _DIGESTS[name]
-        times = _check_iterations(*iterations or [1])
-        key = derive(getattr(hashlib, digest), _MAC, password, octets(salt), times, hashlib.new(digest).digest_size)
+        iterations = 1
+        if optional:
+            iterations = _check_iterations(*optional)
+        key_length = hashlib.new(digest).digest_size
+        key = derive(getattr(hashlib, digest), _MAC, password, octets(mac_salt), iterations, key_length)
         computed = hmac.digest(key, content, digest)
     else:
         raise Unsupported(name)
@@ -150,18 +192,24 @@ def derive(digest: Any, purpose: int, password: str, salt: bytes, iterations: in
     """Derive bytes from a password (RFC 7292, appendix B.2). ``digest`` is a constructor of :mod:`hashlib`."""
     block = digest().block_size
     blocks = _fill_blocks(salt, block) + _fill_blocks(password.encode("utf-16-be", "surrogatepass"), block)
+
     result = b""
     while len(result) < length:
         part = digest(bytes([purpose]) * block + blocks).digest()
         for _ in range(iterations - 1):
             part = digest(part).digest()
         result += part
-        add = int.from_bytes((part * block)[:block], "big") + 1
-        blocks = b"".join(
-            ((int.from_bytes(blocks[at : at + block], "big") + add) % (1 << 8 * block)).to_bytes(block, "big")
-            for at in range(0, len(blocks), block)
-        )
+
+        addend = int.from_bytes((part * block)[:block]) + 1
+        blocks = b"".join(_add(blocks[at : at + block], addend) for at in range(0, len(blocks), block))
     return result[:length]
+
+
+def _add(block: bytes, addend: int) -> bytes:
+    """Add a number to a block, and drop the carry."""
+    total = int.from_bytes(block) + addend
+    modulus = 1 << 8 * len(block)
+    return (total % modulus).to_bytes(len(block))
 
 
 def _utf_8(password: str) -> bytes:
@@ -169,44 +217,62 @@ def _utf_8(password: str) -> bytes:
 
 
 def _fill_blocks(data: bytes, block: int) -> bytes:
-    return (data * block)[: -(-len(data) // block) * block]
+    """Repeat data up to a whole number of blocks."""
+    count = (len(data) + block - 1) // block
+    return (data * block)[: count * block]
 
 
 def _decrypt_pbes2(parameters: bytes, data: bytes, password: str) -> bytes:
-    derivation, scheme = items(parameters)
-    name, encoded = algorithm(scheme)
+    key_derivation_func, encryption_scheme = items(parameters)
+    name, encoded_iv = algorithm(encryption_scheme)
     if name not in _PBES2:
         raise Unsupported(name)
+
     decipher, length = _PBES2[name]
-    # RC2 has its version in front of the IV.
-    iv = octets(items(encoded)[-1] if name == _RC2 else encoded)
-    return decipher(_derive_pbes2_key(derivation, password, length), iv, data)
+    if name == _RC2:
+        encoded_iv = items(encoded_iv)[-1]  # after the optional rc2ParameterVersion
+    iv = octets(encoded_iv)
+    key = _derive_pbes2_key(key_derivation_func, password, length)
+    return decipher(key, iv, data)
 
 
 def _pbmac1(parameters: bytes, content: bytes, password: str) -> bytes:
-    derivation, scheme = items(parameters)
-    return hmac.digest(_derive_pbes2_key(derivation, password, None), content, _prf(scheme))
+    key_derivation_func, message_auth_scheme = items(parameters)
+    key = _derive_pbes2_key(key_derivation_func, password, None)
+    return hmac.digest(key, content, _prf(message_auth_scheme))
 
 
 def _prf(scheme: bytes) -> str:
     """Return the hash of an HMAC."""
     name, _ = algorithm(scheme)
-    if name not in _PRFS:
+    if name not in PRFS:
         raise Unsupported(name)
-    return _PRFS[name]
+    return PRFS[name]
 
 
 def _derive_pbes2_key(derivation: bytes, password: str, length: int | None) -> bytes:
+    """Derive a key of ``length`` bytes; None stands for PBKDF2's own keyLength, and for 32 with scrypt."""
     name, parameters = algorithm(derivation)
     secret = _utf_8(password)
     if name == _SCRYPT:
-        salt, n, r, p, *_ = items(parameters)
-        return hashlib.scrypt(secret, salt=octets(salt), n=n, r=r, p=p, maxmem=_MAX_MEMORY, dklen=length or 32)
+        salt, cost, block_size, parallelization, *_ = items(parameters)
+        return hashlib.scrypt(
+            secret, salt=octets(salt), n=cost, r=block_size, p=parallelization, maxmem=_MAX_MEMORY, dklen=length or 32
+        )
     if name != _PBKDF2:
         raise Unsupported(name)
-    salt, iterations, *rest = items(parameters)
-    prf = _prf(rest.pop()) if rest and isinstance(rest[-1], bytes) else "sha1"
-    return hashlib.pbkdf2_hmac(prf, secret, octets(salt), _check_iterations(iterations), length or rest[0])
+
+    # Both keyLength, a number, and prf are optional.
+    salt, iteration_count, *optional = items(parameters)
+    digest = "sha1"
+    if optional and isinstance(optional[-1], bytes):
+        prf = optional.pop()
+        digest = _prf(prf)
+
+    salt = octets(salt)
+    iterations = _check_iterations(iteration_count)
+    key_length = length or optional[0]
+    return hashlib.pbkdf2_hmac(digest, secret, salt, iterations, key_length)
 
 
 def _check_iterations(iterations: int) -> int:

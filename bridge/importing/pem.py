@@ -11,7 +11,7 @@ from Cryptodome.IO import PEM
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, length_of, parts, to_der
+from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, encode_identifier, length_of, parts, tag_of, to_der
 from bridge.engine import Attribute
 from bridge.engine.keys.private_keys import UnusableKey, load_private_key
 from bridge.importing import diagnosis, entries, openssh, pbe
@@ -24,24 +24,39 @@ _CIPHERS = ("AES-128-CBC", "AES-192-CBC", "AES-256-CBC", "AES-256-GCM", "DES-CBC
 """The ciphers of OpenSSL's traditional encrypted PEM that pycryptodomex supports."""
 
 _CERTIFICATES = ("CERTIFICATE", "PKCS7", "CMS", "PKCS #7 SIGNED DATA")
-_SIGNED_DATA = bytes.fromhex("06092a864886f70d010702")
+_SIGNED_DATA = encode_identifier("1.2.840.113549.1.7.2")  # id-signedData
+
+# The tags of the first two fields (RFC 5958).
+_PRIVATE_KEY_INFO = [INTEGER, SEQUENCE]  # version, privateKeyAlgorithm
+_ENCRYPTED_PRIVATE_KEY_INFO = [SEQUENCE, OCTET_STRING]  # encryptionAlgorithm, encryptedData
 
 
 def read_pem(blocks: Sequence[Block], default_name: str, passwords: Passwords) -> Source:
-    """Read private keys and certificates from PEM, and ignore other blocks, as OpenSSL does."""
-    found = [block for block in blocks if block.kind.endswith("PRIVATE KEY")]
-    keys = [
-        _parse_key(alias, _decrypt_block(block, alias if found[1:] else "", passwords))
-        for alias, block in zip(entries.unique_names(default_name for _ in found), found, strict=True)
-    ]
+    """Read private keys and certificates from PEM, and ignore other blocks, as OpenSSL does.
+
+    Raises:
+        WrongPassword: if no password opens a key.
+        Unreadable: if a block is damaged or unsupported, or none is a key or a certificate.
+    """
+    key_blocks = [block for block in blocks if block.kind.endswith("PRIVATE KEY")]
+    aliases = entries.unique_names(default_name for _ in key_blocks)
+    keys = []
+    for alias, block in zip(aliases, key_blocks, strict=True):
+        # A file's only key has no password of its own.
+        password_alias = alias if len(key_blocks) > 1 else ""
+        der = _decrypt_block(block, password_alias, passwords)
+        keys.append(_parse_key(alias, der))
+
+    loose = []
     try:
-        loose = [
-            each for block in blocks if block.kind.endswith(_CERTIFICATES) for each in _certificates(content(block))
-        ]
+        for block in blocks:
+            if block.kind.endswith(_CERTIFICATES):
+                loose += _certificates(content(block))
     except (ValueError, IndexError):
         raise Unreadable("a certificate in it is damaged") from None
     if not keys and not loose:
         raise Unreadable(diagnosis.explain_pem([block.kind for block in blocks]))
+
     source = entries.build_chains([(key, b"") for key in keys], loose, default_name)
     if keys and loose and not any(key.chain for key in source.keys):
         # The certificate is meant for the key but does not match it; the import reports that.
@@ -50,17 +65,28 @@ def read_pem(blocks: Sequence[Block], default_name: str, passwords: Passwords) -
 
 
 def read_der(der: bytes, default_name: str, passwords: Passwords) -> Source:
-    """Read one private key, or certificates."""
+    """Read one private key, or certificates.
+
+    Raises:
+        WrongPassword: if no password opens the key.
+        Unreadable: if it is neither, or its cipher is unsupported.
+    """
     with suppress(ValueError, IndexError):
         return entries.build_chains([], _certificates(der), default_name)
-    return Source([_parse_key(default_name, _decrypt_pkcs8(der, "", passwords))], {})
+
+    decrypted = _decrypt_pkcs8(der, "", passwords)
+    return Source([_parse_key(default_name, decrypted)], {})
 
 
 def _certificates(der: bytes) -> list[LooseCertificate]:
     """Return a certificate, or those of PKCS#7, which Windows writes under BEGIN CERTIFICATE too."""
-    kind, signed, *_ = parts(to_der(der))
-    found = parts(parts(parts(signed)[0])[3]) if kind == _SIGNED_DATA else [der]
-    return [LooseCertificate(parse_certificate(each)) for each in found]
+    content_type, tagged_content, *_ = parts(to_der(der))
+    if content_type != _SIGNED_DATA:
+        return [LooseCertificate(parse_certificate(der))]
+
+    signed_data, *_ = parts(tagged_content)
+    _version, _digest_algorithms, _encap_content_info, certificates, *_ = parts(signed_data)  # RFC 5652, section 5.1
+    return [LooseCertificate(parse_certificate(each)) for each in parts(certificates)]
 
 
 def _decrypt_block(block: Block, alias: str, passwords: Passwords) -> bytes:
@@ -71,7 +97,9 @@ def _decrypt_block(block: Block, alias: str, passwords: Passwords) -> bytes:
             raise Unreadable("it is a damaged OpenSSH key") from None
     if "DEK-Info:" not in block.headers:
         return _decrypt_pkcs8(content(block), alias, passwords)
-    cipher = block.headers.rpartition("DEK-Info:")[2].partition(",")[0].strip()
+
+    _, _, dek_info = block.headers.rpartition("DEK-Info:")
+    cipher = dek_info.partition(",")[0].strip()
     if cipher not in _CIPHERS:
         raise _unsupported_cipher(cipher)
 
@@ -86,7 +114,7 @@ def _decrypt_block(block: Block, alias: str, passwords: Passwords) -> bytes:
 
 def _decrypt_pkcs8(der: bytes, alias: str, passwords: Passwords) -> bytes:
     """Decrypt a key if it is encrypted PKCS#8; otherwise return it unchanged."""
-    if _first_tags(der) != [SEQUENCE, OCTET_STRING]:
+    if _first_tags(der) != _ENCRYPTED_PRIVATE_KEY_INFO:
         return der
     try:
         return passwords.open_key(alias, partial(pbe.decrypt_key, der))
@@ -97,7 +125,7 @@ def _decrypt_pkcs8(der: bytes, alias: str, passwords: Passwords) -> bytes:
 def _first_tags(der: bytes) -> list[int]:
     """Return the tags of a key's first two values, which identify its format."""
     try:
-        return [part[0] for part in parts(to_der(der))[:2]]
+        return [tag_of(part) for part in parts(to_der(der))[:2]]
     except ValueError:
         raise Unreadable(diagnosis.explain_der(der)) from None
 
@@ -105,8 +133,9 @@ def _first_tags(der: bytes) -> list[int]:
 def _parse_key(alias: str, der: bytes) -> SourceKey:
     if REFERENCE_MARK + b"\0" in der:
         raise Unreadable(diagnosis.REFERENCE)
-    if _first_tags(der) == [INTEGER, SEQUENCE]:
+    if _first_tags(der) == _PRIVATE_KEY_INFO:
         return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, der)
+
     try:
         key = load_private_key(der)
     except (UnsupportedAlgorithm, UnusableKey) as error:
@@ -114,19 +143,24 @@ def _parse_key(alias: str, der: bytes) -> SourceKey:
         return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, b"", refusal=refusal)
     except ValueError:
         raise Unreadable(diagnosis.explain_der(der)) from None
+
     pkcs8 = key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
     return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, pkcs8)
 
 
 def _unsupported_cipher(cipher: str) -> Unreadable:
     return Unreadable(
-        f"its key is encrypted with {cipher}, which is not supported: `openssl pkey {diagnosis.LEGACY} -in FILE -out "
-        "NEW` decrypts it"
+        f"its key is encrypted with {cipher}, which is not supported: "
+        f"`openssl pkey {diagnosis.LEGACY} -in FILE -out NEW` decrypts it"
     )
 
 
 def content(block: Block) -> bytes:
-    """Return the bytes in a block."""
+    """Return the bytes in a block.
+
+    Raises:
+        Unreadable: if they are not Base64.
+    """
     try:
         return block.content
     except ValueError as error:

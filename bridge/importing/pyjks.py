@@ -24,15 +24,29 @@ logging.getLogger("javaobj").addHandler(logging.NullHandler())
 
 # pyjks and its parsers raise these on damaged input.
 _DAMAGED = (
-    *(util.KeystoreException, PyAsn1Error, struct.error, ValueError, LookupError, TypeError, RuntimeError, OSError),
-    *(AttributeError, AssertionError),
+    util.KeystoreException,
+    PyAsn1Error,
+    struct.error,
+    ValueError,
+    LookupError,
+    TypeError,
+    RuntimeError,
+    OSError,
+    AttributeError,
+    AssertionError,
 )
 
 
 def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
-    """Read a JKS or JCEKS file. Fall back to the JDK if pyjks fails, as it does on aliases in Java's modified UTF-8."""
+    """Read a JKS or JCEKS file. Fall back to the JDK if pyjks fails, as it does on aliases in Java's modified UTF-8.
+
+    Raises:
+        WrongPassword: for the file or for one of its keys.
+        Unreadable: if the file is damaged, or needs a JDK and there is none.
+    """
     try:
-        return _read(jks.KeyStore.loads(data, passwords.file_password(), try_decrypt_keys=False), passwords, progress)
+        store = jks.KeyStore.loads(data, passwords.file_password(), try_decrypt_keys=False)
+        return _read(store, passwords, progress)
     except util.KeystoreSignatureException:
         raise WrongPassword from None
     except _DAMAGED:
@@ -44,8 +58,8 @@ def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
         return read_with_jdk(data, passwords, progress)
     except NoJdk:
         raise Unreadable(
-            "it is truncated or damaged, or has an alias that only the JDK reads: `keytool -importkeystore "
-            "-srckeystore FILE -destkeystore NEW` converts a sound file to PKCS#12"
+            "it is truncated or damaged, or has an alias that only the JDK reads: "
+            "`keytool -importkeystore -srckeystore FILE -destkeystore NEW` converts a sound file to PKCS#12"
         ) from None
 
 
@@ -59,7 +73,9 @@ def _read(store: Any, passwords: Passwords, progress: Progress) -> Source:
             keys.append(private_entry(alias, entry.pkey_pkcs8, (der for _, der in entry.cert_chain)))
         else:
             keys.append(secret_entry(alias, str(entry.algorithm), entry.key))
-    return Source(keys, {alias: certificate(f"of {alias!r}", entry.cert) for alias, entry in store.certs.items()})
+
+    trusted = {alias: certificate(f"of {alias!r}", entry.cert) for alias, entry in store.certs.items()}
+    return Source(keys, trusted)
 
 
 def _decrypt(alias: str, entry: Any, password: str) -> Any:
@@ -76,6 +92,8 @@ def _decrypt(alias: str, entry: Any, password: str) -> Any:
 
 def _add_null_parameters(entry: Any) -> None:
     """Newer JDKs omit the algorithm's NULL parameters, but pyjks requires them."""
-    algorithm, data = items(entry._encrypted)
-    if len(items(algorithm)) == 1:
-        entry._encrypted = DerSequence([DerSequence([*items(algorithm), DerNull()]), data]).encode()
+    encryption_algorithm, encrypted_data = items(entry._encrypted)
+    fields = items(encryption_algorithm)
+    if len(fields) == 1:
+        with_null = DerSequence([*fields, DerNull()])
+        entry._encrypted = DerSequence([with_null, encrypted_data]).encode()

@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from bridge.der import length_of
+from bridge.der import SEQUENCE, length_of
 from bridge.engine import HsmError, ReturnCode
 from bridge.importing import diagnosis, jks, openssh, pem, pkcs12
 from bridge.importing.entries import Progress, Source, Unreadable
@@ -17,11 +17,11 @@ from bridge.importing.recognition import JAVA_MAGIC
 from bridge.pem import blocks
 from bridge.text import MAX_FILE_BYTES, base64_bytes, decode_text, file_bytes, hex_bytes
 
-_DER = b"\x30"  # every DER file starts with a SEQUENCE
+_DER = bytes([SEQUENCE])  # the start of every DER file
 _PKCS12 = ("PKCS12", "PFX")  # PEM labels under which GnuTLS and others write PKCS#12
 _ONLY_FOR_KEYS = (
-    " If only the passwords of its keys are known, give an empty one for the file, as with keytool, and theirs in "
-    "HSMBRIDGE_KEY_PASSWORD."
+    " If only the passwords of its keys are known, give an empty one for the file, as with keytool, "
+    "and theirs in HSMBRIDGE_KEY_PASSWORD."
 )
 _HEXADECIMAL = re.compile(rb"(0[xX])?[0-9a-fA-F\s:]+")
 
@@ -33,8 +33,12 @@ class LockedKey(HsmError):
 def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
     """Read and decrypt a file of keys and certificates.
 
-    A key without an alias gets the file's name without extension. Raises ``PIN_INCORRECT`` for a wrong password, and
-    ``DATA_INVALID`` if the file is damaged, has an unknown format, or cannot be imported.
+    A key without an alias gets the file's name without extension.
+
+    Raises:
+        LockedKey: ``PIN_INCORRECT`` if no password opens one of its keys.
+        HsmError: ``PIN_INCORRECT`` for a wrong password of the file; ``DATA_INVALID`` if the file is damaged, has an
+            unknown format, or cannot be imported.
     """
     try:
         data = file_bytes(path, MAX_FILE_BYTES)
@@ -42,6 +46,7 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
         raise unreadable(path, error.strerror or "it cannot be opened") from None
     if not data:
         raise unreadable(path, "it is empty")
+
     try:
         try:
             return _read(data, path.stem, passwords, progress)
@@ -55,11 +60,14 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
         if error.alias:
             raise LockedKey(
                 ReturnCode.PIN_INCORRECT,
-                f"The password for {path} does not open its key {error.alias!r}: put the passwords of such keys into "
-                f"HSMBRIDGE_KEY_PASSWORD, one per line.{passwords.other_way} Nothing was changed.",
+                f"The password for {path} does not open its key {error.alias!r}: "
+                f"put the passwords of such keys into HSMBRIDGE_KEY_PASSWORD, one per line.{passwords.other_way} "
+                "Nothing was changed.",
             ) from None
-        why = f"Wrong password for {path}, or the file is damaged.{passwords.origin}{error.remedy}"
-        raise HsmError(ReturnCode.PIN_INCORRECT, f"{why} Nothing was changed.") from None
+        raise HsmError(
+            ReturnCode.PIN_INCORRECT,
+            f"Wrong password for {path}, or the file is damaged.{passwords.origin}{error.remedy} Nothing was changed.",
+        ) from None
 
 
 def unreadable(path: Path, why: str) -> HsmError:
@@ -70,24 +78,29 @@ def unreadable(path: Path, why: str) -> HsmError:
 def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progress) -> Source:
     if data[:4] in JAVA_MAGIC:
         return _read_jks(data, passwords, progress)
+
     if _HEXADECIMAL.fullmatch(data):
         with suppress(ValueError):
             return _read(hex_bytes(data.decode()), default_name, passwords, progress)
+
     if data[:1] == _DER:
         data = _first_value(data)
         if pkcs12.is_pfx(data):
             return pkcs12.read(data, default_name, passwords, progress)
         return pem.read_der(data, default_name, passwords)
+
     if found := list(blocks(data)):
         if found[0].kind in _PKCS12:
             return _read(pem.content(found[0]), default_name, passwords, progress)
         return pem.read_pem(found, default_name, passwords)
     if b"-----BEGIN " in data:
         raise Unreadable("its PEM has a BEGIN line without the END line: the file was cut off")
+
     with suppress(ValueError):
-        if "<RSAKeyValue" in decode_text(data):
-            return pem.read_der(openssh.from_xml(decode_text(data)), default_name, passwords)
-        inner = base64_bytes(decode_text(data))
+        text = decode_text(data)
+        if "<RSAKeyValue" in text:
+            return pem.read_der(openssh.from_xml(text), default_name, passwords)
+        inner = base64_bytes(text)
         if inner[:4] in JAVA_MAGIC or inner[:1] == _DER or b"-----BEGIN " in inner:
             return _read(inner, default_name, passwords, progress)
     raise Unreadable(diagnosis.explain_file(data))
@@ -95,7 +108,10 @@ def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progre
 
 def _read_jks(data: bytes, passwords: Passwords, progress: Progress) -> Source:
     """Read JKS or JCEKS. An empty password skips the check of the file, as it does for keytool."""
-    opened = data if passwords.file_password() else jks.with_empty_password(data)
+    opened = data
+    if not passwords.file_password():
+        opened = jks.with_empty_password(data)
+
     try:
         if importlib.util.find_spec("jks"):
             from bridge.importing import pyjks

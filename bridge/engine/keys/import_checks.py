@@ -10,6 +10,7 @@ from cryptography.exceptions import InternalError, UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPrivateNumbers, RSAPublicKey
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
+from bridge.der import encode_identifier
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass
 from bridge.engine.keys.curves import curve_named
@@ -22,11 +23,14 @@ from bridge.engine.keys.material import (
     type_of,
     unsupported_error,
 )
-from bridge.engine.keys.private_keys import UnusableKey, load_private_key
+from bridge.engine.keys.private_keys import UnsupportedCurve, UnusableKey, load_private_key
 from bridge.engine.keys.secret import check_length, secret_type
 from bridge.engine.limits import MAX_ENCODED_KEY_BYTES, MAX_RSA_EXPONENT_BITS
 
-_DIFFIE_HELLMAN = (bytes.fromhex("06092a864886f70d010301"), bytes.fromhex("06072a8648ce3e0201"))
+_DIFFIE_HELLMAN = (
+    encode_identifier("1.2.840.113549.1.3.1"),  # dhKeyAgreement
+    encode_identifier("1.2.840.10046.2.1"),  # dhpublicnumber
+)
 """The algorithms of PKCS#3 and X9.42; ``cryptography`` prints a warning for such keys."""
 
 _OID_WITHIN = 32
@@ -39,6 +43,7 @@ _X509 = re.compile(rb"\x30%b\x30" % _LENGTH, re.DOTALL)
 """The start of a SubjectPublicKeyInfo."""
 
 _MAX_TESTED_KEYS = 1024
+_EXPLICIT_CURVE = "that the key spells out"  # stands for a curve's name in a message
 
 _tested_keys: set[bytes] = set()
 """SHA-256 of RSA keys whose primes were tested: programs import a software key again for each use."""
@@ -50,16 +55,19 @@ _MALFORMED = (ValueError, UnsupportedAlgorithm, InternalError)
 def import_private(der: bytes) -> PrivateKey:
     """Parse and check an unencrypted PKCS#8 private key (RFC 5958).
 
-    Raises ``ATTRIBUTE_VALUE_INVALID`` for an invalid key; ``KEY_SIZE_RANGE``, ``KEY_TYPE_INCONSISTENT`` or
-    ``CURVE_NOT_SUPPORTED`` for an unsupported one.
+    Raises:
+        HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid key; ``KEY_SIZE_RANGE``, ``KEY_TYPE_INCONSISTENT`` or
+            ``CURVE_NOT_SUPPORTED`` for an unsupported one.
     """
     _check_encoding(der)
     try:
         key = _parse_private(der)
+    except UnusableKey as error:
+        raise _invalid_key(str(error)) from None
     except _MALFORMED as error:
         _refuse_unknown_algorithm(error)
-        invalid = "The value given for import is not a valid unencrypted PKCS#8 private key."
-        raise _invalid_key(str(error) if isinstance(error, UnusableKey) else invalid) from None
+        raise _invalid_key("The value given for import is not a valid unencrypted PKCS#8 private key.") from None
+
     require_supported(key)
     if not _PKCS8.match(der):
         raise _invalid_key(
@@ -69,14 +77,22 @@ def import_private(der: bytes) -> PrivateKey:
 
 
 def _refuse_unknown_algorithm(error: Exception) -> None:
-    """Refuse a valid key whose curve or algorithm ``cryptography`` lacks, and names in its error."""
-    found = re.search(r"\d+(\.\d+)+", str(error)) if isinstance(error, UnsupportedAlgorithm) else None
-    if found and "Curve" in str(error):
-        curve_named(found[0])
-    if isinstance(error, UnsupportedAlgorithm) and "explicit parameters" in str(error):
-        curve_named("that the key spells out")
-    if found:
-        raise unsupported_error(found[0])
+    """Refuse a valid key whose curve or algorithm is unknown; return if the error has another cause."""
+    if isinstance(error, UnsupportedCurve):
+        curve_named(error.oid or _EXPLICIT_CURVE)
+    elif isinstance(error, UnsupportedAlgorithm):
+        _refuse_by_library_text(str(error))
+
+
+def _refuse_by_library_text(message: str) -> None:
+    """Refuse the curve or algorithm that ``cryptography`` lacks, which it names only in the text of its error."""
+    oid = re.search(r"\d+(\.\d+)+", message)
+    if oid and "Curve" in message:
+        curve_named(oid[0])
+    if "explicit parameters" in message:
+        curve_named(_EXPLICIT_CURVE)
+    if oid:
+        raise unsupported_error(oid[0])
 
 
 def _parse_private(der: bytes) -> object:
@@ -84,6 +100,7 @@ def _parse_private(der: bytes) -> object:
     key = load_private_key(der)
     if not isinstance(key, RSAPrivateKey):
         return key
+
     _check_size(key)
     digest = hashlib.sha256(der).digest()
     if digest not in _tested_keys:
@@ -108,18 +125,24 @@ def _check_rsa(numbers: RSAPrivateNumbers) -> None:
     p = numbers.p
     q = numbers.q
     RSA.construct((n, e, d, p, q))
-    if (numbers.dmp1, numbers.dmq1, numbers.iqmp * q % p) != (d % (p - 1), d % (q - 1), 1):
+
+    if numbers.dmp1 != d % (p - 1) or numbers.dmq1 != d % (q - 1) or numbers.iqmp * q % p != 1:
         raise ValueError("The CRT numbers are wrong.")
 
 
 def import_public(der: bytes) -> PublicKey:
-    """Parse and check a public key, SubjectPublicKeyInfo (RFC 5280); raises as :func:`import_private`."""
+    """Parse and check a public key, SubjectPublicKeyInfo (RFC 5280).
+
+    Raises:
+        HsmError: like :func:`import_private`.
+    """
     _check_encoding(der)
     try:
         key = load_der_public_key(der)
     except _MALFORMED as error:
         _refuse_unknown_algorithm(error)
         raise _invalid_key("The value given for import is not a valid X.509 SubjectPublicKeyInfo.") from None
+
     require_supported(key)
     if not _X509.match(der):
         raise _invalid_key(
@@ -130,14 +153,19 @@ def import_public(der: bytes) -> PublicKey:
 
 
 def import_value(template: Attributes) -> Key:
-    """Parse and check the key value in a template; raises as :func:`import_private`.
+    """Parse and check the key value in a template.
 
     It has exactly one of ``PRIVATE_KEY_INFO``, ``PUBLIC_KEY_INFO`` and ``VALUE``, or a private key with its public
     half. ``KEY_TYPE`` is the type of ``VALUE``, AES by default.
+
+    Raises:
+        HsmError: ``TEMPLATE_INCOMPLETE`` for another set of values, ``KEY_TYPE_INCONSISTENT`` if the key is not of the
+            template's type, and like :func:`import_private`.
     """
-    private, public, secret = (
-        template.get(name) for name in (Attribute.PRIVATE_KEY_INFO, Attribute.PUBLIC_KEY_INFO, Attribute.VALUE)
-    )
+    private = template.get(Attribute.PRIVATE_KEY_INFO)
+    public = template.get(Attribute.PUBLIC_KEY_INFO)
+    secret = template.get(Attribute.VALUE)
+
     if isinstance(private, bytes) and secret is None:
         return _require_type(import_private(private), template)
     if isinstance(public, bytes) and secret is None:
@@ -153,7 +181,9 @@ def import_value(template: Attributes) -> Key:
 def parse_unwrapped(template: Attributes, value: bytes) -> Key:
     """Parse and check an unwrapped value: PKCS#8 DER or a secret key's bytes, as the template's ``CLASS`` requires.
 
-    An invalid value is ``KEY_SIZE_RANGE`` or ``WRAPPED_KEY_INVALID``.
+    Raises:
+        HsmError: ``KEY_SIZE_RANGE`` or ``WRAPPED_KEY_INVALID`` for an invalid value; ``TEMPLATE_INCOMPLETE`` without
+            ``CLASS``, and ``TEMPLATE_INCONSISTENT`` if that is neither a private nor a secret key.
     """
     object_class = template.get(Attribute.CLASS)
     if object_class is None:
@@ -162,6 +192,7 @@ def parse_unwrapped(template: Attributes, value: bytes) -> Key:
         return _import_secret(value, template)
     if object_class != ObjectClass.PRIVATE_KEY:
         raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, "CLASS of a key to unwrap is private or secret key.")
+
     try:
         key = import_private(value)
         is_named_as_at_aws = template.get(Attribute.KEY_TYPE) == type_of(key).at_aws
@@ -206,8 +237,10 @@ def _check_size(key: object) -> None:
     if not isinstance(key, RSAPrivateKey | RSAPublicKey):
         return
     check_rsa_bits(key.key_size, private=isinstance(key, RSAPrivateKey))
-    public = key.public_key() if isinstance(key, RSAPrivateKey) else key
-    numbers = public.public_numbers()
+
+    if isinstance(key, RSAPrivateKey):
+        key = key.public_key()
+    numbers = key.public_numbers()
     if numbers.n % 2 == 0:
         raise _invalid_key("The modulus is even: it is not a product of two odd primes.")
     if numbers.e.bit_length() > MAX_RSA_EXPONENT_BITS:
