@@ -1,4 +1,4 @@
-"""Convert OpenSSH and .NET private keys to DER."""
+"""Convert OpenSSH's private keys to DER."""
 
 from __future__ import annotations
 
@@ -6,12 +6,10 @@ import re
 from typing import Any
 
 from Cryptodome.PublicKey import ECC, RSA
-from Cryptodome.Util.asn1 import DerSequence
 
 from bridge.importing.entries import Unreadable
 from bridge.importing.passwords import Passwords
 from bridge.pem import Block
-from bridge.text import base64_bytes
 
 _OPENSSH = re.compile(rb"openssh-key-v1\0{4}.([ -~]+)\0.+?\0.(sk-|ssh-dss|ssh-rsa|ssh-ed25519|ecdsa-)", re.DOTALL)
 """Matches the cipher and the key type, which are not encrypted (OpenSSH, PROTOCOL.key)."""
@@ -56,23 +54,3 @@ def from_openssh(block: Block, alias: str, passwords: Passwords) -> bytes:
     if cipher == b"none":
         return decrypt("")
     return passwords.open_key(alias, decrypt)
-
-
-def from_xml(text: str) -> bytes:
-    """Return the key of an ``RSAKeyValue``, in PKCS#1.
-
-    Raises:
-        Unreadable: if it has only the public key.
-        ValueError: if a number is not Base64.
-    """
-    numbers = dict(re.findall(r"<(Modulus|Exponent|D)>([^<]+)<", text))
-    if len(numbers) < 3:
-        raise Unreadable("it is an RSAKeyValue without the private key: .NET writes that with ToXmlString(true)")
-
-    version = 0
-    n = int.from_bytes(base64_bytes(numbers["Modulus"]))
-    e = int.from_bytes(base64_bytes(numbers["Exponent"]))
-    d = int.from_bytes(base64_bytes(numbers["D"]))
-    # The engine recovers prime1, prime2, exponent1, exponent2 and coefficient.
-    missing = [0, 0, 0, 0, 0]
-    return DerSequence([version, n, e, d, *missing]).encode()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from bridge.der import SEQUENCE, length_of
 from bridge.engine import HsmError, ReturnCode
-from bridge.importing import diagnosis, jks, openssh, pem, pkcs12
+from bridge.importing import diagnosis, dotnet, jks, pem, pkcs12
 from bridge.importing.entries import Progress, Source, Unreadable
 from bridge.importing.passwords import Passwords, WrongPassword
 from bridge.importing.recognition import JAVA_MAGIC
@@ -99,7 +99,7 @@ def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progre
     with suppress(ValueError):
         text = decode_text(data)
         if "<RSAKeyValue" in text:
-            return pem.read_der(openssh.from_xml(text), default_name, passwords)
+            return pem.read_der(dotnet.from_xml(text), default_name, passwords)
         inner = base64_bytes(text)
         if inner[:4] in JAVA_MAGIC or inner[:1] == _DER or b"-----BEGIN " in inner:
             return _read(inner, default_name, passwords, progress)
