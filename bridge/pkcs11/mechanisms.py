@@ -1,32 +1,20 @@
-"""The table of PKCS#11 mechanisms, and the parsers of their parameters.
+"""The table of PKCS#11 mechanisms.
 
 Numbers, sizes and flags are those that AWS's library was seen to return.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import Any, NamedTuple
+from collections.abc import Mapping
+from typing import NamedTuple
 
-from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, limits
-from bridge.engine.keys.attributes import Attributes, number
-from bridge.engine.keys.material import encode
-from bridge.engine.mechanisms.parameter_hashes import hash_of
+from bridge.engine import HsmError, MechanismType, ReturnCode, limits
+from bridge.engine.keys.attributes import Attributes
 from bridge.engine.mechanisms.parameters import (
-    CounterKdf,
-    Ecdh,
-    Eddsa,
-    Gcm,
-    Iv,
-    LabelledKdf,
-    Oaep,
     Parameter,
-    Pss,
-    RsaAesKeyWrap,
 )
-from bridge.pkcs11.attributes import LONG_BYTES, long_bytes, parse_long
-from bridge.pkcs11.constants import SP800_108_DKM_LENGTH_SUM_OF_KEYS, VENDOR_DEFINED, CkfMechanism, Ckg, Ckm, KdfData
-from bridge.pkcs11.key_components import parse_point
+from bridge.pkcs11 import parameters
+from bridge.pkcs11.constants import CkfMechanism, Ckm
 
 M = MechanismType
 
@@ -42,8 +30,6 @@ _FLAGS = {
     "unwrap": CkfMechanism.UNWRAP,
     "derive": CkfMechanism.DERIVE,
 }
-_POINTS_TO_NOTHING = 0x8000_0000  # the module sends it as OAEP's source, for an empty label that is not NULL
-_Parser = Callable[[Any, Attributes], Parameter | None]
 
 
 class Row(NamedTuple):
@@ -53,7 +39,7 @@ class Row(NamedTuple):
     sizes: tuple[int, int]  # of the smallest and the largest key, in the mechanism's own unit
     functions: tuple[str, ...]  # that C_GetMechanismInfo reports; it may support more
     digest: str = ""  # hashes the data before the engine signs
-    parse: _Parser | None = None  # converts the parameter, given the key's attributes; None if there is none
+    parse: parameters.Parser | None = None  # converts the parameter, given the key's attributes; None if there is none
     in_parts: bool = True  # whether it supports multi-part operations
     max_bytes: int = 0  # of C_Encrypt and C_Decrypt; 0 for no limit
 
@@ -109,178 +95,6 @@ class Row(NamedTuple):
         return None
 
 
-_AES_BLOCK_BYTES = 16
-_KEY_WRAP_IV = bytes([0xA6]) * 8
-_MGF: Mapping[int, MechanismType] = {
-    Ckg.MGF1_SHA1: M.SHA_1,
-    Ckg.MGF1_SHA256: M.SHA256,
-    Ckg.MGF1_SHA384: M.SHA384,
-    Ckg.MGF1_SHA512: M.SHA512,
-    Ckg.MGF1_SHA224: M.SHA224,
-}
-LABELS = {KdfData.PRF_LABEL, KdfData.PRF_CONTEXT}
-
-
-def _iv(length: int) -> _Parser:
-    def parse(sent: Any, _key: Attributes) -> Parameter:
-        if not isinstance(sent, bytes) or len(sent) != length:
-            raise _invalid_parameter(f"an IV of {length} bytes")
-        return Iv(sent)
-
-    return parse
-
-
-def _counter(sent: Any, _key: Attributes) -> Parameter:
-    if not isinstance(sent, bytes) or len(sent) != LONG_BYTES + _AES_BLOCK_BYTES:
-        raise _invalid_parameter("CK_AES_CTR_PARAMS")
-
-    counter_bits = parse_long(sent[:LONG_BYTES])
-    if not 1 <= counter_bits <= 8 * _AES_BLOCK_BYTES:
-        raise _invalid_parameter("CK_AES_CTR_PARAMS")
-    return Iv(sent[LONG_BYTES:])
-
-
-class _Gcm(Gcm):
-    max_length = limits.MAX_GCM_BYTES_PKCS11
-
-
-def _gcm(sent: Any, _key: Attributes) -> Parameter:
-    iv, _bits, aad, tag_bits = _fields(sent, 4)
-    return _Gcm(iv, aad, tag_bits)
-
-
-def _default_iv(sent: Any, _key: Attributes) -> None:
-    if sent not in (None, _KEY_WRAP_IV):
-        raise _invalid_parameter("the IV is 8 bytes 0xA6; give it or none")
-
-
-def _mgf(number: int) -> int:
-    if number not in _MGF:
-        raise _invalid_parameter("mgf")
-    return _MGF[number]
-
-
-def _pss(required_hash: int | None = None) -> _Parser:
-    def parse(sent: Any, key: Attributes) -> Parameter:
-        digest, mgf, salt = _fields(sent, 3)
-        bits = key.get(Attribute.MODULUS_BITS)
-        size = hash_of(digest).digest_size
-
-        is_other_hash = required_hash is not None and digest != required_hash
-        is_salt_too_long = isinstance(bits, int) and salt > bits // 8 - size - 2  # RFC 8017, section 9.1.1
-        if is_other_hash or is_salt_too_long:
-            raise _invalid_parameter("hashAlg or sLen")
-        return Pss(digest, _mgf(mgf), salt)
-
-    return parse
-
-
-def _oaep(sent: Any, _key: Attributes) -> Parameter:
-    digest, mgf, _source, label = _fields(sent, 4)
-    hash_of(digest)  # refuses an unknown one
-    return Oaep(digest, _mgf(mgf), label)
-
-
-def points_to_empty_label(sent: Any) -> bool:
-    """Return whether a valid parameter of OAEP, alone or within RSA-AES, has an empty label that is not NULL."""
-    if len(sent) == 2:
-        _aes_key_bits, sent = sent
-    _digest, _mask, source, _label = sent
-    return bool(source == _POINTS_TO_NOTHING)
-
-
-def _rsa_aes(sent: Any, _key: Attributes) -> Parameter:
-    bits, inner = _fields(sent, 2)
-    digest, mgf, _source, label = _fields(inner, 4)
-    return RsaAesKeyWrap(bits, digest, _mgf(mgf), label)
-
-
-def _ecdh(sent: Any, key: Attributes) -> Parameter:
-    kdf, shared, public = _fields(sent, 3)
-    params = key.get(Attribute.EC_PARAMS)
-    if not isinstance(params, bytes):
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDH derives from EC private keys.")
-
-    try:
-        info = encode(parse_point(params, public))
-    except ValueError:
-        raise _invalid_parameter("pPublicData") from None
-
-    # AWS's header has numbers of its own for the KDFs of X9.63.
-    return Ecdh(kdf % VENDOR_DEFINED, shared, info)
-
-
-def _eddsa(sent: Any, _key: Attributes) -> Parameter:
-    if sent is None:
-        return Eddsa(prehashed=0)
-
-    prehashed, context = _fields(sent, 2)
-    if context:
-        raise _invalid_parameter("a context, which the HSM does not support")
-    return Eddsa(prehashed)
-
-
-def _counter_kdf(sent: Any, key: Attributes) -> Parameter:
-    """Parse a parameter with a label and a context, or one that lists the whole input in order."""
-    prf, elements = _fields(sent, 2)
-    data = dict(elements)
-    if KdfData.BYTE_ARRAY in data:
-        return _ordered_counter_kdf(prf, elements, 8 * number(key, Attribute.VALUE_LEN))
-
-    counter_format = data.get(KdfData.COUNTER_FORMAT, b"")
-    length_format = data.get(KdfData.DKM_FORMAT, b"")
-    has_duplicates = len(data) < len(elements)
-    if len(counter_format) != LONG_BYTES or len(length_format) != 2 * LONG_BYTES or has_duplicates:
-        raise _invalid_parameter("pDataParams")
-
-    counter_bits = parse_long(counter_format)
-    length_method = parse_long(length_format[:LONG_BYTES])
-    length_bits = parse_long(length_format[LONG_BYTES:])
-    label = data.get(KdfData.PRF_LABEL, b"")
-    context = data.get(KdfData.PRF_CONTEXT, b"")
-    return LabelledKdf(prf, counter_bits, length_method, length_bits, label, context)
-
-
-def _ordered_counter_kdf(prf: int, elements: Any, size: int) -> Parameter:
-    """Parse a list of the whole input, which may include ``size``, the bits of the new key."""
-    counter_bits = 0
-    before_counter = b""
-    after_counter = b""
-    for kind, value in elements:
-        if counter_bits:
-            after_counter += _fixed_input(kind, value, size)
-        elif kind == KdfData.COUNTER_FORMAT and len(value) == LONG_BYTES:
-            counter_bits = parse_long(value)
-        else:
-            before_counter += _fixed_input(kind, value, size)
-
-    if prf != M.AES_CMAC:
-        raise _invalid_parameter("prftype, which is AES-CMAC for data in their order")
-    return CounterKdf(counter_bits, before_counter, after_counter)
-
-
-def _fixed_input(kind: int, value: bytes, size: int) -> bytes:
-    """Return what an element other than the counter adds to the input; ``size`` is the bits of the new key."""
-    if kind == KdfData.BYTE_ARRAY:
-        return value
-
-    is_sum_of_keys = value[:LONG_BYTES] == long_bytes(SP800_108_DKM_LENGTH_SUM_OF_KEYS)
-    width = parse_long(value[LONG_BYTES:])
-    if kind == KdfData.DKM_FORMAT and is_sum_of_keys and width in (8, 16, 32, 64) and size < 1 << width:
-        return size.to_bytes(width // 8)
-    raise _invalid_parameter("pDataParams")
-
-
-def _fields(sent: Any, count: int) -> tuple[Any, ...]:
-    if not isinstance(sent, tuple) or len(sent) != count:
-        raise _invalid_parameter("missing")
-    return sent
-
-
-def _invalid_parameter(what: str) -> HsmError:
-    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is invalid: {what}.")
-
-
 _EC = (224, 521)
 _ML_DSA = (1312, 2592)
 _NONE = (0, 0)
@@ -299,61 +113,75 @@ MECHANISMS: Mapping[int, Row] = {
     Ckm.RSA_X9_31_KEY_PAIR_GEN: Row(M.RSA_PKCS_KEY_PAIR_GEN, _RSA, ("generate pair",)),
     Ckm.RSA_PKCS: Row(M.RSA_PKCS, _RSA, (*_CIPHER, *_SIGN, *_WRAP), in_parts=False),
     Ckm.RSA_X_509: Row(M.RSA_X_509, _RSA, (*_CIPHER, *_SIGN), in_parts=False),
-    Ckm.RSA_PKCS_OAEP: Row(M.RSA_PKCS_OAEP, _RSA, (*_CIPHER, *_WRAP), parse=_oaep, in_parts=False),
-    Ckm.RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, parse=_pss(), in_parts=False),
-    Ckm.RSA_AES_KEY_WRAP: Row(M.RSA_AES_KEY_WRAP, _RSA, _WRAP, parse=_rsa_aes),
+    Ckm.RSA_PKCS_OAEP: Row(M.RSA_PKCS_OAEP, _RSA, (*_CIPHER, *_WRAP), parse=parameters.oaep, in_parts=False),
+    Ckm.RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, parse=parameters.pss(), in_parts=False),
+    Ckm.RSA_AES_KEY_WRAP: Row(M.RSA_AES_KEY_WRAP, _RSA, _WRAP, parse=parameters.rsa_aes),
     Ckm.EC_KEY_PAIR_GEN: Row(M.EC_KEY_PAIR_GEN, (256, 521), ("generate pair",)),
     Ckm.ECDSA: Row(M.ECDSA, _EC, _SIGN, in_parts=False),
-    Ckm.ECDH1_DERIVE: Row(M.ECDH1_DERIVE, _EC, ("derive",), parse=_ecdh),
+    Ckm.ECDH1_DERIVE: Row(M.ECDH1_DERIVE, _EC, ("derive",), parse=parameters.ecdh),
     Ckm.AES_KEY_GEN: Row(M.AES_KEY_GEN, _BYTES, ("generate",)),
     Ckm.AES_ECB: Row(M.AES_ECB, _BYTES, _CIPHER, max_bytes=limits.MAX_AES_BYTES_PKCS11),
-    Ckm.AES_CBC: Row(M.AES_CBC, _BYTES, _CIPHER, parse=_iv(16), max_bytes=limits.MAX_AES_BYTES_PKCS11),
-    Ckm.AES_CBC_PAD: Row(M.AES_CBC_PAD, _BYTES, _CIPHER, parse=_iv(16), max_bytes=limits.MAX_AES_BYTES_PKCS11),
-    Ckm.AES_CTR: Row(M.AES_CTR, _BYTES, _CIPHER, parse=_counter, max_bytes=limits.MAX_AES_BYTES_PKCS11),
-    Ckm.AES_GCM: Row(M.AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=_gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11),
+    Ckm.AES_CBC: Row(
+        M.AES_CBC, _BYTES, _CIPHER, parse=parameters.iv_of_length(16), max_bytes=limits.MAX_AES_BYTES_PKCS11
+    ),
+    Ckm.AES_CBC_PAD: Row(
+        M.AES_CBC_PAD, _BYTES, _CIPHER, parse=parameters.iv_of_length(16), max_bytes=limits.MAX_AES_BYTES_PKCS11
+    ),
+    Ckm.AES_CTR: Row(M.AES_CTR, _BYTES, _CIPHER, parse=parameters.counter, max_bytes=limits.MAX_AES_BYTES_PKCS11),
+    Ckm.AES_GCM: Row(
+        M.AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=parameters.gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11
+    ),
     Ckm.AES_CMAC: Row(M.AES_CMAC, _BYTES, (*_SIGN, "derive")),
     Ckm.DES3_KEY_GEN: Row(M.DES3_KEY_GEN, _DES3, ("generate",)),
     Ckm.DES3_ECB: Row(M.DES3_ECB, _DES3, _CIPHER, max_bytes=limits.MAX_DES3_BYTES_PKCS11),
-    Ckm.DES3_CBC: Row(M.DES3_CBC, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
-    Ckm.DES3_CBC_PAD: Row(M.DES3_CBC_PAD, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
+    Ckm.DES3_CBC: Row(
+        M.DES3_CBC, _DES3, _CIPHER, parse=parameters.iv_of_length(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11
+    ),
+    Ckm.DES3_CBC_PAD: Row(
+        M.DES3_CBC_PAD, _DES3, _CIPHER, parse=parameters.iv_of_length(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11
+    ),
     Ckm.GENERIC_SECRET_KEY_GEN: Row(M.GENERIC_SECRET_KEY_GEN, _HMAC, ("generate",)),
-    Ckm.CLOUDHSM_SP800_108_COUNTER_KDF: Row(M.CLOUDHSM_SP800_108_COUNTER_KDF, _HMAC, ("derive",), parse=_counter_kdf),
+    Ckm.CLOUDHSM_SP800_108_COUNTER_KDF: Row(
+        M.CLOUDHSM_SP800_108_COUNTER_KDF, _HMAC, ("derive",), parse=parameters.counter_kdf
+    ),
     Ckm.CLOUDHSM_ML_DSA_KEY_PAIR_GEN: Row(M.ML_DSA_KEY_PAIR_GEN, _ML_DSA, ("generate pair",)),
     Ckm.CLOUDHSM_ML_DSA: Row(M.ML_DSA, _ML_DSA, _SIGN),
     Ckm.CLOUDHSM_EXT_MU_ML_DSA: Row(M.ML_DSA_EXTERNAL_MU, _ML_DSA, _SIGN),
-    Ckm.CLOUDHSM_EDDSA: Row(M.EDDSA, (255, 255), _SIGN, parse=_eddsa),
+    Ckm.CLOUDHSM_EDDSA: Row(M.EDDSA, (255, 255), _SIGN, parse=parameters.eddsa),
     Ckm.CLOUDHSM_AES_GCM: Row(
-        M.CLOUDHSM_AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=_gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11
+        M.CLOUDHSM_AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=parameters.gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11
     ),
-    Ckm.AES_KEY_WRAP: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=_default_iv),
-    Ckm.AES_KEY_WRAP_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=_default_iv),
-    Ckm.CLOUDHSM_AES_KEY_WRAP_NO_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=_default_iv),
-    Ckm.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=_default_iv),
+    Ckm.AES_KEY_WRAP: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=parameters.default_iv),
+    Ckm.AES_KEY_WRAP_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=parameters.default_iv),
+    Ckm.CLOUDHSM_AES_KEY_WRAP_NO_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, parse=parameters.default_iv),
+    Ckm.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD: Row(
+        M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, parse=parameters.default_iv
+    ),
     Ckm.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD: Row(M.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, _BYTES, _WRAP),
     Ckm.SHA_1: Row(None, _NONE, (), "sha1"),
     Ckm.SHA_1_HMAC: Row(M.SHA_1_HMAC, (1, 64), ("sign",)),
     Ckm.SHA1_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha1"),
-    Ckm.SHA1_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha1", _pss(Ckm.SHA_1)),
+    Ckm.SHA1_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha1", parameters.pss(Ckm.SHA_1)),
     Ckm.ECDSA_SHA1: Row(M.ECDSA, _EC, _SIGN, "sha1"),
     Ckm.SHA224: Row(None, _NONE, (), "sha224"),
     Ckm.SHA224_HMAC: Row(M.SHA224_HMAC, _HMAC, ("sign",)),
     Ckm.SHA224_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha224"),
-    Ckm.SHA224_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha224", _pss(Ckm.SHA224)),
+    Ckm.SHA224_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha224", parameters.pss(Ckm.SHA224)),
     Ckm.ECDSA_SHA224: Row(M.ECDSA, _EC, _SIGN, "sha224"),
     Ckm.SHA256: Row(None, _NONE, (), "sha256"),
     Ckm.SHA256_HMAC: Row(M.SHA256_HMAC, _HMAC, ("sign",)),
     Ckm.SHA256_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha256"),
-    Ckm.SHA256_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha256", _pss(Ckm.SHA256)),
+    Ckm.SHA256_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha256", parameters.pss(Ckm.SHA256)),
     Ckm.ECDSA_SHA256: Row(M.ECDSA, _EC, _SIGN, "sha256"),
     Ckm.SHA384: Row(None, _NONE, (), "sha384"),
     Ckm.SHA384_HMAC: Row(M.SHA384_HMAC, _HMAC, ("sign",)),
     Ckm.SHA384_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha384"),
-    Ckm.SHA384_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha384", _pss(Ckm.SHA384)),
+    Ckm.SHA384_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha384", parameters.pss(Ckm.SHA384)),
     Ckm.ECDSA_SHA384: Row(M.ECDSA, _EC, _SIGN, "sha384"),
     Ckm.SHA512: Row(None, _NONE, (), "sha512"),
     Ckm.SHA512_HMAC: Row(M.SHA512_HMAC, _HMAC, ("sign",)),
     Ckm.SHA512_RSA_PKCS: Row(M.RSA_PKCS, _RSA, _SIGN, "sha512"),
-    Ckm.SHA512_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha512", _pss(Ckm.SHA512)),
+    Ckm.SHA512_RSA_PKCS_PSS: Row(M.RSA_PKCS_PSS, _RSA, _SIGN, "sha512", parameters.pss(Ckm.SHA512)),
     Ckm.ECDSA_SHA512: Row(M.ECDSA, _EC, _SIGN, "sha512"),
 }
 

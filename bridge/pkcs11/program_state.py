@@ -16,7 +16,7 @@ from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
 from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
 from bridge.engine.model.settings import ClientSwitches
 from bridge.engine.strict_mode import Strictness
-from bridge.pkcs11 import mechanisms
+from bridge.pkcs11 import mechanisms, parameters
 from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template
 from bridge.pkcs11.ciphers import Ciphering
 from bridge.pkcs11.constants import Ckd
@@ -218,7 +218,7 @@ class Calls:
                 return (self._numbers.kdfs.get(kdf, kdf), *others)
             case (prf, tuple(data)) if engine is MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF:
                 # Labels are in AWS's public header, whose numbers are ours.
-                if mechanisms.LABELS.isdisjoint(kind for kind, _ in data):
+                if parameters.LABELS.isdisjoint(kind for kind, _ in data):
                     self._use_numbers("CK_SP800_108_…")
                     return prf, tuple((self._numbers.inputs.get(kind, kind), value) for kind, value in data)
         return parameter
@@ -235,7 +235,7 @@ class Calls:
                 self._ask_for("pkcs11-oaep-two-hashes", "", ReturnCode.MECHANISM_PARAM_INVALID)
             if parameter.label:
                 self._ask_for("pkcs11-oaep-label", "", ReturnCode.MECHANISM_PARAM_INVALID)
-            elif mechanisms.points_to_empty_label(encoded):
+            elif parameters.points_to_empty_label(encoded):
                 self._ask_for("oaep-label-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
         elif row.engine is MechanismType.CLOUDHSM_AES_GCM and isinstance(parameter, Gcm) and parameter.iv:
             self._ask_for("gcm-iv-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
