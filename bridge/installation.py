@@ -36,6 +36,7 @@ def command_to_add(extra: str) -> str:
     if sys.prefix == sys.base_prefix and Path(get_path("stdlib"), "EXTERNALLY-MANAGED").exists():
         # Installing hsmbridge into the system's Python already needed this option.
         command.append("--break-system-packages")
+
     requirements = [line.split("; ") for line in requires("hsmbridge") or ()]
     packages = [package for package, *markers in requirements if markers == [f"extra == '{extra}'"]]
     return " ".join(map(for_shell, [*command, *packages]))

@@ -18,8 +18,9 @@ _HOME_KEY_VARIABLE = "HSMBRIDGE_PASSPHRASE"
 _SECRET = re.compile(r"PASS|SECRET|TOKEN|HSM_(?:PIN|USER)$", re.IGNORECASE)
 """Matches the names of secret variables, also of other programs: the user's shell may hold anything."""
 
-_SET_DUMPABLE, _DUMPABLE = 4, 0
-"""For prctl(2)."""
+# For prctl(2).
+_PR_SET_DUMPABLE = 4
+_SUID_DUMP_DISABLE = 0
 
 
 @functools.cache  # variables that are set later are never shown
@@ -27,13 +28,17 @@ def hide_variables() -> None:
     """Hide the variables from `ps eww`; this process and its children still have them."""
     if sys.platform == "win32":
         return
+
     libc = ctypes.CDLL(None)
     libc.strdup.argtypes = (ctypes.c_void_p,)
     libc.strdup.restype = ctypes.c_void_p
+
     variables = _variables(libc)
-    for index in itertools.takewhile(variables.__getitem__, itertools.count()):
-        # The system shows the current content of the memory that held the variables at the start.
+    for index in itertools.count():
         given = variables[index]
+        if given is None:
+            break
+        # The system shows the current content of the memory that held the variables at the start.
         variables[index] = libc.strdup(given)
         ctypes.memset(given, 0, len(ctypes.string_at(given)))
 
@@ -50,12 +55,17 @@ def _variables(libc: ctypes.CDLL) -> Any:
 def forget_secrets(*, but_passphrase: bool = False, but: Collection[str] = ()) -> None:
     """Remove the secret variables that a server does not need, and close its memory to other programs.
 
-    ``but`` names further variables to keep.
+    Args:
+        but_passphrase: keep ``HSMBRIDGE_PASSPHRASE``.
+        but: further variables to keep.
     """
-    kept = [_HOME_KEY_VARIABLE, *but] if but_passphrase else but
+    kept = set(but)
+    if but_passphrase:
+        kept.add(_HOME_KEY_VARIABLE)
     for variable in filter(_SECRET.search, list(os.environ)):
         if variable not in kept:
             del os.environ[variable]
+
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     if sys.platform == "linux":
-        ctypes.CDLL(None).prctl(_SET_DUMPABLE, _DUMPABLE, 0, 0, 0)
+        ctypes.CDLL(None).prctl(_PR_SET_DUMPABLE, _SUID_DUMP_DISABLE, 0, 0, 0)

@@ -14,7 +14,7 @@ def printable(value: object) -> str:
     text = str(value)
     if text.isprintable():
         return text
-    return "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in text)
+    return "".join(map(_escape_as_json, text))
 
 
 def message_line(text: str) -> str:
@@ -26,7 +26,8 @@ def shorten(text: str) -> str:
     """Leave out the middle of a long message."""
     if len(text) <= _MAX_MESSAGE_LENGTH:
         return text
-    return f"{text[: _MAX_MESSAGE_LENGTH // 2]} … {text[-_MAX_MESSAGE_LENGTH // 2 :]}"
+    half = _MAX_MESSAGE_LENGTH // 2
+    return f"{text[:half]} … {text[-half:]}"
 
 
 def for_shell(value: object) -> str:
@@ -34,7 +35,7 @@ def for_shell(value: object) -> str:
     text = str(value)
     if text.isprintable():
         return shlex.quote(text)
-    written = "".join(char if char.isprintable() and char not in "'\\" else _escape(char) for char in text)
+    written = "".join(map(_escape_for_shell, text))
     return f"$'{written}'"
 
 
@@ -46,5 +47,13 @@ def one_of(choices: Iterable[object]) -> str:
     return last
 
 
-def _escape(char: str) -> str:
+def _escape_as_json(char: str) -> str:
+    if char.isprintable():
+        return char
+    return json.dumps(char)[1:-1]
+
+
+def _escape_for_shell(char: str) -> str:
+    if char.isprintable() and char not in "'\\":
+        return char
     return "".join(f"\\x{byte:02x}" for byte in char.encode("utf-8", "surrogateescape"))

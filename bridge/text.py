@@ -49,29 +49,47 @@ _PIPE_SECONDS = 5.0
 
 
 def file_bytes(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
-    """Read at most ``largest`` bytes from a file, device or pipe; an OSError's ``strerror`` gives the reason."""
+    """Return the whole content of a file, device or pipe.
+
+    Raises:
+        OSError: if it cannot be read, or has more than ``largest`` bytes. ``strerror`` is the reason for the user.
+    """
     too_large = OSError(errno.EFBIG, f"it is larger than {largest // _MIB} MiB, the limit for this kind of file")
     try:
-        # Without waiting for a program that writes to a pipe.
-        with open(path, "rb", buffering=0, opener=lambda name, flags: os.open(name, flags | os.O_NONBLOCK)) as file:
+        with open(path, "rb", buffering=0, opener=_open_without_waiting) as file:
             state = os.fstat(file.fileno())
             if state.st_size > largest:
                 raise too_large
-            first = file.read(largest + 1)
-            if first == b"" and stat.S_ISFIFO(state.st_mode) and not select.select([file], [], [], _PIPE_SECONDS)[0]:
-                raise OSError(errno.ENXIO, "it is a pipe that no program writes to")
+
+            first = file.read(largest + 1)  # None for a pipe whose writer has not written yet
+            if first == b"" and stat.S_ISFIFO(state.st_mode):
+                readable, _, _ = select.select([file], [], [], _PIPE_SECONDS)
+                if not readable:
+                    raise OSError(errno.ENXIO, "it is a pipe that no program writes to")
+
+            data = first or b""
             os.set_blocking(file.fileno(), True)
             with io.BufferedReader(file) as rest:
-                data = (first or b"") + rest.read(largest + 1 - len(first or b""))
+                data += rest.read(largest + 1 - len(data))
     except ValueError:
         raise OSError(errno.EINVAL, "no file has such a name") from None
+
     if len(data) > largest:
         raise too_large
     return data
 
 
+def _open_without_waiting(name: str, flags: int) -> int:
+    """Open a file; if it is a pipe, do not wait for a program that writes to it."""
+    return os.open(name, flags | os.O_NONBLOCK)
+
+
 def decode_text(data: bytes) -> str:
-    """Decode UTF-8, or UTF-16 as PowerShell writes it, with or without a byte-order mark; raises ValueError."""
+    """Decode UTF-8, or UTF-16 as PowerShell writes it, with or without a byte-order mark.
+
+    Raises:
+        ValueError: if it is not such a text. The message is a clause for the user.
+    """
     try:
         return data.decode(_detect_encoding(data)).removeprefix("\ufeff")
     except UnicodeDecodeError as error:
@@ -88,21 +106,34 @@ def lines(stream: BinaryIO) -> Iterator[str]:
     decoder: codecs.IncrementalDecoder | None = None
     text = ""
     while data := stream.readline(_MIB):
-        decoder = decoder or codecs.getincrementaldecoder(_detect_encoding(data))("replace")
-        *whole, text = (text + decoder.decode(data)).removeprefix("\ufeff").split("\n")
+        if decoder is None:
+            decoder = codecs.getincrementaldecoder(_detect_encoding(data))("replace")
+        text += decoder.decode(data)
+
+        *whole, text = text.removeprefix("\ufeff").split("\n")
         yield from whole
         text = text[: MAX_TEXT_BYTES + 1]
     if text:
         yield text
 
 
-_PART = re.compile(r"""(\s+)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)"|\\(.)|([^\s'"\\]+)""", re.DOTALL)
+_PART = re.compile(
+    r"(?P<space>\s+)"
+    r"|'(?P<single_quoted>[^']*)'"
+    r'|"(?P<double_quoted>[^"\\]*(?:\\.[^"\\]*)*)"'
+    r"|\\(?P<escaped>.)"
+    r"""|(?P<plain>[^\s'"\\]+)""",
+    re.DOTALL,
+)
 
 
 def words(line: str) -> list[str]:
-    """Split a line as a shell does, with quotes, backslashes and ``#``; raises ValueError if it is unfinished.
+    """Split a line as a shell does, with quotes, backslashes and ``#``.
 
     ``shlex.split`` does the same, but its time grows with the square of a word's length.
+
+    Raises:
+        ValueError: if the line is unfinished. The message is a clause for the user.
     """
     result: list[str] = []
     word: list[str] = []
@@ -110,19 +141,23 @@ def words(line: str) -> list[str]:
     while end < len(line) and (word or line[end] != "#"):
         part = _PART.match(line, end)
         if part is None:
-            raise ValueError(
-                "nothing follows its last backslash" if line[end] == "\\" else "a quotation mark is missing"
-            )
+            if line[end] == "\\":
+                raise ValueError("nothing follows its last backslash")
+            raise ValueError("a quotation mark is missing")
+
         end = part.end()
-        if part[1] is None:
-            # In double quotes a backslash stays, unless it stands before one of these.
+        if part["space"] is None:
             text = part[part.lastindex or 0]
-            word.append(re.sub(r'\\(["\\])', r"\1", text) if part[3] and "\\" in text else text)
+            if part["double_quoted"] and "\\" in text:
+                # A backslash stays, unless it stands before one of these.
+                text = re.sub(r'\\(["\\])', r"\1", text)
+            word.append(text)
         elif word:
             result.append("".join(word))
             word = []
+
     if word:
-        return [*result, "".join(word)]
+        result.append("".join(word))
     return result
 
 
@@ -130,6 +165,7 @@ def _detect_encoding(data: bytes) -> str:
     for mark, name in _MARKS:
         if data.startswith(mark):
             return name
+
     if b"\0" in data[:4]:
         # ASCII in UTF-16 without a mark has a zero in every other byte.
         if data[:1] == b"\0":
@@ -139,9 +175,13 @@ def _detect_encoding(data: bytes) -> str:
 
 
 def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = dict) -> Any:
-    """Parse a JSON file, or raise ValueError; its strings may have line breaks, as pasted Base64 does.
+    """Parse a JSON file; its strings may have line breaks, as pasted Base64 does.
 
-    ``of_object`` builds an object from its names and values.
+    Args:
+        of_object: builds an object from its names and values.
+
+    Raises:
+        ValueError: if it is not JSON, is nested too deep, or has too long a number. The message is a clause.
     """
     text = decode_text(data)
     if not text.strip():
@@ -163,7 +203,10 @@ def require_shallow(text: str) -> None:
 def json_brackets(text: str, start: int = 0) -> Iterator[tuple[int, int]]:
     """Yield the position of each bracket outside strings, and the number of brackets that are open after it.
 
-    Raises ValueError if they are nested too deep. Call it before a decoder, whose recursion has no such limit.
+    Call it before a decoder, whose recursion has no limit.
+
+    Raises:
+        ValueError: if the brackets are nested too deep.
     """
     depth = 0
     for token in _BRACKETS.finditer(text, start):
@@ -191,9 +234,14 @@ def json_mistake(error: json.JSONDecodeError) -> str:
     if not character:
         return "it ends too early"
     # The position is that of the text's beginning, or of its backslash.
-    if error.msg.startswith("Unterminated string"):
+    if _is_unterminated_string(error):
         return "a quotation mark is missing"
     return f"{character!r} cannot stand here"
+
+
+def _is_unterminated_string(error: json.JSONDecodeError) -> bool:
+    """Recognise the error by its text, because :mod:`json` gives no code."""
+    return error.msg.startswith("Unterminated string")
 
 
 def _number(text: str) -> str:
@@ -214,18 +262,25 @@ def setting(name: str) -> str:
 
 def path_setting(name: str) -> Path | None:
     """Return the absolute path that a variable of the environment names; None if it is empty or not set."""
-    value = setting(name)
-    return absolute_path(value) if value else None
+    if value := setting(name):
+        return absolute_path(value)
+    return None
 
 
 def absolute_path(value: str) -> Path:
     """Return an absolute path, with a leading ``~`` expanded if the user has a home folder."""
     path = Path(value)
-    return Path(os.path.expanduser(value) if path.parts[:1] == ("~",) else path).absolute()
+    if path.parts[:1] == ("~",):
+        path = Path(os.path.expanduser(value))
+    return path.absolute()
 
 
 def base64_bytes(text: str) -> bytes:
-    """Return the bytes of Base64, with line breaks and spaces or without; raises ValueError."""
+    """Return the bytes of Base64, with line breaks and spaces or without.
+
+    Raises:
+        ValueError: if it is not Base64. The message is a clause for the user.
+    """
     try:
         return base64.b64decode("".join(text.split()), validate=True)
     except (binascii.Error, ValueError):
@@ -233,7 +288,11 @@ def base64_bytes(text: str) -> bytes:
 
 
 def hex_bytes(text: str) -> bytes:
-    """Return the bytes of hexadecimal digits, which may have ``0x``, colons and spaces; raises ValueError."""
+    """Return the bytes of hexadecimal digits, which may have ``0x``, colons and spaces.
+
+    Raises:
+        ValueError: if it is not hexadecimal. The message is a clause for the user.
+    """
     digits = re.sub(r"^0[xX]|[\s:]", "", text.strip())
     try:
         return bytes.fromhex(digits)

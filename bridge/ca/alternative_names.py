@@ -13,12 +13,20 @@ _HOST = re.compile(r"(?=.{1,253}\Z)[A-Za-z0-9_]([A-Za-z0-9_-]{0,62})(\.[A-Za-z0-
 
 
 def subject_names(hosts: Sequence[str]) -> x509.SubjectAlternativeName:
-    """Return the names of a server: localhost, 127.0.0.1, ::1 and the hosts; raises as :func:`subject_name`."""
+    """Return the names of a server: localhost, 127.0.0.1, ::1 and the hosts.
+
+    Raises:
+        HsmError: like :func:`subject_name`.
+    """
     return x509.SubjectAlternativeName([subject_name(host) for host in dict.fromkeys((*_LOCAL, *hosts))])
 
 
 def subject_name(host: str) -> x509.GeneralName:
-    """Return a host as a name for a certificate; raises ``ARGUMENTS_BAD`` unless it is a name or an address."""
+    """Return a host as a name for a certificate.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` unless it is a name or an address.
+    """
     try:
         return x509.IPAddress(ip_address(host))
     except ValueError:

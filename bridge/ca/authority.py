@@ -65,13 +65,19 @@ class Authority:
     folder: Path
 
     def create(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Create the CA and return the server's certificate; raises ``ACTION_PROHIBITED`` if there is a CA."""
+        """Create the CA and return the server's certificate.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if there is a CA, ``ARGUMENTS_BAD`` for an invalid host.
+        """
         names = subject_names(hosts)
         if os.path.lexists(self.folder):
             raise self._exists_error()
+
         issuer = Issuer.new(now)
         key = new_key()
         certificate = issuer.issue(_SERVER_NAME, key.public_key(), now, names)
+
         with draft_folder(self.folder) as draft:
             write_new(draft / _CA_KEY, private_pem(issuer.key))
             write_new(draft / CA, issuer.certificate.public_bytes(Encoding.PEM))
@@ -81,22 +87,29 @@ class Authority:
             for name in (_ISSUED, _CLIENTS):
                 (draft / name).mkdir(mode=0o700)
             sync(draft)
+
             try:
                 draft.rename(self.folder)
             except OSError as error:
                 if error.errno in (errno.EEXIST, errno.ENOTEMPTY, errno.ENOTDIR):
                     raise self._exists_error() from None
                 raise
+
         sync(self.folder.parent)
         return certificate
 
     def renew(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Issue a new server certificate for the old key; without ``hosts``, for the old hosts."""
+        """Issue a new server certificate for the old key; without ``hosts``, for the old hosts.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` for an invalid host.
+        """
         with self._lock():
             if hosts:
                 names = subject_names(hosts)
             else:
                 names = self._certificate(SERVER).extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+
             certificate = self._issuer().issue(_SERVER_NAME, self._key(SERVER_KEY).public_key(), now, names)
             replace_file(self.folder / SERVER, certificate.public_bytes(Encoding.PEM))
             return certificate
@@ -104,29 +117,33 @@ class Authority:
     def issue(self, name: str, out: Path | None, now: datetime) -> tuple[Client, Path]:
         """Write a new client's files into ``out`` or ``clients/NAME``; return its certificate and that folder.
 
-        Raises ``ARGUMENTS_BAD`` if the name is invalid or in use, and as :func:`_write_all`.
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the name is invalid or in use, ``ACTION_PROHIBITED`` if one of the files
+                exists, ``FUNCTION_FAILED`` if the folder cannot be written.
         """
         if not _NAME.fullmatch(name):
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
-                f"{name!r} is not a valid client name: use 1 to 64 letters, digits, '.', '_' and '-', of which the "
-                "first is neither '.' nor '-'.",
+                f"{name!r} is not a valid client name: "
+                "use 1 to 64 letters, digits, '.', '_' and '-', of which the first is neither '.' nor '-'.",
             )
+
         with self._lock():
             self._require_unused(name, now)
             key = new_key()
             certificate = self._issuer().issue(name, key.public_key(), now)
+
             # Write the record first: a certificate without one could not be revoked.
             record = self.folder / _ISSUED / f"{certificate.serial_number:x}.crt"
             write_new(record, certificate.public_bytes(Encoding.PEM))
             sync(record.parent)
-            folder = out if out is not None else self.folder / _CLIENTS / name
+
+            folder = out or self.folder / _CLIENTS / name
             # The certificate only: the file may also hold the CA's private key.
             ca = certificates((self.folder / CA).read_bytes()).encode()
+            files = {CLIENT_KEY: private_pem(key), CLIENT: certificate.public_bytes(Encoding.PEM), CA: ca}
             try:
-                _write_all(
-                    folder, {CLIENT_KEY: private_pem(key), CLIENT: certificate.public_bytes(Encoding.PEM), CA: ca}
-                )
+                _write_all(folder, files)
             except HsmError:
                 record.unlink()
                 raise
@@ -142,21 +159,21 @@ class Authority:
     def revoke(self, name: str, now: datetime) -> list[Client]:
         """Revoke a client's certificates, and return them; the server refuses them from the next handshake on.
 
-        Raises ``ARGUMENTS_BAD`` if there is no such client, or all its certificates are revoked.
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if there is no such client, or all its certificates are revoked.
         """
         with self._lock():
             certificates_of_client = [client for client in self.clients() if client.name == name]
+            if not certificates_of_client:
+                raise HsmError(
+                    ReturnCode.ARGUMENTS_BAD, f"There is no client {name!r}: `hsmbridge certs list` lists the clients."
+                )
             wanted = {client.serial for client in certificates_of_client if client.revoked is None}
             if not wanted:
-                raise HsmError(
-                    ReturnCode.ARGUMENTS_BAD,
-                    f"The certificate of the client {name!r} is revoked already."
-                    if certificates_of_client
-                    else f"There is no client {name!r}: `hsmbridge certs list` lists the clients.",
-                )
-            revoked = self._issuer().revocations(
-                self._revocation_list(), (int(serial, 16) for serial in sorted(wanted)), now
-            )
+                raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The certificate of the client {name!r} is revoked already.")
+
+            serials = [int(serial, 16) for serial in sorted(wanted)]
+            revoked = self._issuer().revocations(self._revocation_list(), serials, now)
             replace_file(self.folder / REVOKED, revoked.public_bytes(Encoding.PEM))
             return [client for client in self.clients() if client.serial in wanted]
 
@@ -165,8 +182,8 @@ class Authority:
             if client.name == name and client.revoked is None and client.expires > now:
                 raise HsmError(
                     ReturnCode.ARGUMENTS_BAD,
-                    f"The client {name!r} has a certificate already, of serial number {client.serial}: choose another "
-                    f"name, or revoke that one with `hsmbridge certs revoke {name}`.",
+                    f"The client {name!r} has a certificate already, of serial number {client.serial}: "
+                    f"choose another name, or revoke that one with `hsmbridge certs revoke {name}`.",
                 )
 
     def _issuer(self) -> Issuer:
@@ -210,28 +227,33 @@ class Authority:
 def _describe(certificate: x509.Certificate, revoked: Mapping[int, datetime]) -> Client:
     (name,) = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
     return Client(
-        str(name.value),
-        f"{certificate.serial_number:x}",
-        certificate.fingerprint(SHA256()).hex(),
-        certificate.not_valid_after_utc,
-        revoked.get(certificate.serial_number),
+        name=str(name.value),
+        serial=f"{certificate.serial_number:x}",
+        fingerprint=certificate.fingerprint(SHA256()).hex(),
+        expires=certificate.not_valid_after_utc,
+        revoked=revoked.get(certificate.serial_number),
     )
 
 
 def _load(path: Path, load: Callable[[bytes], _T]) -> _T:
     """Parse a PEM file of the CA, ignoring any text around its blocks."""
     try:
-        return load("".join(block.text for block in blocks(path.read_bytes())).encode())
+        pem = "".join(block.text for block in blocks(path.read_bytes()))
+        return load(pem.encode())
     except (ValueError, TypeError):
         raise HsmError(
             ReturnCode.DEVICE_ERROR,
-            f"{path} is damaged: restore it from a copy of the home, or move the CA's folder "
-            "away and make a new CA with `hsmbridge certs create`.",
+            f"{path} is damaged: restore it from a copy of the home, "
+            "or move the CA's folder away and make a new CA with `hsmbridge certs create`.",
         ) from None
 
 
 def _write_all(folder: Path, files: Mapping[str, bytes]) -> None:
-    """Create all files or none; raises ``ACTION_PROHIBITED`` if one exists, ``FUNCTION_FAILED`` for other errors."""
+    """Create all files or none.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` if one exists, ``FUNCTION_FAILED`` for other errors.
+    """
     written: list[Path] = []
     try:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -242,11 +264,12 @@ def _write_all(folder: Path, files: Mapping[str, bytes]) -> None:
     except OSError as error:
         for path in written:
             path.unlink(missing_ok=True)
+
         if isinstance(error, FileExistsError):
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"{error.filename} exists already and is not overwritten: choose another folder with --out, or move "
-                "it away.",
+                f"{error.filename} exists already and is not overwritten: "
+                "choose another folder with --out, or move it away.",
             ) from None
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,

@@ -33,7 +33,8 @@ class Issuer:
         # Clients could mistake two CAs of one name for each other.
         name = f"hsmbridge CA {secrets.token_hex(4)}"
         builder = _certificate(name, key.public_key(), now, now + _CA_LIFE, ca=True)
-        return cls(builder.issuer_name(_common_name(name)).sign(key, SHA256()), key)
+        certificate = builder.issuer_name(_common_name(name)).sign(key, SHA256())
+        return cls(certificate, key)
 
     def issue(
         self, name: str, key: ec.EllipticCurvePublicKey, now: datetime, hosts: x509.SubjectAlternativeName | None = None
@@ -42,6 +43,7 @@ class Issuer:
         # OpenSSL would blame the wrong certificate, if one were valid for longer than its CA.
         end = min(now + _LEAF_LIFE, self.certificate.not_valid_after_utc)
         purpose = ExtendedKeyUsageOID.SERVER_AUTH if hosts else ExtendedKeyUsageOID.CLIENT_AUTH
+
         builder = (
             _certificate(name, key, now, end, ca=False)
             .issuer_name(self.certificate.subject)
@@ -56,7 +58,10 @@ class Issuer:
         self, old: x509.CertificateRevocationList | None, serials: Iterable[int], now: datetime
     ) -> x509.CertificateRevocationList:
         """Sign a revocation list with the entries of the old one and new serial numbers."""
-        number = 1 if old is None else old.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number + 1
+        number = 1
+        if old is not None:
+            number += old.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number
+
         builder = (
             x509.CertificateRevocationListBuilder()
             .issuer_name(self.certificate.subject)
@@ -66,6 +71,7 @@ class Issuer:
             .add_extension(x509.CRLNumber(number), critical=False)
             .add_extension(self._identifier(), critical=False)
         )
+
         for entry in old or ():
             builder = builder.add_revoked_certificate(entry)
         for serial in serials:
@@ -90,6 +96,7 @@ def private_pem(key: PrivateKeyTypes) -> bytes:
 def _certificate(
     name: str, key: ec.EllipticCurvePublicKey, now: datetime, end: datetime, *, ca: bool
 ) -> x509.CertificateBuilder:
+    path_length = 0 if ca else None
     usage = x509.KeyUsage(
         digital_signature=not ca,
         content_commitment=False,
@@ -101,6 +108,7 @@ def _certificate(
         encipher_only=False,
         decipher_only=False,
     )
+
     return (
         x509.CertificateBuilder()
         .subject_name(_common_name(name))
@@ -109,7 +117,7 @@ def _certificate(
         .not_valid_before(now - _SKEW)
         .not_valid_after(end)
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
-        .add_extension(x509.BasicConstraints(ca=ca, path_length=0 if ca else None), critical=True)
+        .add_extension(x509.BasicConstraints(ca=ca, path_length=path_length), critical=True)
         .add_extension(usage, critical=True)
     )
 

@@ -24,8 +24,9 @@ def default_cluster(component: Component) -> Entry:
 
 def default_logging(component: Component) -> Entry:
     """Return the log settings of a new file (user guide, "hsm-client-logs")."""
+    log_type = "term" if component.name == "dyn" else "file"
     return {
-        "log_type": "term" if component.name == "dyn" else "file",
+        "log_type": log_type,
         "log_file": str(component.log),
         "log_level": "info",
         "log_interval": "daily",
@@ -38,7 +39,9 @@ def default_log(component: Component) -> Log:
 
 
 def _log_of(component: Component, settings: Entry, folder: Path) -> Log:
-    file = folder / settings["log_file"] if settings["log_type"] == "file" else None
+    file = None
+    if settings["log_type"] == "file":
+        file = folder / settings["log_file"]
     return Log(component, file, settings["log_interval"])
 
 
@@ -57,33 +60,54 @@ class Configuration(ConfigFile):
 
     @override
     def error(self, problem: str) -> HsmError:
-        remedy = f"Correct it, or remove it and write a new one with `{for_shell(self.component.tool)} -a ADDRESS`."
-        clause = problem.replace("`hsmbridge configure ", f"`{for_shell(self.component.tool)} ")
-        return HsmError(ReturnCode.FUNCTION_FAILED, f"The configuration file {self.path} {clause}. {remedy}")
+        tool = for_shell(self.component.tool)
+        clause = problem.replace("`hsmbridge configure ", f"`{tool} ")
+        return HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            f"The configuration file {self.path} {clause}. "
+            f"Correct it, or remove it and write a new one with `{tool} -a ADDRESS`.",
+        )
 
     def log(self) -> Log:
-        """Return the component's log; raises as :meth:`check`."""
+        """Return the component's log.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the file has an invalid value.
+        """
         self.check()
         settings = default_logging(self.component) | self.content.get("logging", {})
         return _log_of(self.component, settings, self.path.parent)
 
     def targets(self) -> list[Target]:
-        """Return all clusters. Raises ``FUNCTION_FAILED`` unless there is one at least, and each has an address."""
+        """Return all clusters.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the file is missing or invalid, or has no cluster, or one without a server.
+        """
         return [self._target(cluster) for cluster in self._checked_clusters()]
 
     def target(self, identifier: str | None) -> Target:
-        """Return a cluster, or for None the only one; raises ``ARGUMENTS_BAD``, and as :meth:`targets`."""
+        """Return a cluster, or for None the only one.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the file lacks it, or for None has several; and like :meth:`targets`.
+        """
         clusters = self._checked_clusters()
         # After `-a` alone the file has no identifier to compare with.
         if len(clusters) == 1 and (identifier is None or "cluster_id" not in clusters[0]):
             return self._target(clusters[0])
+
         if identifier is None:
             message = f"{self.path} has several clusters: choose one with --cluster-id. They are {self.names()}."
             raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
         return self._target(self.require_cluster(identifier))
 
     def require_cluster(self, identifier: str | None) -> Entry:
-        """Return the entry that :meth:`find` returns; raises ``ARGUMENTS_BAD`` if there is none."""
+        """Return the entry that :meth:`find` returns.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if there is none.
+        """
         cluster = self.find(identifier)
         if cluster is None:
             add = f"{for_shell(self.component.tool)} add-cluster --cluster-id {for_shell(identifier)}"

@@ -79,9 +79,11 @@ class Installation:
         with self.writing():
             self._require_no_real_client()
             self._make_folder(self.folder)
+
             # The marker comes first, so that the next run can finish an interrupted one.
             marker = {"version": __version__, "sdk-version": self.sdk_version}
             self._write(RULES["tree.marker"], f"{json.dumps(marker)}\n".encode())
+
             self._copy_runtime()
             self._write_scripts()
             self._write_jar()
@@ -91,8 +93,13 @@ class Installation:
                 self._make_folder(self.folder / "run", _LOG_FOLDER)
 
     def write_setting(self, path: Path, content: bytes) -> None:
-        """Create or replace a file of etc/, named by its path below the prefix; raises OSError."""
-        self._write(path.relative_to(self.prefix), content, _SHARED_FILE if self.is_shared else _READABLE)
+        """Create or replace a file of etc/, named by its path below the prefix.
+
+        Raises:
+            OSError: if it cannot be written; see :meth:`writing`.
+        """
+        mode = _SHARED_FILE if self.is_shared else _READABLE
+        self._write(path.relative_to(self.prefix), content, mode)
 
     @contextmanager
     def writing(self) -> Iterator[None]:
@@ -102,8 +109,8 @@ class Installation:
         except OSError as error:
             raise HsmError(
                 ReturnCode.FUNCTION_FAILED,
-                f"The client cannot be written to {printable(self.folder)} ({error.strerror or error}). Run this as a "
-                "user who may write there, or choose another folder with --prefix.",
+                f"The client cannot be written to {printable(self.folder)} ({error.strerror or error}). "
+                "Run this as a user who may write there, or choose another folder with --prefix.",
             ) from None
 
     def _require_no_real_client(self) -> None:
@@ -115,12 +122,14 @@ class Installation:
             # A CA alone may be a team's own, put there first. A configuration file may lead to production.
             programs = [path for name in _PROGRAM_FOLDERS for path in sorted((self.folder / name).glob("*"))]
             found = [*programs, *self.folder.glob(RULES["tree.config"] % "*"), *self.folder.glob(RULES["tree.marker"])]
+
         if found:
+            foreign = found[0].relative_to(self.folder)
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"{printable(self.folder)} has {printable(found[0].relative_to(self.folder))}, which hsmbridge did "
-                "not put there. It may be AWS's real client, and is not overwritten. Remove it first, or choose "
-                "another folder with --prefix.",
+                f"{printable(self.folder)} has {printable(foreign)}, which hsmbridge did not put there. "
+                "It may be AWS's real client, and is not overwritten. "
+                "Remove it first, or choose another folder with --prefix.",
             )
 
     def _copy_runtime(self) -> None:
@@ -134,6 +143,7 @@ class Installation:
         shutil.rmtree(draft, ignore_errors=True)
         if source:
             shutil.copytree(source, draft, symlinks=True, copy_function=shutil.copy)
+
         if target.exists():
             shutil.rmtree(target)
         if source:
@@ -146,7 +156,11 @@ class Installation:
 
     def _write_script(self, name: str, module: str, arguments: str) -> None:
         # Neither Python reads the user's variables or folder. Only the second may be installed in the user's home.
-        python = f'"$tree/{_RUNTIME}/bin/python3" -I' if runtime_folder() else f"{shlex.quote(sys.executable)} -EP"
+        if runtime_folder():
+            python = f'"$tree/{_RUNTIME}/bin/python3" -I'
+        else:
+            python = f"{shlex.quote(sys.executable)} -EP"
+
         text = _SCRIPT.format(
             signature=RULES["tree.signature"],
             marker=RULES["tree.marker"],
@@ -184,7 +198,8 @@ class Installation:
     def _write_configuration(self) -> None:
         tree = Tree(self.prefix)
         etc = self.folder / tree.ca.parent.relative_to(self.prefix)
-        self._make_folder(etc, _SHARED_FOLDER if self.is_shared else None)
+        mode = _SHARED_FOLDER if self.is_shared else None
+        self._make_folder(etc, mode)
 
         for name in COMPONENTS:
             component = Component(tree, name)

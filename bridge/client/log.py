@@ -28,17 +28,21 @@ class Log:
         now = datetime.now(UTC)
         time = now.isoformat(timespec="milliseconds").replace("+00:00", "Z")
         line = f"{time} ERROR [{os.getpid()}] {call}: {printable(reason)}\n"
+
         if self.file is not None:
+            # All users can write to run/. Only a name without a date may be a link, such as /dev/stdout.
+            flags = 0 if self.interval == "never" else os.O_NOFOLLOW
             try:
-                # All users can write to run/. Only a name without a date may be a link, such as /dev/stdout.
-                _append(self._dated(self.file, now), line, 0 if self.interval == "never" else os.O_NOFOLLOW)
+                _append(self._dated(self.file, now), line, flags)
                 return
             except OSError:
                 line = f"{self.component.advice('log', self.file)}\n{line}"
         sys.stderr.write(line)
 
     def _dated(self, file: Path, now: datetime) -> Path:
-        start = now - timedelta(days=now.weekday()) if self.interval == "weekly" else now
+        start = now
+        if self.interval == "weekly":
+            start -= timedelta(days=now.weekday())
         return Path(f"{file}{start.strftime(_SUFFIXES[self.interval])}")
 
 

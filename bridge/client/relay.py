@@ -57,7 +57,9 @@ class _Traffic:
             self._last = connection
             self._alone_from = now + _ALONE_SECONDS
 
-        end = now + _SPIN_SECONDS if now > self._alone_from else now
+        end = now
+        if now > self._alone_from:
+            end += _SPIN_SECONDS
         while time.perf_counter() < end:
             if ready := connection.poll(0):
                 return ready
@@ -83,15 +85,18 @@ class Relay:
             if not data:
                 return
             for descriptor in descriptors:
-                threading.Thread(target=self._serve, args=(socket.socket(fileno=descriptor),)).start()
+                library = socket.socket(fileno=descriptor)
+                threading.Thread(target=self._serve, args=(library,)).start()
 
     def _serve(self, library: socket.socket) -> None:
         # After an OSError one side is gone, and the other sees its connection end.
         with library, suppress(OSError):
             with library.makefile("rb", buffering=0) as stream:
                 line = stream.readline(_NAME_LENGTH + 1)
+
             if line == _DESCRIBE:
-                library.sendall(os.fsencode("".join(f"{each}\n" for each in self._describe())))
+                description = "".join(f"{each}\n" for each in self._describe())
+                library.sendall(os.fsencode(description))
             else:
                 _connect(library, self._targets.get(line.strip()), self._traffic)
 
@@ -107,7 +112,9 @@ class Relay:
         except HsmError as error:
             lines = [f"error\t{printable(error.message)}"]
 
-        advice = self._component.advice("log", log.file) if log.file else ""
+        advice = ""
+        if log.file:
+            advice = self._component.advice("log", log.file)
         yield f"log\t{log.interval}\t{printable(log.file or '')}\t{printable(advice)}"
         yield f"version\t{self._component.tree.sdk_version()}"
         yield from lines
@@ -130,7 +137,8 @@ def _connect(library: socket.socket, target: Target | None, traffic: _Traffic) -
             raise HsmError(ReturnCode.DEVICE_REMOVED, "The configuration has changed: start the program again.")
         server, _ = target.dial()
         with server:
-            library.sendall(_first_answer(server, hello, target))
+            answer = _first_answer(server, hello, target)
+            library.sendall(answer)
             server.settimeout(None)
             _copy(library, server, traffic)
     except HsmError as error:
@@ -138,7 +146,11 @@ def _connect(library: socket.socket, target: Target | None, traffic: _Traffic) -
 
 
 def _first_answer(server: socket.socket, hello: bytes, target: Target) -> bytes:
-    """Send the first request and return the start of its answer; raises HsmError if the server refuses the client."""
+    """Send the first request and return the start of its answer.
+
+    Raises:
+        HsmError: ``DEVICE_REMOVED`` if the server is silent, or refuses the client.
+    """
     try:
         server.sendall(hello)
         answer = server.recv(_CHUNK_BYTES)
@@ -146,6 +158,7 @@ def _first_answer(server: socket.socket, hello: bytes, target: Target) -> bytes:
         raise target.silence() from None
     except OSError:
         answer = b""
+
     if not answer:
         raise target.rejection()
     return answer
@@ -172,10 +185,12 @@ def _detach() -> socket.socket:
     if os.fork():
         os._exit(os.EX_OK)
     os.setsid()
+
     control = socket.socket(fileno=os.dup(sys.stdin.fileno()))
     # The program's other descriptors, such as a server's listening sockets, must end with the program.
     os.closerange(sys.stderr.fileno() + 1, control.fileno())
     os.closerange(control.fileno() + 1, os.sysconf("SC_OPEN_MAX"))
+
     null = os.open(os.devnull, os.O_RDWR)
     for stream in (sys.stdin, sys.stdout, sys.stderr):
         os.dup2(null, stream.fileno())
@@ -186,8 +201,11 @@ def _detach() -> socket.socket:
 def main(tree: str, component: str, file: str = "") -> None:
     """Run the relay of a component; ``file`` is an absolute path that replaces its configuration file."""
     forget_secrets()  # the passwords of programs pass through its memory
-    relay = Relay(Component(Tree(Path(tree).resolve()), component), Path(file) if file else None)
-    relay.run(_detach())
+
+    config = Path(file) if file else None
+    relay = Relay(Component(Tree(Path(tree).resolve()), component), config)
+    control = _detach()
+    relay.run(control)
 
 
 if __name__ == "__main__":

@@ -41,7 +41,9 @@ class Target:
     def dial(self) -> tuple[socket.socket, Address]:
         """Connect to the first server that answers; return the connection and its address.
 
-        Raises ``DEVICE_REMOVED``, with the remedy and the reason for each server.
+        Raises:
+            HsmError: ``DEVICE_REMOVED`` if a file for TLS is unusable, or no server can be reached. The message has
+                the remedy, and the reason for each server.
         """
         try:
             contexts = contexts_of(self.ca, self.certificate, self.key)
@@ -61,14 +63,23 @@ class Target:
             except UnicodeError:  # from the codec for host names
                 reasons.append(f"{server}: this is not a host name")
 
-        remedy = self.component.advice("foreign_ca", self.ca) if is_foreign else self.silence().message
+        if is_foreign:
+            remedy = self.component.advice("foreign_ca", self.ca)
+        else:
+            remedy = self.silence().message
         raise HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy} Tried {'; '.join(reasons)}.")
 
     def connect(self) -> RemoteSession:
-        """Open a session without a login; raises as :meth:`dial`, or if the daemon refuses it."""
+        """Open a session without a login.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED`` like :meth:`dial`, or if the server is silent or refuses the client's
+                certificate; or the daemon's own refusal.
+        """
         connection, server = self.dial()
         link = Link(connection, str(server), TIMEOUT)
         rules: dict[str, bool | str] = {"component": self.component.name, **dict.fromkeys(self.switches, True)}
+
         try:
             return open_session(link, min_hsms=self.min_hsms, rules=rules)
         except HsmError as error:
@@ -93,6 +104,7 @@ class Target:
         else:
             key = "client_key_path" if error.path == self.key else "client_cert_path"
             remedy = f"Make it readable for this user, or name another in {self.file}."
+
         # It begins as AWS's message does.
         problem = f"Could not read configuration-referenced file {key} at location {error.path}: {error.reason}."
         return HsmError(ReturnCode.DEVICE_REMOVED, f"{problem} {remedy}")

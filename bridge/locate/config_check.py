@@ -20,18 +20,27 @@ _TYPES = {
     "list": (list, "a list, [ … ]"),
     "flag": (bool, "true or false"),
     "port": (int, "a whole number"),
-    **dict.fromkeys(("text", "path", "choice", "host"), (str, "a text")),
+    "text": (str, "a text"),
+    "path": (str, "a text"),
+    "choice": (str, "a text"),
+    "host": (str, "a text"),
 }
 
 
 def choices(key: str) -> list[str]:
     """Return the values that a key of the type ``choice`` can have."""
-    return rule_list(f"key.{key}")[1:]
+    _kind, *values = rule_list(f"key.{key}")
+    return values
 
 
 def key_wrap_mapping(name: object) -> str:
-    """Return one of :data:`KEY_WRAP_MAPPINGS`; the name of AWS's mechanism is accepted too."""
-    short = re.sub(r"^(ckm)?(cloudhsm)?(aes)?(keywrap)?", "", re.sub(r"[\s_-]", "", str(name).lower()))
+    """Return one of :data:`KEY_WRAP_MAPPINGS`; the name of AWS's mechanism is accepted too.
+
+    Raises:
+        ValueError: for any other name.
+    """
+    letters = re.sub(r"[\s_-]", "", str(name).lower())
+    short = re.sub(r"^(ckm)?(cloudhsm)?(aes)?(keywrap)?", "", letters)
     for mapping in KEY_WRAP_MAPPINGS:
         if mapping.replace("-", "") == short:
             return mapping
@@ -48,6 +57,7 @@ def check_structure(content: Any) -> None:
 def check_values(content: Entry) -> None:
     """Check everything else that Java programs check."""
     _check("ROOT", content, "the file")
+
     identifiers = set()
     for cluster in (entry["cluster"] for entry in content.get("clusters", [])):
         for certificate, key in CLIENT_FILES:
@@ -55,17 +65,24 @@ def check_values(content: Entry) -> None:
                 raise ValueError(RULES["error.half_pair"] % (certificate, key))
         if any("hostname" not in server for server in cluster.get("servers", [])):
             raise ValueError(RULES["error.host"] % "")
-        if (name := cluster.get("cluster_id")) in identifiers:
-            raise ValueError(RULES["error.unnamed_clusters"] if name is None else RULES["error.same_cluster"] % name)
+
+        name = cluster.get("cluster_id")
+        if name in identifiers:
+            if name is None:
+                raise ValueError(RULES["error.unnamed_clusters"])
+            raise ValueError(RULES["error.same_cluster"] % name)
         identifiers.add(name)
 
 
 def _check(key: str, value: Any, name: str, only: tuple[str, ...] | None = None) -> None:
+    """Check a value by the rule of its key; ``name`` is for messages, and ``only`` limits the members to check."""
     kind, *words = rule_list(f"key.{key}")
     if kind != "any":
         _require_type(kind, value, name)
+
     if kind in ("object", "list"):
-        for entry in value if kind == "list" else [value]:
+        entries = value if kind == "list" else [value]
+        for entry in entries:
             _require_type("object", entry, f"an element of {name}")
             for member in words:
                 if member in entry and (only is None or member in only):

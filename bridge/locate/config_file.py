@@ -6,7 +6,7 @@ The keys are those of AWS's ``configure-jce``, in any letter case. Unknown keys 
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MIN_KEY_COPIES
@@ -15,14 +15,28 @@ from bridge.locate.rules import RULES
 from bridge.text import file_bytes, json_value
 
 
+class TlsFiles(NamedTuple):
+    """The files that a cluster's entry names for TLS."""
+
+    ca: Path | None
+    certificate: Path | None
+    key: Path | None
+
+
 class ConfigFile:
     """A configuration file, which need not exist. Its values may be wrong until :meth:`check` has passed."""
 
     def __init__(self, path: Path) -> None:
+        """Read the file.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if it exists and cannot be read, or is not JSON of the right shape.
+        """
         self.path = path
         self.exists = True
         try:
-            self.content: Entry = json_value(file_bytes(path, int(RULES["config.max_bytes"])), _normalize_keys)
+            data = file_bytes(path, int(RULES["config.max_bytes"]))
+            self.content: Entry = json_value(data, _normalize_keys)
             check_structure(self.content)
         except FileNotFoundError:
             self.content = {}
@@ -33,7 +47,11 @@ class ConfigFile:
             raise self.error(f"cannot be read: {error}") from None
 
     def check(self) -> None:
-        """Refuse a file that Java programs refuse."""
+        """Refuse a file that Java programs refuse.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED``, with the first mistake.
+        """
         try:
             check_values(self.content)
         except ValueError as error:
@@ -60,9 +78,9 @@ class ConfigFile:
         disabled = self._option(identifier, "disable_key_availability_check")
         if disabled is True:
             return 1
-        if disabled is not False:
-            return None
-        return MIN_KEY_COPIES
+        if disabled is False:
+            return MIN_KEY_COPIES
+        return None
 
     def repeats(self, identifier: str | None) -> bool:
         """Return whether clients of a cluster retry throttled operations."""
@@ -74,11 +92,16 @@ class ConfigFile:
         return HsmError(ReturnCode.FUNCTION_FAILED, message)
 
     def _option(self, identifier: str | None, name: str) -> object:
-        return (self.find(identifier) or {}).get("options", {}).get(name)
+        cluster = self.find(identifier) or {}
+        return cluster.get("options", {}).get(name)
 
 
 def enabled_servers(cluster: Entry) -> list[tuple[str, int]]:
-    """Return the hosts and ports of a cluster's entry; raises ValueError if all its servers are disabled."""
+    """Return the hosts and ports of a cluster's entry.
+
+    Raises:
+        ValueError: if all its servers are disabled. The message continues a sentence about the file.
+    """
     servers = cluster.get("servers", [])
     enabled = [(each["hostname"], each.get("port", DEFAULT_PORT)) for each in servers if each.get("enable", True)]
     if servers and not enabled:
@@ -86,10 +109,16 @@ def enabled_servers(cluster: Entry) -> list[tuple[str, int]]:
     return enabled
 
 
-def tls_files(cluster: Entry, folder: Path) -> list[Path | None]:
+def tls_files(cluster: Entry, folder: Path) -> TlsFiles:
     """Return the CA, client certificate and client key of a cluster's entry; relative paths begin at the folder."""
-    pair = next((pair for pair in CLIENT_FILES if pair[0] in cluster), CLIENT_FILES[0])
-    return [folder / cluster[key] if key in cluster else None for key in ("hsm_ca_file", *pair)]
+
+    def path_of(key: str) -> Path | None:
+        if key not in cluster:
+            return None
+        return Path(folder, cluster[key])
+
+    certificate, key = next((pair for pair in CLIENT_FILES if pair[0] in cluster), CLIENT_FILES[0])
+    return TlsFiles(path_of("hsm_ca_file"), path_of(certificate), path_of(key))
 
 
 def _normalize_keys(members: list[tuple[str, Any]]) -> Entry:
@@ -101,6 +130,7 @@ def _normalize_keys(members: list[tuple[str, Any]]) -> Entry:
         key = name.lower() if is_known else name
         if key in spellings:
             raise ValueError(f'"{spellings[key]}" and "{name}" in it are the same key: keep the one that is right')
+
         spellings[key] = name
         if value is not None or not is_known:
             result[key] = value

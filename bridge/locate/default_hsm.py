@@ -17,20 +17,26 @@ from bridge.text import path_setting
 
 def platform_home() -> Path | None:
     """Return the home in the platform's folder for user data; None if the user has no such folder."""
-    data = os.environ.get("XDG_DATA_HOME", "")
     user = os.environ.get("HOME", "")
     if not user.startswith("/"):
         with suppress(KeyError):
             user = pwd.getpwuid(os.getuid()).pw_dir
+
+    data = os.environ.get("XDG_DATA_HOME", "")
     if not data.startswith("/"):
-        data = os.path.join(user, RULES["home.data_on_mac" if sys.platform == "darwin" else "home.data"])
+        rule = "home.data_on_mac" if sys.platform == "darwin" else "home.data"
+        data = os.path.join(user, RULES[rule])
     if not data.startswith("/"):
         return None
     return Path(data, RULES["home.name"])
 
 
 def default_home() -> Path:
-    """Return ``$HSMBRIDGE_HOME``, or else :func:`platform_home`; raises ``TOKEN_NOT_PRESENT`` if there is neither."""
+    """Return ``$HSMBRIDGE_HOME``, or else :func:`platform_home`.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if there is neither.
+    """
     if home := path_setting("HSMBRIDGE_HOME") or platform_home():
         return home
     raise HsmError(
@@ -51,7 +57,8 @@ def c_config_path() -> Path:
 
 def clusters_in(home: Path) -> dict[str, Path]:
     """Return the folders of the clusters in a home, by identifier."""
-    return {file.parent.name: file.parent for file in home.glob(f"{RULES['file.clusters']}/*/{RULES['file.database']}")}
+    databases = home.glob(f"{RULES['file.clusters']}/*/{RULES['file.database']}")
+    return {file.parent.name: file.parent for file in databases}
 
 
 def local_clusters() -> dict[str, Path]:
@@ -82,19 +89,27 @@ class HsmChoice(NamedTuple):
 def default_hsm() -> HsmChoice:
     """Choose the HSM for programs that name none; if there is none, the default home.
 
-    Raises as :func:`default_home`, and ``FUNCTION_FAILED`` if there are clusters and the configuration is unreadable.
+    Raises:
+        HsmError: like :func:`default_home`; ``FUNCTION_FAILED`` if there are clusters and the configuration is
+            unreadable.
     """
     home = default_home()
     clusters = local_clusters()
+
     candidates = {}
-    if clusters and (first := str(ConfigFile(config_path()).first_identifier())) in clusters:
-        candidates["configured_cluster"] = HsmChoice(
-            clusters[first], first, f"{config_path()} names this cluster first"
-        )
+    if clusters:
+        first = str(ConfigFile(config_path()).first_identifier())
+        if first in clusters:
+            reason = f"{config_path()} names this cluster first"
+            candidates["configured_cluster"] = HsmChoice(clusters[first], first, reason)
     if HsmChoice(home).exists:
         candidates["own_hsm"] = HsmChoice(home, None, "no configuration file names another")
     if len(clusters) == 1:
         (only,) = clusters
         candidates["only_cluster"] = HsmChoice(clusters[only], only, f"it is the only cluster in {home}")
-    none = HsmChoice(home, None, f"{home} has {len(clusters) or 'no'} clusters, and no configuration file names one")
-    return next((candidates[name] for name in rule_list("default_hsm") if name in candidates), none)
+
+    for name in rule_list("default_hsm"):
+        if name in candidates:
+            return candidates[name]
+    count = len(clusters) or "no"
+    return HsmChoice(home, None, f"{home} has {count} clusters, and no configuration file names one")

@@ -4,7 +4,8 @@ import re
 from pathlib import Path
 
 TABLE = Path(__file__).with_name("rules.properties")
-RULES: dict[str, str] = dict(re.findall(r"(?m)^([\w.]+) = (.*)$", TABLE.read_text("utf-8").replace("\\\\", "\\")))
+_TEXT = TABLE.read_text("utf-8").replace("\\\\", "\\")  # Java's properties double each backslash
+RULES: dict[str, str] = dict(re.findall(r"(?m)^([\w.]+) = (.*)$", _TEXT))
 
 
 def rule_list(name: str) -> list[str]:

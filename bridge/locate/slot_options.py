@@ -16,14 +16,18 @@ class SlotOptions(NamedTuple):
 
     @classmethod
     def of(cls, file: ConfigFile, cluster: Entry) -> SlotOptions:
-        """Return the words for a cluster of a file; raises the file's error for an unknown key wrap mapping."""
+        """Return the words for a cluster of a file.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` for an unknown key wrap mapping.
+        """
         options = cluster.get("options", {})
         try:
             mapping = key_wrap_mapping(options.get("aes_key_wrap_mapping", "none"))
         except ValueError as error:
             raise file.error(str(error)) from None
-        unchecked = options.get("disable_key_availability_check")
 
+        unchecked = options.get("disable_key_availability_check")
         behavior = {
             "certificates": bool(options.get("enable_certificate_storage")),
             "availability": unchecked is False,
