@@ -9,11 +9,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cache, partial
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from botocore import xform_name
-from botocore.model import ServiceModel
+from botocore.model import OperationModel, ServiceModel
 
 from bridge.aws.core.additions import Additions
 from bridge.aws.core.errors import AwsError
@@ -35,6 +35,14 @@ _FORM = "application/x-www-form-urlencoded"
 _RPC = re.compile(r"/service/([A-Za-z0-9_]+)/operation/([A-Za-z0-9]+)")
 
 
+class _Route(NamedTuple):
+    """What a request asks for."""
+
+    wire: WireFormat
+    model: ServiceModel | None  # None if the service is unknown
+    action: str  # the name of an operation, which need not exist
+
+
 @dataclass
 class Api:
     """The services at one address, by botocore's names. ``clock`` is the clock of the resources."""
@@ -49,82 +57,123 @@ class Api:
     def answer(self, request: HttpRequest, client: Client | None = None) -> Response:
         """Return the response to a request. Never raises, whatever the request contains."""
         request_id = str(uuid.uuid4())
-        wire = _wire_format(request)
-        model = None
+        route = _Route(_wire_format(request), None, "")
         try:
-            wire, model, action = self._route(request, wire)
-            if model is None and (absent := absent_service_error(request)):
-                raise absent
-            operation = model.operation_model(action) if model and action in model.operation_names else None
-            signer = None
-            if operation is None or operation.auth_type != "none":
-                secret = partial(self.identities.secret, temporary=True)
-                signer = verify_signature(request, secret, datetime.now(UTC))
-            if model is None or operation is None:
-                raise _unknown_operation(action[:64], model)
-            name = model.service_name
-            if signer:
-                _require_scope(signer, model.signing_name)
-            params = wire.read(operation, _form_data(request) if isinstance(wire, Query) else request.body)
-            place = Place("", signer.region if signer else FIRST_REGION)
-            call = Call(operation.name, params, _UNKNOWN_CALLER, place, self.clock(), request_id, client or Client())
-            if signer:
-                caller = self.identities.caller(signer.access_key, signer.token, self.additions)
-            else:
-                validate(operation, params)
-                caller = self.services[name].authenticate(call)
-            call = call._replace(caller=caller, place=place._replace(account=caller.account))
-            result = dict(self.execute(name, call))
-            headers = result.pop(HEADERS, {})
-            answer = wire.write(operation, result, request_id)
-            return answer._replace(headers={**answer.headers, **headers})
+            route = self._route(request, route.wire)
+            return self._respond(request, route, request_id, client or Client())
         except AwsError as error:
-            return wire.refuse(error, request_id, model)
+            return route.wire.refuse(error, request_id, route.model)
         except HsmError as error:
             # Errors of services are translated earlier. This caller may be a stranger, so reveal no details.
             _log.error("the users cannot be read", extra={"reason": error.message})
             failure = AwsError("InternalFailure", "The users cannot be read: see the log of hsmbridge aws.", 500)
-            return wire.refuse(failure, request_id, model)
+            return route.wire.refuse(failure, request_id, route.model)
         except Exception as error:
             _log.exception("a request failed")
-            message = explain_failure("The request failed", error)
-            return wire.refuse(AwsError("InternalFailure", message, 500), request_id, model)
+            failure = AwsError("InternalFailure", explain_failure("The request failed", error), 500)
+            return route.wire.refuse(failure, request_id, route.model)
+
+    def _respond(self, request: HttpRequest, route: _Route, request_id: str, client: Client) -> Response:
+        operation, signer = self._verify(request, route)
+
+        body = request.body
+        if isinstance(route.wire, Query):
+            body = _form_data(request)
+        params = route.wire.read(operation, body)
+
+        name = operation.service_model.service_name
+        region = signer.region if signer else FIRST_REGION
+        call = Call(operation.name, params, _UNKNOWN_CALLER, Place("", region), self.clock(), request_id, client)
+        if signer:
+            caller = self.identities.caller(signer.access_key, signer.token, self.additions)
+        else:
+            validate(operation, params)
+            caller = self.services[name].authenticate(call)
+        call = call._replace(caller=caller, place=Place(caller.account, region))
+
+        result = dict(self.execute(name, call))
+        headers = result.pop(HEADERS, {})
+        response = route.wire.write(operation, result, request_id)
+        return response._replace(headers={**response.headers, **headers})
+
+    def _verify(self, request: HttpRequest, route: _Route) -> tuple[OperationModel, Signer | None]:
+        """Return a request's operation, and its signer unless the operation takes no signature.
+
+        Raises:
+            AwsError: if the service or the operation is unknown, or the signature or its scope is wrong.
+        """
+        model = route.model
+        if model is None and (absent := absent_service_error(request)):
+            raise absent
+
+        operation = None
+        if model and route.action in model.operation_names:
+            operation = model.operation_model(route.action)
+            if operation.auth_type == "none":
+                return operation, None
+
+        secret_of = partial(self.identities.secret, temporary=True)
+        signer = verify_signature(request, secret_of, datetime.now(UTC))
+        if model is None or operation is None:
+            raise _unknown_operation(route.action[:64], model)
+        _require_scope(signer, model.signing_name)
+        return operation, signer
 
     def run_due_tasks(self) -> None:
         """Make the changes that are due in every service."""
         for service in self.services.values():
             service.run_due_tasks(self.clock())
 
-    def _route(self, request: HttpRequest, wire: WireFormat) -> tuple[WireFormat, ServiceModel | None, str]:
-        """Return a request's wire format, service and operation name. Service and operation need not exist."""
-        models = map(service_model, self.services)
+    def _route(self, request: HttpRequest, wire: WireFormat) -> _Route:
+        """Find a request's service in its path, its target header or its form. ``wire`` is the default format."""
         if match := _RPC.fullmatch(urlsplit(request.url).path):
-            wire = Cbor()
-            prefix = match[1]
-            operation = match[2]
-        elif request.method == "POST" and not is_form(request) and (target := request.headers.get("x-amz-target", "")):
-            prefix, _, operation = target.rpartition(".")
-        else:
-            fields = parse_fields(_form_data(request))
-            query_models = (each for each in models if "xmlNamespace" in each.metadata)
-            model = next((each for each in query_models if each.api_version == fields.get("Version")), None)
-            if model:
-                wire = Query(ec2=True) if model.protocol == "ec2" else _query_format(request)
-            return wire, model, fields.get("Action", "")
-        return wire, next((each for each in models if each.metadata.get("targetPrefix") == prefix), None), operation
+            prefix, action = match.groups()
+            return _Route(Cbor(), self._model_with_prefix(prefix), action)
+
+        target = request.headers.get("x-amz-target")
+        if target and request.method == "POST" and not is_form(request):
+            prefix, _, action = target.rpartition(".")
+            return _Route(wire, self._model_with_prefix(prefix), action)
+
+        fields = parse_fields(_form_data(request))
+        model = self._query_model(fields.get("Version"))
+        if model and model.protocol == "ec2":
+            wire = Query(ec2=True)
+        elif model:
+            wire = _query_format(request)
+        return _Route(wire, model, fields.get("Action", ""))
+
+    def _model_with_prefix(self, prefix: str) -> ServiceModel | None:
+        for model in map(service_model, self.services):
+            if model.metadata.get("targetPrefix") == prefix:
+                return model
+        return None
+
+    def _query_model(self, version: str | None) -> ServiceModel | None:
+        for model in map(service_model, self.services):
+            if "xmlNamespace" in model.metadata and model.api_version == version:
+                return model
+        return None
 
     def execute(self, name: str, call: Call) -> Mapping[str, Any]:
-        """Authorize a call, run the service's method and log the call. Errors are raised as AwsError."""
+        """Authorize a call of the service ``name``, run its method, and log the call even if it fails.
+
+        Raises:
+            AwsError: if the call is invalid, throttled or denied, if it fails, or if it cannot be logged. The errors of
+                HSMs are translated to the service's.
+        """
         service = self.services[name]
         model = service_model(name).operation_model(call.operation)
+        call = call._replace(additions=self.additions, principal_exists=self.identities.exists)
+
         result: Mapping[str, Any] | None = None
         failure: AwsError | None = None
-        call = call._replace(additions=self.additions, principal_exists=self.identities.exists)
         try:
             validate(model, call.params)
             method = getattr(service, xform_name(call.operation), None)
             if method is None:
                 raise AwsError("UnknownOperationException", f"hsmbridge has no {call.operation}.", 501)
+
             service.check_quotas(call)
             service.run_due_tasks(call.now)
             authorize(service, call)
@@ -137,12 +186,19 @@ class Api:
             failure = error
             raise
         finally:
-            request, response = for_log(model.input_shape, call.params), for_log(model.output_shape, result)
-            self.trail(call, Outcome(service.source, request, response, (result or {}).get(EVENT, {}), failure))
+            request = for_log(model.input_shape, call.params)
+            response = for_log(model.output_shape, result)
+            extra_fields = (result or {}).get(EVENT, {})
+            self.trail(call, Outcome(service.source, request, response, extra_fields, failure))
+
         return {member: value for member, value in result.items() if member != EVENT}
 
     def authorize_action(self, name: str, call: Call) -> None:
-        """Authorize and log an action that is not an operation of the service's model."""
+        """Authorize and log an action that is not an operation of the service's model.
+
+        Raises:
+            AwsError: if policies deny the action, or it cannot be logged.
+        """
         service = self.services[name]
         failure = None
         try:
@@ -158,10 +214,13 @@ class Api:
 
 
 def _unknown_operation(operation: str, model: ServiceModel | None) -> AwsError:
-    message = f"Could not find operation {operation} for {f'version {model.api_version}' if model else 'any service'}"
-    if model and model.protocol == "ec2":
-        message = f"The action {operation} is not valid for this web service."
-    return AwsError("UnknownOperationException", message, 400 if model else 404)
+    if model is None:
+        return AwsError("UnknownOperationException", f"Could not find operation {operation} for any service", 404)
+    if model.protocol == "ec2":
+        return AwsError("UnknownOperationException", f"The action {operation} is not valid for this web service.")
+    return AwsError(
+        "UnknownOperationException", f"Could not find operation {operation} for version {model.api_version}"
+    )
 
 
 def _require_scope(signer: Signer, service_name: str) -> None:
@@ -177,12 +236,16 @@ def absent_service_error(request: HttpRequest) -> AwsError | None:
     """Return the error for a service that hsmbridge lacks. A global ``AWS_ENDPOINT_URL`` sends such calls here."""
     target = request.headers.get("x-amz-target", "").rpartition(".")[0]
     signed = signed_service(request)
+
     # A request without signature, target or action is an anonymous call of a service such as S3.
     anonymous = request.method != "POST" and "amz-sdk-invocation-id" in request.headers
     if not (signed or target or anonymous) or _served_names() & {target, signed}:
         return None
-    name = f"the service {(signed or target)[:64]}" if signed or target else "the service of this call"
-    message = f"hsmbridge does not have {name}: send its calls elsewhere. It has {', '.join(SERVICES)}."
+
+    name = signed or target or "of this call"
+    message = (
+        f"hsmbridge does not have the service {name[:64]}: send its calls elsewhere. It has {', '.join(SERVICES)}."
+    )
     return AwsError("UnknownOperationException", message, 501)
 
 
@@ -218,10 +281,13 @@ def _wire_format(request: HttpRequest) -> WireFormat:
     kind = request.headers.get("content-type", "")
     signed = signed_service(request)
     anonymous = not signed and request.method in ("GET", "PUT") and absent_service_error(request)
+
     if (signed.startswith("s3") or anonymous) and not is_form(request):
         return S3()
     if "cbor" in kind or request.headers.get("smithy-protocol") == "rpc-v2-cbor":
         return Cbor()
     if is_form(request) or signed in ("route53", "cloudfront"):
         return _query_format(request)
-    return Json("1.0" if kind.endswith("1.0") else "1.1")
+    if kind.endswith("1.0"):
+        return Json("1.0")
+    return Json("1.1")

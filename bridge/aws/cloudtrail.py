@@ -20,7 +20,7 @@ from typing import Any
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Place
 from bridge.aws.core.service import Call, Caller, Outcome, Session, unique_identifier
-from bridge.aws.http.wire_formats import QUERY_CODES
+from bridge.aws.http.wire_formats import query_codes
 from bridge.server.log_rotation import SharedFile
 
 _log = logging.getLogger(__name__)
@@ -40,23 +40,42 @@ class TrailFile:
         self._file = SharedFile(path)
 
     def record(self, call: Call, outcome: Outcome) -> None:
-        """Log a call; raise ``InternalFailure`` if that fails."""
+        """Log a call.
+
+        Raises:
+            AwsError: ``InternalFailure`` if the log cannot be written.
+        """
         self._append(_event(call, outcome))
 
     def require_room(self, operation: str) -> None:
-        """Raise ``InternalFailure`` before a change if the disk is too full to log it."""
+        """Check before a change that there is room to log it.
+
+        Raises:
+            AwsError: ``InternalFailure`` if the disk is too full.
+        """
         if _READ_ONLY.match(operation):
             return  # if logging fails, the caller just gets no response
+
         disk = os.statvfs(self._path.parent)
-        if disk.f_frsize * (disk.f_bavail if os.getuid() else disk.f_bfree) < _MIN_FREE_BYTES:
+        free_blocks = disk.f_bavail
+        if os.getuid() == 0:
+            free_blocks = disk.f_bfree  # root may use the reserved blocks
+
+        if free_blocks * disk.f_frsize < _MIN_FREE_BYTES:
             raise _log_failure(f"the disk that holds {self._path.parent} is full")
 
     def record_service_event(self, source: str, place: Place, name: str, fields: Mapping[str, Any]) -> None:
         """Log an action of the service itself, such as ``DeleteKey``. ``fields`` have CloudTrail's names."""
-        internal = {"accountId": place.account, "invokedBy": "AWS Internal"}
-        origin = {"sourceIPAddress": "AWS Internal", "userAgent": "AWS Internal", "requestParameters": None}
+        event = {
+            **_common_fields(place, source, name),
+            "userIdentity": {"accountId": place.account, "invokedBy": "AWS Internal"},
+            "sourceIPAddress": "AWS Internal",
+            "userAgent": "AWS Internal",
+            "requestParameters": None,
+            **fields,
+        }
         with suppress(AwsError):  # the action is done, and no caller is waiting
-            self._append(_common_fields(place, source, name) | {"userIdentity": internal, **origin, **fields})
+            self._append(event)
 
     def _append(self, event: Mapping[str, Any]) -> None:
         try:
@@ -71,6 +90,7 @@ class TrailFile:
             for line in reversed(path.read_text().splitlines()):
                 if text in line:
                     yield json.loads(line)
+
         if line:
             yield json.loads(line)
 
@@ -102,43 +122,60 @@ def _common_fields(place: Place, source: str, name: str) -> dict[str, Any]:
 
 
 def _event(call: Call, outcome: Outcome) -> dict[str, Any]:
-    error = outcome.error
-    caller = call.caller
+    event = _common_fields(call.place, outcome.source, call.operation)
+    event["userIdentity"] = _user_identity(call.caller)
+    event["sourceIPAddress"] = call.client.address
+    event["userAgent"] = call.client.agent
+
+    if outcome.error:
+        event["errorCode"] = _error_code(outcome.source, outcome.error)
+        event["errorMessage"] = outcome.error.message
+
+    if event.get("errorCode") in ("AccessDenied", "ThrottlingException"):
+        event["requestParameters"] = None
+    else:
+        event["requestParameters"] = _unless_too_large(outcome.request)
+
     read_only = _READ_ONLY.match(call.operation) is not None
-    code = _error_code(outcome.source, error) if error else None
-    return {
-        **_common_fields(call.place, outcome.source, call.operation),
-        "userIdentity": {
-            "type": "AssumedRole" if caller.is_role else "WebIdentityUser" if caller.web_identity else "IAMUser",
-            "principalId": caller.identifier,
-            "arn": caller.arn,
-            "accountId": caller.account,
-            "accessKeyId": caller.access_key,
-            **({} if caller.is_role else {"userName": caller.user}),
-            **(
-                {"sessionContext": _session_context(caller, caller.session)}
-                if caller.session and caller.access_key
-                else {}
-            ),
-        },
-        "sourceIPAddress": call.client.address,
-        "userAgent": call.client.agent,
-        **({"errorCode": code, "errorMessage": error.message} if error else {}),
-        "requestParameters": None
-        if code in ("AccessDenied", "ThrottlingException")
-        else _unless_too_large(outcome.request),
-        "responseElements": None if read_only else _unless_too_large(outcome.response),
-        "requestID": call.request_id,
-        "readOnly": read_only or call.operation.startswith("AssumeRole"),
-        "eventType": "AwsApiCall",
-        **outcome.extra_fields,
+    if not read_only:
+        event["responseElements"] = _unless_too_large(outcome.response)
+
+    event["requestID"] = call.request_id
+    event["readOnly"] = read_only or call.operation.startswith("AssumeRole")
+    event["eventType"] = "AwsApiCall"
+    event.update(outcome.extra_fields)
+    return event
+
+
+def _user_identity(caller: Caller) -> dict[str, object]:
+    identity: dict[str, object] = {
+        "type": _identity_type(caller),
+        "principalId": caller.identifier,
+        "arn": caller.arn,
+        "accountId": caller.account,
+        "accessKeyId": caller.access_key,
     }
+    if not caller.is_role:
+        identity["userName"] = caller.user
+    if caller.session and caller.access_key:
+        identity["sessionContext"] = _session_context(caller, caller.session)
+    return identity
+
+
+def _identity_type(caller: Caller) -> str:
+    if caller.is_role:
+        return "AssumedRole"
+    if caller.web_identity:
+        return "WebIdentityUser"
+    return "IAMUser"
 
 
 def _error_code(source: str, error: AwsError) -> str:
     """Return an error's code as published events show it; inferred for CloudHSM, CloudWatch and Logs."""
     if source == "ec2.amazonaws.com":
-        return f"{'Server' if error.status >= 500 else 'Client'}.{QUERY_CODES.get(error.code, [error.code])[-1]}"
+        side = "Server" if error.status >= 500 else "Client"
+        return f"{side}.{query_codes(error.code).ec2}"
+
     if "AccessDenied" in error.code:
         return "AccessDenied"
     if source.startswith(("iam.", "sts.", "monitoring.")) and error.status < 500:
@@ -147,16 +184,19 @@ def _error_code(source: str, error: AwsError) -> str:
 
 
 def _session_context(caller: Caller, session: Session) -> dict[str, Any]:
-    issuer = {
-        "type": "Role",
-        "principalId": unique_identifier(caller.principal),
-        "arn": caller.principal,
-        "accountId": caller.account,
-        "userName": caller.user.rpartition("/")[2],
-    }
+    issuer = {}
+    if caller.is_role:
+        issuer = {
+            "type": "Role",
+            "principalId": unique_identifier(caller.principal),
+            "arn": caller.principal,
+            "accountId": caller.account,
+            "userName": caller.user.rpartition("/")[2],
+        }
+
     created = f"{datetime.fromtimestamp(session.issued, UTC):%Y-%m-%dT%H:%M:%SZ}"
     attributes = {"creationDate": created, "mfaAuthenticated": "false"}
-    return {"sessionIssuer": issuer if caller.is_role else {}, "attributes": attributes}
+    return {"sessionIssuer": issuer, "attributes": attributes}
 
 
 def _unless_too_large(content: Mapping[str, Any] | None) -> Mapping[str, Any] | None:

@@ -4,17 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import partial
-from typing import Any
+from typing import Any, TypedDict
 
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import description, service_model
 from bridge.aws.core.names import SERVICES
-from bridge.aws.core.records import GLOBAL, Record, Records
+from bridge.aws.core.records import GLOBAL, RecordKind, Records
 from bridge.spellings import member_of
 
-FAULT = "fault"  # the kind of record
 _THROTTLED = "ThrottlingException"  # every operation can return it, so the models do not list it
 _invalid = partial(AwsError, "ValidationError")
+
+
+class Fault(TypedDict):
+    """A pending fault, stored under a name such as ``kms Encrypt``."""
+
+    code: str  # AWS's error code
+    status: int  # of the HTTP response
+    times: int  # the number of calls that will still fail
+
+
+FAULT = RecordKind[Fault]("fault")
 
 
 class Faults:
@@ -26,7 +36,12 @@ class Faults:
     def order(self, name: str, operation: str, code: str, times: int = 1) -> None:
         """Make the next ``times`` calls of an operation fail with one of its documented errors; 0 cancels the fault.
 
-        The operation is named as in the AWS CLI or in the API. Unknown names raise ``ValidationError``.
+        Args:
+            name: the service's.
+            operation: as the AWS CLI or the API names it.
+
+        Raises:
+            AwsError: ``ValidationError`` if the service, the operation or the error is unknown.
         """
         name = member_of(SERVICES, name) or name
         if name not in SERVICES:
@@ -36,14 +51,17 @@ class Faults:
         api_name = member_of(model.operation_names, operation)
         if api_name is None:
             raise _invalid(f"The service {name} has no operation {operation!r}.")
+
         shapes = description(name)["shapes"]
-        documented = model.operation_model(api_name).error_shapes
-        errors = {_THROTTLED: 400, **{shape.error_code: _http_status(shapes[shape.name]) for shape in documented}}
+        errors = {_THROTTLED: 400}
+        for shape in model.operation_model(api_name).error_shapes:
+            errors[shape.error_code] = _http_status(shapes[shape.name])
         if code not in errors:
             raise _invalid(f"{api_name} has no error {code!r}. Choose from {', '.join(sorted(errors))}.")
+
         self._store(f"{name} {api_name}", {"code": code, "status": errors[code], "times": times})
 
-    def _store(self, key: str, fault: Record) -> None:
+    def _store(self, key: str, fault: Fault) -> None:
         if fault["times"]:
             self._records.put(FAULT, GLOBAL, key, fault)
         else:
@@ -51,22 +69,34 @@ class Faults:
 
     def describe(self) -> list[str]:
         """Return one sentence for each pending fault."""
-        faults = self._records.all(FAULT, GLOBAL)
-        calls = {name: "call" if order["times"] == 1 else f"{order['times']} calls" for name, order in faults.items()}
-        return [f"The next {calls[name]} of {name} will fail with {faults[name]['code']}." for name in faults]
+        sentences = []
+        for name, fault in self._records.all(FAULT, GLOBAL).items():
+            if fault["times"] == 1:
+                sentences.append(f"The next call of {name} will fail with {fault['code']}.")
+            else:
+                sentences.append(f"The next {fault['times']} calls of {name} will fail with {fault['code']}.")
+        return sentences
 
     def inject(self, name: str, operation: str) -> None:
-        """Raise the pending fault of an operation, if there is one."""
+        """Fail a call if a fault is pending for its service and operation.
+
+        Raises:
+            AwsError: with the fault's code.
+        """
         key = f"{name} {operation}"
         if self._records.get(FAULT, GLOBAL, key) is None:
             return
+
         with self._records.transaction():
             fault = self._records.get(FAULT, GLOBAL, key)
             if fault is None:  # another call used up the fault
                 return
-            self._store(key, fault | {"times": fault["times"] - 1})
+            fault["times"] -= 1
+            self._store(key, fault)
+
         raise AwsError(fault["code"], f"{operation} failed: `hsmbridge aws fault` ordered it.", fault["status"])
 
 
 def _http_status(error: Mapping[str, Any]) -> int:
-    return int(error.get("error", {}).get("httpStatusCode", 500 if error.get("fault") else 400))
+    default = 500 if error.get("fault") else 400
+    return int(error.get("error", {}).get("httpStatusCode", default))

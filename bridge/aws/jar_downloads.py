@@ -10,7 +10,7 @@ from starlette.requests import Request
 from starlette.responses import FileResponse, PlainTextResponse, Response
 from starlette.routing import Mount, Route
 from starlette.staticfiles import StaticFiles
-from starlette.types import Scope
+from starlette.types import ASGIApp, Scope
 
 from bridge import __version__
 
@@ -25,8 +25,12 @@ _FILE = re.compile(r"io/hsmbridge/(?P<artifact>[^/]+)/(?P<version>[^/]+)/(?P=art
 
 def routes() -> list[Route | Mount]:
     """Return the routes of the provider's jar and the Maven repository."""
-    missing = PlainTextResponse("Only the container has a Maven repository. `make packages` makes one.\n", 404)
-    return [Route("/hsmbridge.jar", _jar), Mount("/maven", _Repository(directory=MAVEN) if MAVEN.is_dir() else missing)]
+    repository: ASGIApp
+    if MAVEN.is_dir():
+        repository = _Repository(directory=MAVEN)
+    else:
+        repository = PlainTextResponse("Only the container has a Maven repository. `make packages` makes one.\n", 404)
+    return [Route("/hsmbridge.jar", _jar), Mount("/maven", repository)]
 
 
 def _jar(_: Request) -> Response:

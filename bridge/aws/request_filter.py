@@ -19,7 +19,8 @@ from bridge.aws.http.app import host_of
 from bridge.aws.http.published_address import is_loopback
 from bridge.aws.http.signatures import HttpRequest
 
-RATE, BURST = 1000, 2000  # requests per second, and at once after a pause
+RATE = 1000  # requests per second
+BURST = 2000  # requests at once, after a pause
 _PRIVATE_SUFFIXES = (".localhost", ".internal", ".local", ".test")
 
 
@@ -41,46 +42,65 @@ class RequestFilter:
     clock: Callable[[], float] = time.monotonic
 
     def __post_init__(self) -> None:
-        self._tokens, self._refilled_at = float(BURST), self.clock()
+        self._tokens = float(BURST)
+        self._refilled_at = self.clock()
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass a request on, or refuse it."""
-        if scope["type"] == "http":
-            headers = Headers(scope=scope)
-            query = scope["query_string"].decode("latin-1")
-            request = HttpRequest(scope["method"], f"?{query}", dict(headers.items()), b"")
-            error: AwsError | None = None
-            # Check this first: S3 clients put the bucket's name in front of the host name.
-            if not is_form(request) and (absent := absent_service_error(request)):
-                error = absent
-            elif not self.is_own_host(host_of(headers)):
-                message = "This server must be called by its address, not by a public host name."
-                error = AwsError("AccessDeniedException", message, 403)
-            elif not _is_same_origin(request):
-                if scope["method"] == "GET" and headers.get("sec-fetch-mode") == "navigate":
-                    return await cross_site_page(Request(scope))(scope, receive, send)
-                error = AwsError("AccessDeniedException", "Requests from pages of other origins are not allowed.", 403)
-            elif not self._take_token():
-                error = AwsError("ThrottlingException", "Rate exceeded")
-            if error:
-                response = error_response(request, error)
-                return await Response(response.body, response.status, response.headers)(scope, receive, send)
-        await self.app(scope, receive, send)
+        if scope["type"] == "http" and (refusal := self._check(scope)):
+            await refusal(scope, receive, send)
+        else:
+            await self.app(scope, receive, send)
+
+    def _check(self, scope: Scope) -> Response | None:
+        """Return the response that refuses a request; None if it may pass."""
+        headers = Headers(scope=scope)
+        query = scope["query_string"].decode("latin-1")
+        request = HttpRequest(scope["method"], f"?{query}", dict(headers.items()), b"")
+
+        # Check this first: S3 clients put the bucket's name in front of the host name.
+        if not is_form(request) and (absent := absent_service_error(request)):
+            return _refusal(request, absent)
+
+        if not self.is_own_host(host_of(headers)):
+            message = "This server must be called by its address, not by a public host name."
+            return _refusal(request, AwsError("AccessDeniedException", message, 403))
+
+        if not _is_same_origin(request):
+            if request.method == "GET" and headers.get("sec-fetch-mode") == "navigate":
+                return cross_site_page(Request(scope))
+            message = "Requests from pages of other origins are not allowed."
+            return _refusal(request, AwsError("AccessDeniedException", message, 403))
+
+        if not self._take_token():
+            return _refusal(request, AwsError("ThrottlingException", "Rate exceeded"))
+        return None
 
     def _take_token(self) -> bool:
         now = self.clock()
         self._tokens = min(self._tokens + (now - self._refilled_at) * RATE, BURST)
         self._refilled_at = now
+
         if self._tokens < 1:
             return False
         self._tokens -= 1
         return True
 
 
+def _refusal(request: HttpRequest, error: AwsError) -> Response:
+    response = error_response(request, error)
+    return Response(response.body, response.status, response.headers)
+
+
 def _is_same_origin(request: HttpRequest) -> bool:
-    """Return whether no foreign page sent a request. Browsers mark no GET to a non-loopback address."""
+    """Return whether no foreign page sent a request."""
     headers = request.headers
-    in_url = request.method != "POST" and is_form(request)
-    by_browser = in_url and headers.get("user-agent", "").startswith("Mozilla/") and "accept-language" in headers
-    same = headers.get("origin") in (None, f"http://{headers.get('host', '')}")
-    return same and headers.get("sec-fetch-site", "cross-site" if by_browser else "none") in ("none", "same-origin")
+    if headers.get("origin") not in (None, f"http://{headers.get('host', '')}"):
+        return False
+    if "sec-fetch-site" in headers:
+        return headers["sec-fetch-site"] in ("none", "same-origin")
+
+    # Browsers mark no GET to a non-loopback address, so any page may have sent a browser's call in a URL.
+    is_call_in_url = request.method != "POST" and is_form(request)
+    is_browser = headers.get("user-agent", "").startswith("Mozilla/") and "accept-language" in headers
+    return not (is_call_in_url and is_browser)

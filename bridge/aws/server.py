@@ -11,7 +11,7 @@ from contextlib import closing, suppress
 from functools import lru_cache, partial
 from ipaddress import ip_address
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
 from bridge.aws import jar_downloads
 from bridge.aws.api import Api, error_response
@@ -26,7 +26,7 @@ from bridge.aws.core.additions import Additions
 from bridge.aws.core.clock import Clock
 from bridge.aws.core.models import is_region
 from bridge.aws.core.names import endpoint_variables
-from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.core.records import GLOBAL, RecordKind, Records
 from bridge.aws.core.service import Service
 from bridge.aws.ec2 import Ec2
 from bridge.aws.faults import Faults
@@ -50,11 +50,20 @@ from bridge.store.home.use_counts import Uses
 
 _log = logging.getLogger(__name__)
 
-_PORT_RECORD = "port", GLOBAL, "port"  # keeps the address the same after a restart
 _TIMER_SECONDS = 1.0
 
 _STS = re.compile(r"sts(?:\.([a-z0-9-]+))?\.amazonaws\.com")
 """Host names that no web page has. Servers such as Vault forward requests that their clients signed for them."""
+
+
+class _LastPort(TypedDict):
+    """The port of the last start, which keeps the address the same after a restart."""
+
+    port: int
+
+
+_LAST_PORT = RecordKind[_LastPort]("port")
+_LAST_PORT_NAME = "port"  # of the only record
 
 
 class Options(NamedTuple):
@@ -73,11 +82,18 @@ class Options(NamedTuple):
 
 def create_services(home: Path, records: Records, trail: TrailFile, options: Options) -> Mapping[str, Service]:
     """Create the services of the default home, by botocore's names."""
+    delays = AT_ONCE
+    if options.realistic or options.as_aws is Strictness.LIMITS:
+        delays = REALISTIC
+
+    outside = None
+    if options.listen and options.hsm_ports:
+        outside = Address(options.listen.host, options.hsm_ports)
+
     homes = Homes(home)
-    delays = REALISTIC if options.realistic or options.as_aws is Strictness.LIMITS else AT_ONCE
-    outside = Address(options.listen.host, options.hsm_ports) if options.listen and options.hsm_ports else None
     daemons = Daemons(foreground=options.foreground, as_aws=options.as_aws)
     daemons.set_strictness(homes.initialized_homes())
+
     clusters = CloudHsm(records, homes, first_place(records), delays, daemons, outside)
     identities = Identities(records, tests=options.test_credentials)
     return {
@@ -102,24 +118,28 @@ class Interfaces:
 
     def __init__(self, home: Path, address: Address, options: Options) -> None:
         folder = home / SERVICE
-        tests = options.test_credentials
-        self._records, self._trail = records, trail = Records(folder / DATABASE), TrailFile(folder / TRAIL)
-        self.services = create_services(home, records, trail, options)
-        faults = Faults(records)
-        now = Clock(records).now
+        self._records = Records(folder / DATABASE)
+        self._trail = TrailFile(folder / TRAIL)
+        self.services = create_services(home, self._records, self._trail, options)
         self._uses = Uses(folder)
+        faults = Faults(self._records)
 
         def before_call(service: str, operation: str) -> None:
-            trail.require_room(operation)
+            self._trail.require_room(operation)
             faults.inject(service, operation)
 
+        now = Clock(self._records).now
         additions = Additions(self._uses, options.as_aws, now, options.any_principal)
-        api = Api(self.services, Identities(records, tests=tests), now, trail.record, before_call, additions)
-        console = Console(api, records, Homes(home))
+        identities = Identities(self._records, tests=options.test_credentials)
+        api = Api(self.services, identities, now, self._trail.record, before_call, additions)
+
+        console = Console(api, self._records, Homes(home))
         self._sessions = console.sessions
-        self.timer_tasks = (records.refresh, api.run_due_tasks, console.sessions.run_due_tasks)
+        self.timer_tasks = (self._records.refresh, api.run_due_tasks, console.sessions.run_due_tasks)
+
         app = application(api.answer, error_response, *console.routes(), *jar_downloads.routes())
-        self.app = RequestFilter(app, lru_cache(partial(_is_own_host, address, tests)))
+        is_own_host = lru_cache(partial(_is_own_host, address, options.test_credentials))
+        self.app = RequestFilter(app, is_own_host)
 
     def close(self) -> None:
         """Stop the services and close their files."""
@@ -136,6 +156,7 @@ class _Server:
         self._home = home.resolve()
         self._folder = folder
         self._options = options
+
         published_address()  # report a malformed variable now, not with each request
         with closing(Records(folder / DATABASE)) as records:
             self._lock = HomeLock(folder, DATABASE)
@@ -143,8 +164,10 @@ class _Server:
                 # In a container, a killed server had the same process ID as this one.
                 (folder / RECORD).unlink(missing_ok=True)
                 Profiles(records, folder / CREDENTIALS).begin()
-                self._listener = _listener(options.listen, (records.get(*_PORT_RECORD) or {"port": 0})["port"])
-                records.put(*_PORT_RECORD, {"port": self._listener.getsockname()[1]})
+
+                last = records.get(_LAST_PORT, GLOBAL, _LAST_PORT_NAME) or _LastPort(port=0)
+                self._listener = _listener(options.listen, last["port"])
+                records.put(_LAST_PORT, GLOBAL, _LAST_PORT_NAME, {"port": self._listener.getsockname()[1]})
             except BaseException:
                 self._lock.release()
                 raise
@@ -152,12 +175,15 @@ class _Server:
     def run(self, ready: Callable[[], None]) -> None:
         forget_secrets(but_passphrase=True)  # homes are opened later
         self._lock.write_pid()
+
         address = Address(*self._listener.getsockname()[:2])
         interfaces = Interfaces(self._home, address, self._options)
         if self._options.hsm_ports or self._options.ready:
             _run_tasks(interfaces.timer_tasks)  # so the HSMs are reachable as soon as the server is
+
         self._lock.write_record(self._server_info(address))
         _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
+
         stopped = threading.Event()
         timer = threading.Thread(target=_run_timer, args=(interfaces.timer_tasks, stopped))
         timer.start()
@@ -172,15 +198,26 @@ class _Server:
             self._lock.clean_up(None)
 
     def _server_info(self, address: Address) -> ServerInfo:
-        unspecified = ip_address(address.host).is_unspecified
-        url = f"http://{address._replace(host='127.0.0.1') if unspecified else address}"
+        if ip_address(address.host).is_unspecified:
+            address = address._replace(host="127.0.0.1")
+
+        url = f"http://{address}"
         variables = {
             "AWS_SHARED_CREDENTIALS_FILE": str(self._folder / CREDENTIALS),
             "AWS_PROFILE": PROFILE,
             **endpoint_variables(url),
         }
-        _, _, *switches = Options._fields
-        return new_server_info(url, variables, **{name: getattr(self._options, name) for name in switches})
+        return new_server_info(
+            url,
+            variables,
+            realistic=self._options.realistic,
+            asymmetric_key_stores=self._options.asymmetric_key_stores,
+            test_credentials=self._options.test_credentials,
+            foreground=self._options.foreground,
+            as_aws=self._options.as_aws,
+            any_principal=self._options.any_principal,
+            ready=self._options.ready,
+        )
 
     def close(self) -> None:
         self._listener.close()
@@ -189,7 +226,8 @@ class _Server:
 
 def _is_own_host(address: Address, tests: bool, name: str) -> bool:
     """Return whether a host name is the server's. A page on another name could use the public test keys."""
-    if (match := _STS.fullmatch(name)) and is_region(match[1] or FIRST_REGION):
+    match = _STS.fullmatch(name)
+    if match and is_region(match[1] or FIRST_REGION):
         return True
     if ip_address(address.host).is_loopback:
         return is_loopback(name)
@@ -214,7 +252,9 @@ def _run_tasks(tasks: Iterable[Callable[[], None]]) -> None:
 
 
 def _listener(wanted: Address | None, last_port: int) -> socket.socket:
-    if wanted is None:
-        with suppress(HsmError):
-            return tcp_listener(Address("127.0.0.1", last_port))
-    return tcp_listener(wanted or Address("127.0.0.1", 0))
+    if wanted is not None:
+        return tcp_listener(wanted)
+
+    with suppress(HsmError):
+        return tcp_listener(Address("127.0.0.1", last_port))
+    return tcp_listener(Address("127.0.0.1", 0))

@@ -41,19 +41,36 @@ class Additions:
         return self.tally is not NO_TALLY
 
     def use(self, name: str, detail: str = "", code: str = "", text: str = "") -> None:
-        """Record a use. If AWS has an error ``code`` for it, strict mode raises AwsError."""
+        """Record a use.
+
+        Args:
+            code: AWS's error code. Without one, strict mode does not refuse the use.
+            text: AWS's message, without a full stop. It comes before ours.
+
+        Raises:
+            AwsError: with ``code``, if strict mode refuses the use.
+        """
+        strictness = self.strictness if code else Strictness.OFF
         try:
-            use_addition(self.tally, self.strictness if code else Strictness.OFF, name, detail)
+            use_addition(self.tally, strictness, name, detail)
         except HsmError as error:
-            raise AwsError(code, f"{text}. {error.message}" if text else error.message) from None
+            message = error.message
+            if text:
+                message = f"{text}. {message}"
+            raise AwsError(code, message) from None
 
     def check_unknown_principal(self, principal: str, code: str, text: str) -> None:
-        """Refuse a nonexistent user or role with AWS's code and text, unless any principal is allowed."""
+        """Refuse a nonexistent user or role, unless any principal is allowed.
+
+        Raises:
+            AwsError: with AWS's ``code`` and ``text``, if ``any_principal`` is off or strict mode refuses it.
+        """
         if not self.any_principal:
             remedy = "add it first with `hsmbridge aws add-role` or `add-user`"
             if self.strictness is Strictness.OFF:
                 remedy += f", or start the server with --any-principal or {ANY_PRINCIPAL}=true"
             raise AwsError(code, f"{text}. There is no {principal}: {remedy}.")
+
         self.use("any-principal", principal.partition("::")[2], code, text)
 
     def expect(self, change: str, seconds: float) -> None:
@@ -74,10 +91,20 @@ class Additions:
         return self.clock() < self._ready_times.get(change, 0)
 
     def count(self, name: str, detail: str, quota: Hashable, limit: int) -> None:
-        """Count a request against a quota of ``limit`` per second, and record a use of ``name`` above it."""
+        """Count a request against a quota of ``limit`` per second, and record a use of ``name`` above it.
+
+        Raises:
+            AwsError: ``ThrottlingException`` if strict mode refuses that use.
+        """
         now = self.clock()
         with self._lock:
             start, count = self._windows.get(quota, (now, 0))
-            start, count = self._windows[quota] = (start, count + 1) if 0 <= now - start < 1 else (now, 1)
+            if 0 <= now - start < 1:
+                count += 1
+            else:
+                start = now
+                count = 1
+            self._windows[quota] = (start, count)
+
         if count > limit:
             self.use(name, detail, "ThrottlingException")

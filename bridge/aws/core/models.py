@@ -19,9 +19,12 @@ _MAX_QUOTED_LENGTH = 1024
 _SEPARATORS = r" \u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000"
 _SIGNS = r"!-/:-@\[-`{-~\u00a1-\u00bf\u2010-\u27ff"
 _JAVA_CLASSES: Mapping[str, str] = {
-    **dict.fromkeys((r"\p{L}", r"\p{N}"), r"\w"),
-    **dict.fromkeys((r"\p{Z}", r"\p{Zs}"), _SEPARATORS),
-    **dict.fromkeys((r"\p{P}", r"\p{S}"), _SIGNS),
+    r"\p{L}": r"\w",
+    r"\p{N}": r"\w",
+    r"\p{Z}": _SEPARATORS,
+    r"\p{Zs}": _SEPARATORS,
+    r"\p{P}": _SIGNS,
+    r"\p{S}": _SIGNS,
     r"\p{M}": r"\u0300-\u036f",
     r"\w-_": r"\w\-_",
 }
@@ -50,6 +53,7 @@ def mirror_operation(operation: OperationModel) -> OperationModel:
     raw = description(operation.service_model.service_name)
     output = raw["operations"][name]["output"]
     result = {"locationName": output.get("resultWrapper", f"{name}Result"), **output}
+
     metadata = {"targetPrefix": "", "jsonVersion": "", **raw["metadata"]}
     operations = {name: {"http": {"requestUri": "/"}, "input": result}}
     model = ServiceModel({"metadata": metadata, "operations": operations, "shapes": raw["shapes"]})
@@ -82,23 +86,36 @@ class InvalidInput(AwsError):
     """An error for input that violates the model, at ``paths`` such as ``tagList.1.member.key``."""
 
     def __init__(self, violations: Mapping[str, str], service_name: str) -> None:
+        code = "ValidationException"
+        if service_name == "logs":
+            code = "InvalidParameterException"
+
         errors = "error" if len(violations) == 1 else "errors"
-        code = "InvalidParameterException" if service_name == "logs" else "ValidationException"
         super().__init__(code, f"{len(violations)} validation {errors} detected: {'; '.join(violations)}")
         self.paths = tuple(violations.values())
 
 
 def validate(operation: OperationModel, params: Mapping[str, Any]) -> None:
-    """Raise InvalidInput, with AWS's words for each violation, unless the model allows the input."""
+    """Check an operation's input against the model.
+
+    Raises:
+        InvalidInput: with AWS's words for each violation.
+    """
     shape = operation.input_shape
-    if shape is not None and (violations := dict(_violations(shape, params, ""))):
+    if shape is None:
+        return
+
+    if violations := dict(_violations(shape, params, "")):
         raise InvalidInput(violations, operation.service_model.service_name)
 
 
 _TYPES: Mapping[str, tuple[type, ...]] = {
-    **dict.fromkeys(("structure", "map"), (dict,)),
-    **dict.fromkeys(("integer", "long"), (int,)),
-    **dict.fromkeys(("float", "double"), (int, float)),
+    "structure": (dict,),
+    "map": (dict,),
+    "integer": (int,),
+    "long": (int,),
+    "float": (int, float),
+    "double": (int, float),
     "list": (list,),
     "string": (str,),
     "boolean": (bool,),
@@ -106,15 +123,27 @@ _TYPES: Mapping[str, tuple[type, ...]] = {
 }
 
 
+def _has_type(shape: Shape, value: object) -> bool:
+    types = _TYPES.get(shape.type_name)
+    if types is None:
+        return True
+    if isinstance(value, bool):  # for Python, it is also an int
+        return bool in types
+    return isinstance(value, types)
+
+
 def _violations(shape: Shape, value: Any, path: str) -> Iterator[tuple[str, str]]:
     """Yield a message and the path for each violation in a value."""
-    types = _TYPES.get(shape.type_name)
-    if types is not None and (not isinstance(value, types) or (bool not in types and isinstance(value, bool))):
+    if not _has_type(shape, value):
         yield f"Value at '{path}' failed to satisfy constraint: Member must be of type {shape.type_name}", path
         return
+
     for rule in _broken_rules(shape, value):
-        quoted = "" if _is_secret(shape) else f"'{_shorten(value)}' "
-        yield f"Value {quoted}at '{path}' failed to satisfy constraint: Member must {rule}", path
+        if _is_secret(shape):
+            yield f"Value at '{path}' failed to satisfy constraint: Member must {rule}", path
+        else:
+            yield f"Value '{_shorten(value)}' at '{path}' failed to satisfy constraint: Member must {rule}", path
+
     if shape.type_name == "structure":
         for name in shape.required_members:
             if value.get(name) is None:
@@ -133,13 +162,19 @@ def _violations(shape: Shape, value: Any, path: str) -> Iterator[tuple[str, str]
 
 
 def _broken_rules(shape: Shape, value: Any) -> Iterator[str]:
+    if isinstance(value, str | bytes | list | dict):
+        size = len(value)
+        what = "have length"
+    else:
+        size = value
+        what = "have value"
+
     rules = shape.metadata
-    sized = isinstance(value, str | bytes | list | dict)
-    size, what = (len(value), "have length") if sized else (value, "have value")
     if "max" in rules and size > rules["max"]:
         yield f"{what} less than or equal to {rules['max']}"
     if "min" in rules and size < rules["min"]:
         yield f"{what} greater than or equal to {rules['min']}"
+
     if isinstance(value, str):
         wanted = _PATTERN_OVERRIDES.get(shape.name, rules.get("pattern"))
         if wanted and not pattern(wanted).fullmatch(value):
@@ -156,10 +191,12 @@ def for_log(shape: Shape | None, value: Any) -> Any:
     """Return an input or output with CloudTrail's field names, without bytes and sensitive members."""
     if shape is None or value is None:
         return value
+
     if shape.type_name == "list":
         if not isinstance(value, list | tuple):
             return None
         return [for_log(shape.member, inner) for inner in value]
+
     if shape.type_name != "structure" or not isinstance(value, Mapping):
         return value
     return {

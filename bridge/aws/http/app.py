@@ -37,7 +37,7 @@ class _QueryRoute(Route):
         is_call = re.search(rb"(?:^|&)(?:Action=|X-Amz-)", scope["query_string"])
         if is_call:
             return super().matches(scope)
-        return (Match.NONE, {})
+        return Match.NONE, {}
 
 
 def application(
@@ -52,29 +52,44 @@ def application(
     last = asyncio.Event()
     last.set()
 
-    async def endpoint(request: Request) -> Response:
+    async def handle_in_turn(received: HttpRequest, client: Client) -> ApiResponse:
+        """Handle a request when the previous one is done, or has had its head start."""
         nonlocal last
-        # The signature covers the path before it is decoded.
-        scope, host = request.scope, request.headers.get("host", "")
-        path, query = scope["raw_path"].decode("latin-1"), scope["query_string"].decode("latin-1")
-        headers = {name: value.strip() for name, value in request.headers.items()}
-        received = HttpRequest(request.method, f"http://{host}{path}{'?' if query else ''}{query}", headers, b"")
+        previous = last
+        done = asyncio.Event()
+        last = done
+        asyncio.get_running_loop().call_later(_HEAD_START_SECONDS, done.set)
+
+        await previous.wait()
+        response = await run_in_threadpool(handle, received, client)
+        done.set()
+        return response
+
+    async def endpoint(request: Request) -> Response:
+        received = _without_body(request)
         try:
-            received = received._replace(body=await read_body(request))
+            body = await read_body(request)
         except AwsError as error:
             response = refuse(received, error)
         except ClientDisconnect:
             return Response()
         else:
-            previous, last = last, (done := asyncio.Event())
-            asyncio.get_running_loop().call_later(_HEAD_START_SECONDS, done.set)
-            await previous.wait()
-            response = await run_in_threadpool(handle, received, client_of(request))
-            done.set()
+            response = await handle_in_turn(received._replace(body=body), client_of(request))
         return Response(response.body, response.status, response.headers)
 
     routes = [_QueryRoute("/", endpoint), *others, Route("/{path:path}", endpoint, methods=["POST"])]
     return Starlette(routes=routes, exception_handlers={500: _explain})
+
+
+def _without_body(request: Request) -> HttpRequest:
+    host = request.headers.get("host", "")
+    path = request.scope["raw_path"].decode("latin-1")  # the signature covers the path before it is decoded
+    url = f"http://{host}{path}"
+    if query := request.scope["query_string"].decode("latin-1"):
+        url += f"?{query}"
+
+    headers = {name: value.strip() for name, value in request.headers.items()}
+    return HttpRequest(request.method, url, headers, b"")
 
 
 def _explain(_: Request, error: Exception) -> Response:
@@ -84,11 +99,13 @@ def _explain(_: Request, error: Exception) -> Response:
 
 def client_of(request: Request) -> Client:
     """Describe the sender of a request."""
-    agent, referer = (request.headers.get(name, "") for name in ("user-agent", "referer"))
     address = request.client.host if request.client else ""
-    # An IPv6 listener sees IPv4 clients with this prefix.
-    address = address.removeprefix("::ffff:") if "." in address else address
-    return Client(address, agent, referer, host_of(request.headers))
+    if "." in address:
+        # An IPv6 listener sees IPv4 clients with this prefix.
+        address = address.removeprefix("::ffff:")
+
+    headers = request.headers
+    return Client(address, headers.get("user-agent", ""), headers.get("referer", ""), host_of(headers))
 
 
 def host_of(headers: Headers) -> str:
@@ -100,11 +117,17 @@ def host_of(headers: Headers) -> str:
 
 
 async def read_body(request: Request) -> bytes:
-    """Read a request's body; raise AwsError if it is too long or arrives too slowly."""
+    """Read a request's body.
+
+    Raises:
+        AwsError: ``RequestEntityTooLargeException`` if it is too long; ``RequestTimeout`` if it arrives too slowly.
+        ClientDisconnect: if the client leaves before the end.
+    """
     too_long = AwsError("RequestEntityTooLargeException", f"A request has at most {MAX_BODY_BYTES} bytes.", 413)
     # h11 has already refused a length that is not a number.
     if int(request.headers.get("content-length", 0)) > MAX_BODY_BYTES:
         raise too_long
+
     body = bytearray()
     try:
         async with asyncio.timeout(_BODY_TIMEOUT_SECONDS):

@@ -36,10 +36,15 @@ def published_host(called: str) -> str:
 
 
 def published_address(host: str = "", port: int = 0) -> Address:
-    """Return the address that other machines use, or these defaults; raise HsmError if the variable is malformed."""
+    """Return the address that other machines use. The arguments are the defaults for what the variable leaves out.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the variable is malformed.
+    """
     text = setting(HOST).strip()
     if not text or _IPV6.fullmatch(text):
         return Address(text or host, port)
+
     match = _ADDRESS.fullmatch(text)
     if match is None or not 0 < int(match["port"] or 1) < 65536:
         message = f"{HOST} is not an address: write HOST or HOST:PORT, as in localhost:4567."
@@ -48,6 +53,7 @@ def published_address(host: str = "", port: int = 0) -> Address:
 
 
 def published_url(url: str, host: str = "") -> str:
-    """Return a server's URL as other machines see it."""
+    """Return a server's URL as other machines see it. ``host`` replaces the URL's, unless the variable names one."""
     parts = urlsplit(url)
-    return f"http://{published_address(host or parts.hostname or '', parts.port or 80)}"
+    address = published_address(host or parts.hostname or "", parts.port or 80)
+    return f"http://{address}"

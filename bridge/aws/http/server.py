@@ -29,6 +29,7 @@ from bridge.typing_override import override
 _GRACE_SECONDS = 5
 _BYTES_PER_TURN = 4096  # read from one client before others get their turn
 _IDLE_CHECK_SECONDS = 30.0  # a client has one to two such periods to send a request
+_TICKS_PER_SECOND = 10  # of uvicorn's main loop
 
 
 class Server(Protocol):
@@ -50,23 +51,38 @@ class Launcher:
     make: Callable[[], Server]
 
     def start(self, *, reuse: bool = False) -> ServerInfo:
-        """Start a background server and wait until it serves. If one runs already, raise HsmError unless ``reuse``."""
+        """Start a background server and wait until it serves.
+
+        Args:
+            reuse: accept a server that runs already.
+
+        Raises:
+            HsmError: if the server cannot start; ``ACTION_PROHIBITED`` if one runs already, without ``reuse``.
+        """
         try:
             with translate_errors(self.folder), closing(self.make()) as server:
                 # Report an unwritable log now, while the user can see the error.
-                os.close(open_log(self.folder))
+                log = open_log(self.folder)
+                os.close(log)
+
                 run_in_background(self.folder, lambda ready, _: server.run(ready))
         except AlreadyServed:
             if not reuse:
                 raise self._already_running_error() from None
+
         return read_server_info(self.folder, self.name)
 
     def serve(self, ready: Callable[[ServerInfo], None]) -> None:
-        """Serve in this process until told to stop, logging to standard error; raise HsmError if a server runs."""
+        """Serve in this process until told to stop, logging to standard error.
+
+        Raises:
+            HsmError: if the server cannot start; ``ACTION_PROHIBITED`` if one runs already.
+        """
         start_log()
         try:
             with translate_errors(self.folder):
-                self.make().run(lambda: ready(read_server_info(self.folder, self.name)))
+                server = self.make()
+                server.run(lambda: ready(read_server_info(self.folder, self.name)))
         except AlreadyServed:
             raise self._already_running_error() from None
 
@@ -97,6 +113,7 @@ class Connection(H11Protocol):
         part = bytes(self._buffer[:_BYTES_PER_TURN])
         super().data_received(part)
         del self._buffer[: len(part)]
+
         if self.transport.is_closing():
             self._buffer.clear()
         elif self._buffer:
@@ -106,12 +123,18 @@ class Connection(H11Protocol):
             self.transport.resume_reading()
 
     def _check_idle(self, last: object) -> None:
-        """Close the connection if it was idle since the last check, so that strangers cannot use up all sockets."""
+        """Close the connection if it was idle since the last check, so that strangers cannot use up all sockets.
+
+        Args:
+            last: the request after which the last check found it idle; otherwise the connection itself.
+        """
         idle = getattr(self.cycle, "response_complete", True)  # cycle is None before the first request
         if idle and self.cycle is last:
             self.transport.abort()
-        else:
-            self._idle_timer = self.loop.call_later(_IDLE_CHECK_SECONDS, self._check_idle, self.cycle if idle else self)
+            return
+
+        seen = self.cycle if idle else self
+        self._idle_timer = self.loop.call_later(_IDLE_CHECK_SECONDS, self._check_idle, seen)
 
     @override
     def connection_lost(self, exc: Exception | None) -> None:
@@ -130,10 +153,10 @@ class HttpServer(uvicorn.Server):
     """A uvicorn server that reports when it is ready, and stops when its folder is deleted."""
 
     def __init__(self, app: ASGIApp, ready: Callable[[], None], has_home: Callable[[], bool], **settings: Any) -> None:
+        settings.setdefault("http", Connection)
         super().__init__(
             uvicorn.Config(
                 app,
-                http=settings.pop("http", Connection),
                 ws="none",
                 lifespan="off",
                 log_config=None,
@@ -164,4 +187,6 @@ class HttpServer(uvicorn.Server):
 
     @override
     async def on_tick(self, counter: int) -> bool:
-        return await super().on_tick(counter) or (counter % 10 == 0 and not self._has_home())
+        if await super().on_tick(counter):
+            return True
+        return counter % _TICKS_PER_SECOND == 0 and not self._has_home()

@@ -11,7 +11,7 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from functools import cache
 from pathlib import Path
-from typing import Any
+from typing import NotRequired, TypedDict, Unpack
 
 from bridge import __version__
 from bridge.engine import HsmError, ReturnCode
@@ -24,34 +24,71 @@ DATABASE = "state.db"
 CREDENTIALS = "credentials"
 TRAIL = "cloudtrail.jsonl"
 
-
-ServerInfo = Mapping[str, Any]
-"""``pid``, ``version``, ``started``, ``url``, the server's switches, and the ``variables`` for AWS's clients."""
-
 _log = logging.getLogger(__name__)
 
 _START_SECONDS = 30.0
 _POLL_SECONDS = 0.05
 
 
+class Switches(TypedDict, total=False):
+    """The options of ``hsmbridge aws``. Earlier versions lack some, and ``hsmbridge xks`` has none."""
+
+    realistic: bool
+    asymmetric_key_stores: bool
+    test_credentials: bool
+    foreground: bool
+    as_aws: str  # a value of Strictness
+    any_principal: bool
+    ready: bool
+
+
+class ServerInfo(Switches):
+    """The content of ``serve.json``."""
+
+    pid: int
+    version: NotRequired[str]  # of hsmbridge
+    started: str  # in ISO 8601, UTC
+    url: str
+    variables: Mapping[str, str]  # for the environment of its clients
+
+
 def aws_folder(home: Path) -> Path:
-    """Return the folder ``aws`` of a home, creating both if necessary."""
+    """Return the folder ``aws`` of a home, creating both if necessary.
+
+    Raises:
+        HsmError: if they cannot be created.
+    """
     folder = home.resolve() / SERVICE
     with translate_errors(home):
         make_folder(folder)
     return folder
 
 
-def new_server_info(url: str, variables: Mapping[str, str], **more: Any) -> ServerInfo:
+def new_server_info(url: str, variables: Mapping[str, str], **switches: Unpack[Switches]) -> ServerInfo:
     """Describe this process as a server."""
     started = datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
-    return {"pid": os.getpid(), "version": __version__, "started": started, "url": url, **more, "variables": variables}
+    return {
+        "pid": os.getpid(),
+        "version": __version__,
+        "started": started,
+        "url": url,
+        **switches,
+        "variables": variables,
+    }
 
 
 def read_server_info(folder: Path, command: str = "aws", timeout: float = 0) -> ServerInfo:
-    """Describe a folder's server, waiting ``timeout`` seconds for one to start. The error suggests ``command``."""
+    """Describe a folder's server.
+
+    Args:
+        command: the one that starts the server, for messages.
+        timeout: seconds to wait for a server. One that is already starting gets 30 seconds more.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if no server runs by then.
+    """
     start = time.monotonic()
-    while time.monotonic() - start < timeout + (_START_SECONDS if is_served(folder) else 0):
+    while time.monotonic() - start < _seconds_to_wait(folder, timeout):
         with suppress(FileNotFoundError):
             info: ServerInfo = json.loads((folder / RECORD).read_bytes())
             # A killed server leaves its file behind.
@@ -64,6 +101,12 @@ def read_server_info(folder: Path, command: str = "aws", timeout: float = 0) -> 
     if command == "aws":
         message += container_hint()
     raise HsmError(ReturnCode.FUNCTION_FAILED, message)
+
+
+def _seconds_to_wait(folder: Path, timeout: float) -> float:
+    if is_served(folder):
+        return timeout + _START_SECONDS
+    return timeout
 
 
 def container_hint() -> str:

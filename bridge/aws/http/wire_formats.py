@@ -24,6 +24,8 @@ from bridge.aws.core.models import mirror_operation
 _parser = cache(create_parser)
 _serializer = cache(partial(create_serializer, include_validation=False))
 _MAX_FIELDS = 1000
+_CBOR_NULL = b"\xf6"
+_CBOR_EMPTY_MAP = b"\xa0"
 
 _PARSE_ERRORS = (ResponseParserError, ValueError, TypeError, AttributeError, ArithmeticError, RuntimeError, MemoryError)
 """botocore's parsers raise these for a body that is nested too deeply, has an impossible time, and so on."""
@@ -38,26 +40,38 @@ _ERROR_MODEL = ServiceModel(
 ).operation_model("Refuse")
 
 
-QUERY_CODES: Mapping[str, tuple[str, str]] = {
-    "AccessDeniedException": ("AccessDenied", "UnauthorizedOperation"),
-    "ExpiredWebToken": ("ExpiredTokenException", "ExpiredTokenException"),  # STS's own error, unlike the next one
-    "ExpiredTokenException": ("ExpiredToken", "RequestExpired"),
-    "IncompleteSignatureException": ("IncompleteSignature", "IncompleteSignature"),
-    "InvalidSignatureException": ("SignatureDoesNotMatch", "AuthFailure"),
-    "MissingAuthenticationTokenException": ("MissingAuthenticationToken", "MissingAuthenticationToken"),
-    "ThrottlingException": ("Throttling", "RequestLimitExceeded"),
-    "UnknownOperationException": ("InvalidAction", "InvalidAction"),
-    "UnrecognizedClientException": ("InvalidClientTokenId", "AuthFailure"),
-    "ValidationException": ("ValidationError", "ValidationError"),
+class QueryCodes(NamedTuple):
+    """An error's code in the query protocol, and in EC2's variant of it."""
+
+    standard: str
+    ec2: str
+
+
+_QUERY_CODES = {
+    "AccessDeniedException": QueryCodes("AccessDenied", "UnauthorizedOperation"),
+    # STS's own error, unlike the next one.
+    "ExpiredWebToken": QueryCodes("ExpiredTokenException", "ExpiredTokenException"),
+    "ExpiredTokenException": QueryCodes("ExpiredToken", "RequestExpired"),
+    "IncompleteSignatureException": QueryCodes("IncompleteSignature", "IncompleteSignature"),
+    "InvalidSignatureException": QueryCodes("SignatureDoesNotMatch", "AuthFailure"),
+    "MissingAuthenticationTokenException": QueryCodes("MissingAuthenticationToken", "MissingAuthenticationToken"),
+    "ThrottlingException": QueryCodes("Throttling", "RequestLimitExceeded"),
+    "UnknownOperationException": QueryCodes("InvalidAction", "InvalidAction"),
+    "UnrecognizedClientException": QueryCodes("InvalidClientTokenId", "AuthFailure"),
+    "ValidationException": QueryCodes("ValidationError", "ValidationError"),
 }
-"""Codes of the common errors in the query protocol, and in EC2's variant of it.
+"""The common errors, by their codes in the JSON services.
 
 From "Common errors" in each API reference; SignatureDoesNotMatch, ExpiredToken and Throttling as clients know them.
 """
 
 _STATUS: Mapping[str, int] = {
-    **dict.fromkeys(("AccessDenied", "ExpiredToken", "InvalidClientTokenId", "MissingAuthenticationToken"), 403),
-    **dict.fromkeys(("SignatureDoesNotMatch", "UnauthorizedOperation"), 403),
+    "AccessDenied": 403,
+    "ExpiredToken": 403,
+    "InvalidClientTokenId": 403,
+    "MissingAuthenticationToken": 403,
+    "SignatureDoesNotMatch": 403,
+    "UnauthorizedOperation": 403,
     "AuthFailure": 401,
     "InvalidAction": 400,
     "RequestLimitExceeded": 503,
@@ -91,12 +105,17 @@ class WireFormat:
         return body
 
     def read(self, operation: OperationModel, body: bytes) -> dict[str, Any]:
-        """Return the input of a request, or raise ``SerializationException``."""
+        """Return the input of a request.
+
+        Raises:
+            AwsError: ``SerializationException`` if the body cannot be parsed.
+        """
         try:
             response = {"status_code": 200, "headers": {}, "body": self.check_body(body)}
             params: dict[str, Any] = _parser(self.protocol).parse(response, operation.input_shape)
         except _PARSE_ERRORS:
             raise AwsError("SerializationException", "The body of the request cannot be read.") from None
+
         del params["ResponseMetadata"]
         return params
 
@@ -107,11 +126,16 @@ class WireFormat:
     def refuse(self, error: AwsError, request_id: str, model: ServiceModel | None) -> Response:
         """Return the response with an error. ``model`` is None if the service is unknown."""
         name, code = _error_names(error.code, model)
-        texts = {"message": error.message, "Message": error.message} if error.message else {}
-        body = _serialize(self.protocol, _ERROR_MODEL, {"__type": name, **texts})
+        texts = {"__type": name}
+        if error.message:
+            texts |= {"message": error.message, "Message": error.message}
+        body = _serialize(self.protocol, _ERROR_MODEL, texts)
         response = self._response(_STATUS.get(code, error.status), body, request_id)
-        query_error = {"x-amzn-query-error": f"{code};{_fault_side(error)}"} if code else {}
-        return response._replace(headers={**response.headers, "x-amzn-ErrorType": name, **query_error})
+
+        headers = {**response.headers, "x-amzn-ErrorType": name}
+        if code:
+            headers["x-amzn-query-error"] = f"{code};{_fault_side(error)}"
+        return response._replace(headers=headers)
 
     def _response(self, status: int, body: bytes, request_id: str) -> Response:
         return Response(status, {**self.headers, "x-amzn-RequestId": request_id}, body)
@@ -131,8 +155,9 @@ class Json(WireFormat):
         content = json.loads(text)
         if not isinstance(content, dict):
             raise TypeError
+
         if "\\ud" in text.lower():
-            json.dumps(content, ensure_ascii=False).encode()
+            json.dumps(content, ensure_ascii=False).encode()  # fails for an unpaired surrogate
         return body
 
 
@@ -144,8 +169,8 @@ class Cbor(WireFormat):
 
     def check_body(self, body: bytes) -> bytes:
         """Replace an empty body with an empty map."""
-        if body in (b"", b"\xf6"):
-            return b"\xa0"
+        if body in (b"", _CBOR_NULL):
+            return _CBOR_EMPTY_MAP
         return body
 
 
@@ -158,12 +183,17 @@ class Query(WireFormat):
         self._ec2 = ec2
 
     def read(self, operation: OperationModel, body: bytes) -> dict[str, Any]:
-        """Parse the form fields."""
+        """Parse the form fields.
+
+        Raises:
+            AwsError: ``MalformedQueryString`` if the form or a value cannot be parsed.
+        """
         fields = parse_fields(body)
         shape = operation.input_shape
+        if shape is None:
+            return {}
+
         try:
-            if shape is None:
-                return {}
             return self._parse_value(shape, fields, "") or {}
         except _PARSE_ERRORS as error:
             raise _malformed(error) from None
@@ -172,17 +202,24 @@ class Query(WireFormat):
         """Return the result as XML."""
         name = f"{operation.name}Response"
         namespace = operation.service_model.metadata["xmlNamespace"]
+
         content = _serialize_result("rest-xml", operation, result).decode()
         if self._ec2:
             # EC2 has no Result element around the members.
-            content = f"{content.partition('>')[2].rpartition('</')[0]}<requestId>{request_id}</requestId>"
+            members = content.partition(">")[2].rpartition("</")[0]
+            content = f"{members}<requestId>{request_id}</requestId>"
         else:
             content += f"<ResponseMetadata><RequestId>{request_id}</RequestId></ResponseMetadata>"
+
         return self._xml(200, f'<{name} xmlns="{namespace}">{content}</{name}>', request_id)
 
     def refuse(self, error: AwsError, request_id: str, model: ServiceModel | None) -> Response:
         """Return the error with the query protocol's code."""
-        code = _error_names(error.code, model)[1] or QUERY_CODES.get(error.code, (error.code, error.code))[self._ec2]
+        _, code = _error_names(error.code, model)
+        if not code:
+            codes = query_codes(error.code)
+            code = codes.ec2 if self._ec2 else codes.standard
+
         message = _MESSAGES.get(code, "{}").format(error.message)
         details = {"Type": _fault_side(error), "Code": code, "Message": message}
         return self._error_response(_STATUS.get(code, error.status), details, request_id)
@@ -203,22 +240,36 @@ class Query(WireFormat):
     def _parse_value(self, shape: Shape, fields: Mapping[str, str], prefix: str) -> Any:
         """Parse the fields that begin with ``prefix``; None if there are none."""
         if shape.type_name == "structure":
-            found = {
-                name: self._parse_value(member, fields, _join(prefix, self._field_name(member, name)))
-                for name, member in shape.members.items()
-            }
-            return {name: value for name, value in found.items() if value is not None} or None
+            return self._parse_structure(shape, fields, prefix) or None
+
         if shape.type_name == "list":
-            flat = self._ec2 or shape.serialization.get("flattened")
-            start = prefix if flat else _join(prefix, shape.member.serialization.get("name", "member"))
-            items: list[Any] = []
-            while any(name == (at := f"{start}.{len(items) + 1}") or name.startswith(f"{at}.") for name in fields):
-                items.append(self._parse_value(shape.member, fields, at))
-            return items or None
+            return self._parse_list(shape, fields, prefix) or None
+
         text = fields.get(prefix)
         if text is None:
             return None
-        return _SCALARS.get(shape.type_name, str)(text)
+        parse = _SCALARS.get(shape.type_name, str)
+        return parse(text)
+
+    def _parse_structure(self, shape: Shape, fields: Mapping[str, str], prefix: str) -> dict[str, object]:
+        members = {}
+        for name, member in shape.members.items():
+            value = self._parse_value(member, fields, _join(prefix, self._field_name(member, name)))
+            if value is not None:
+                members[name] = value
+        return members
+
+    def _parse_list(self, shape: Shape, fields: Mapping[str, str], prefix: str) -> list[object]:
+        """Parse the items, which are numbered from 1, up to the first gap."""
+        if not (self._ec2 or shape.serialization.get("flattened")):
+            prefix = _join(prefix, shape.member.serialization.get("name", "member"))
+
+        items: list[object] = []
+        while True:
+            item = f"{prefix}.{len(items) + 1}"
+            if not any(name == item or name.startswith(f"{item}.") for name in fields):
+                return items
+            items.append(self._parse_value(shape.member, fields, item))
 
     def _field_name(self, member: Shape, name: str) -> str:
         params = member.serialization
@@ -263,16 +314,29 @@ _SCALARS: Mapping[str, Callable[[str], object]] = {
 
 
 def _join(prefix: str, name: str) -> str:
-    return f"{prefix}.{name}" if prefix else name
+    if prefix:
+        return f"{prefix}.{name}"
+    return name
+
+
+def query_codes(code: str) -> QueryCodes:
+    """Translate an error's code for the query protocol. Only the common errors have other codes there."""
+    return _QUERY_CODES.get(code, QueryCodes(code, code))
 
 
 def parse_fields(body: bytes) -> dict[str, str]:
-    """Parse form fields; raise ``MalformedQueryString`` if they are invalid or too many."""
+    """Parse form fields.
+
+    Raises:
+        AwsError: ``MalformedQueryString`` if they are invalid or too many, or one has two values.
+    """
     try:
         pairs = parse_qsl(body.decode(), keep_blank_values=True, max_num_fields=_MAX_FIELDS)
     except ValueError as error:
         raise _malformed(error) from None
-    if len(fields := dict(pairs)) < len(set(pairs)):  # the signature does not cover the order of fields
+
+    fields = dict(pairs)
+    if len(fields) < len(set(pairs)):  # the signature does not cover the order of fields
         raise _malformed("a field has two values")
     return fields
 
@@ -283,12 +347,13 @@ def _malformed(reason: object) -> AwsError:
 
 def _error_names(code: str, model: ServiceModel | None) -> tuple[str, str]:
     """Return an error's shape name, and its query protocol code if the service used that protocol before."""
-    if model is not None and "awsQueryCompatible" in model.metadata:
-        for shape in model.error_shapes:
-            if code in (shape.name, shape.error_code):
-                return shape.name, shape.error_code
-        return code, QUERY_CODES.get(code, (code,))[0]
-    return code, ""
+    if model is None or "awsQueryCompatible" not in model.metadata:
+        return code, ""
+
+    for shape in model.error_shapes:
+        if code in (shape.name, shape.error_code):
+            return shape.name, shape.error_code
+    return code, query_codes(code).standard
 
 
 def _fault_side(error: AwsError) -> str:
