@@ -23,7 +23,7 @@ from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_clust
 from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import DATABASE, aws_folder
 from bridge.cli.commands.aws.first_cluster import make_ready
-from bridge.cli.commands.aws.login import FIRST_CLUSTER
+from bridge.cli.commands.aws.model import save_first_cluster
 from bridge.cli.session.login_file import read_login
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session
@@ -184,7 +184,7 @@ def test_volume_whose_twin_has_no_mode_starts_with_the_mode_that_it_has(tmp_path
 def test_volume_of_an_older_image_has_the_default_shape(tmp_path):
     make_ready(home := tmp_path / "home")
     with closing(Records(aws_folder(home) / DATABASE)) as records:
-        records.put(*FIRST_CLUSTER, {"cluster": Homes(home).all().pop(), "ready": True})
+        save_first_cluster(records, {"cluster": Homes(home).all().pop(), "ready": True})
     make_ready(home, mode="NON_FIPS", hsm_type="hsm2m.medium", hsms=1)
     with pytest.raises(HsmError, match="was created without --twin"):
         make_ready(home, [str(twin_in(tmp_path))])

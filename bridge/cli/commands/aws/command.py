@@ -20,7 +20,7 @@ from bridge.aws.http.published_address import published_address, published_url
 from bridge.aws.http.server_files import ServerInfo, aws_folder, container_hint, read_server_info
 from bridge.aws.iam.identities import region_variable, twin_place
 from bridge.cli.commands.aws.control import control
-from bridge.cli.commands.aws.identities import aws_records, identities
+from bridge.cli.commands.aws.identities import identities, open_database
 from bridge.cli.commands.aws.login import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.commands.serve import Seconds, listen_address
 from bridge.cli.session.selection import home_command, home_option, strict_options
@@ -31,8 +31,8 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addition
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.quoting import printable
-from bridge.server import control as stop_and_wait
 from bridge.server import home_lock
+from bridge.server.control import stop as stop_server
 from bridge.spellings import member_of
 from bridge.store import default_home
 from bridge.store.disk.layout import SERVICE
@@ -44,6 +44,7 @@ from bridge.text import absolute_path, strip_bom_and_newline
 NOT_RUNNING = 3  # systemctl's exit code
 _SILENT_SECONDS = 8  # longer than a container takes to start
 _UNITS: Mapping[str, int] = {"s": 1, "m": 60, "h": 3600, "d": 86400}
+_SHAPE_OPTIONS = ("hsm_type", "mode", "hsms", "twin", "cluster_id")
 
 
 def _parse_duration(text: str) -> float:
@@ -139,46 +140,61 @@ def aws(
       hsmbridge aws --stop
     """
     require_extra()
-    shape = {name: options.pop(name) for name in ("hsm_type", "mode", "hsms", "twin", "cluster_id")}
+    shape = {name: options[name] for name in _SHAPE_OPTIONS}
+    options = {name: value for name, value in options.items() if name not in shape}
     client = options.pop("client")
     any_principal = options.pop("any_principal") or allows_any_principal()
-    if context.invoked_subcommand and set(services) != SERVICES.keys():
-        raise click.UsageError("Put --services after `login`, or use it without a command.")
+
     if context.invoked_subcommand:
+        if set(services) != SERVICES.keys():
+            raise click.UsageError("Put --services after `login`, or use it without a command.")
         return
+
     if options["hsm_ports"] and not options["listen"]:
         raise click.UsageError("--hsm-ports requires --listen.")
-    if not ready and any(
-        context.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in (*shape, "client")
-    ):
+    sources = [context.get_parameter_source(name) for name in (*shape, "client")]
+    if not ready and ParameterSource.COMMANDLINE in sources:
         raise click.UsageError("--hsm-type, --mode, --hsms, --twin, --cluster-id and --client require --ready.")
-    as_aws = Strictness.OFF if stop or status else strictness_from_env()
-    if ready and not (stop or status):
+
+    if stop:
+        if not stop_server(aws_folder(default_home())):
+            click.echo("hsmbridge: No server runs.", err=True)
+        return
+    if status:
+        _show_status(context, aws_folder(default_home()))
+        return
+
+    as_aws = strictness_from_env()
+    if ready:
         _make_ready(default_home(), as_aws, shape)
         if client:
             from bridge.cli.client.install import hand_out
 
             hand_out(absolute_path(strip_bom_and_newline(client)), options["hsm_ports"])
+
+    # A running server may have other options, so reuse it only if none is requested.
+    has_options = any(options.values()) or (ready and any(shape.values()))
     folder = aws_folder(default_home())
-    if stop:
-        if not stop_and_wait.stop(folder):
-            click.echo("hsmbridge: No server runs.", err=True)
-    elif status:
-        _show_status(context, folder)
-    elif home_lock.is_served(folder) and not (ready or any(options.values())):
-        _print_variables(_require_options(read_server_info(folder), as_aws, any_principal), services)
+    if home_lock.is_served(folder) and not (ready or has_options):
+        info = read_server_info(folder)
     else:
         from bridge.aws import server
 
         settings = server.Options(**options, as_aws=as_aws, any_principal=any_principal, ready=ready)
         launcher = server.launcher(default_home(), settings)
-        if options["foreground"]:
-            # With --ready the clients are on other machines, and use `login`.
-            launcher.serve(lambda info: None if ready else _print_variables(info, services, logged=True))
-        else:
-            # A running server may have other options, so reuse it only if none is requested.
-            plain = not any(options.values()) and not (ready and any(shape.values()))
-            _print_variables(_require_options(launcher.start(reuse=plain), as_aws, any_principal), services)
+        if settings.foreground:
+            launcher.serve(lambda info: _announce(info, services, ready=ready))
+            return
+        info = launcher.start(reuse=not has_options)
+
+    _require_options(info, as_aws, any_principal)
+    _print_variables(info, services)
+
+
+def _announce(info: ServerInfo, services: Sequence[str], *, ready: bool) -> None:
+    """Print the variables of a server in the foreground. With --ready the clients are elsewhere, and use `login`."""
+    if not ready:
+        _print_variables(info, services, logged=True)
 
 
 def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:
@@ -195,21 +211,28 @@ def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> Non
             make_ready(home, strict=as_aws is not Strictness.OFF, **shape)
 
 
-def _require_options(info: ServerInfo, wanted: Strictness, any_principal: bool) -> ServerInfo:
-    """Return a running server's info; refuse a server that is less strict than wanted or lacks --any-principal."""
+def _require_options(info: ServerInfo, wanted: Strictness, any_principal: bool) -> None:
+    """Refuse a running server that is less strict than wanted, or lacks --any-principal."""
     running = Strictness(info.get("as_aws", Strictness.OFF))
     if running.or_stricter(wanted) is not running:
-        other = "less strict server"
-    elif any_principal and not info.get("any_principal"):
-        other = "server without --any-principal"
-    else:
-        return info
-    message = f"A {other} runs already, at {info['url']}: `hsmbridge aws --stop` ends it."
-    raise HsmError(ReturnCode.ACTION_PROHIBITED, message)
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"A less strict server runs already, at {info['url']}: `hsmbridge aws --stop` ends it.",
+        )
+
+    if any_principal and not info.get("any_principal"):
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            f"A server without --any-principal runs already, at {info['url']}: `hsmbridge aws --stop` ends it.",
+        )
 
 
 def require_extra() -> None:
-    """Raise HsmError unless the packages for AWS's API are installed."""
+    """Check that the packages for AWS's API are installed.
+
+    Raises:
+        HsmError: ``FUNCTION_NOT_SUPPORTED`` if they are not.
+    """
     if not has_extra_aws():
         raise HsmError(
             ReturnCode.FUNCTION_NOT_SUPPORTED,
@@ -222,13 +245,15 @@ def _print_variables(info: ServerInfo, services: Sequence[str], *, logged: bool 
     # Programs may still find the pod's web identity, and only an access key overrides it.
     with_key = WEB_IDENTITY in os.environ and not logged
     click.echo("\n".join(for_this_machine(info, services, with_key=with_key)))
+
     _warn_of_other_region()
     if sys.stderr.isatty():  # keep the link out of logs
-        click.echo(f"The console is at {_new_link(info)}", err=True)
+        link = _new_link(info)
+        click.echo(f"The console is at {link}", err=True)
     if with_key:
         click.echo(
-            "hsmbridge: The variables include the access key, to override the web identity of this "
-            "environment. Use AWS's other services in another terminal.",
+            "hsmbridge: The variables include the access key, to override the web identity of this environment. "
+            "Use AWS's other services in another terminal.",
             err=True,
         )
 
@@ -238,7 +263,7 @@ def _warn_of_other_region() -> None:
     if not region:
         return
 
-    with aws_records() as records:
+    with open_database() as records:
         twin = twin_place(records)
     if twin and twin.region != region:
         click.echo(
@@ -251,8 +276,11 @@ def _warn_of_other_region() -> None:
 def _new_link(info: ServerInfo) -> str:
     from bridge.aws.console.one_time_links import new_link
 
-    with aws_records() as records:
-        return new_link(records, published_url(info["url"]) if published_address().port else info["url"])
+    with open_database() as records:
+        url = info["url"]
+        if published_address().port:
+            url = published_url(url)
+        return new_link(records, url)
 
 
 def _show_status(context: click.Context, folder: Path) -> None:
@@ -261,21 +289,31 @@ def _show_status(context: click.Context, folder: Path) -> None:
     if not home_lock.is_served(folder):
         click.echo(f"No server runs: `hsmbridge aws` starts one.{container_hint()}")
         context.exit(NOT_RUNNING)
+
     info = read_server_info(folder)
     click.echo(f"AWS's interfaces are at {info['url']} (pid {info['pid']}), since {info['started']}.")
+
     as_aws = info.get("as_aws", Strictness.OFF)
-    limits = as_aws == Strictness.LIMITS
-    click.echo("Changes of clusters take " + ("as long as with AWS." if info["realistic"] or limits else "no time."))
-    if as_aws != Strictness.OFF:
-        click.echo(f"It is strict, and so are its clusters, {'with' if limits else 'without'} AWS's limits.")
+    if info["realistic"] or as_aws == Strictness.LIMITS:
+        click.echo("Changes of clusters take as long as with AWS.")
+    else:
+        click.echo("Changes of clusters take no time.")
+
+    if as_aws == Strictness.LIMITS:
+        click.echo("It is strict, and so are its clusters, with AWS's limits.")
+    elif as_aws != Strictness.OFF:
+        click.echo("It is strict, and so are its clusters, without AWS's limits.")
     elif info.get("asymmetric_key_stores"):
         click.echo("Custom key stores allow key pairs too, unlike AWS.")
+
     if info.get("test_credentials"):
         click.echo("The access key test with the secret test may do everything.")
     if info.get("any_principal") and as_aws == Strictness.OFF:
         click.echo("Policies and grants may name users and roles that do not exist.")
-    with aws_records() as records:
-        click.echo(f"The clock is {Clock(records).ahead() / _UNITS['h']:g} h ahead.")
+
+    with open_database() as records:
+        hours = Clock(records).ahead() / _UNITS["h"]
+        click.echo(f"The clock is {hours:g} h ahead.")
         for fault in Faults(records).describe():
             click.echo(fault)
 
@@ -311,7 +349,9 @@ def console(timeout: float) -> None:
 
     The link works once, within ten minutes, in a browser on this machine.
     """
-    click.echo(_new_link(_wait_for_server(timeout)))
+    info = _wait_for_server(timeout)
+    link = _new_link(info)
+    click.echo(link)
 
 
 @home_command(aws, "login", "HSMBRIDGE_HOST")
@@ -337,8 +377,10 @@ def login(form: str, services: Sequence[str], hsm_port: int | None, timeout: flo
       docker exec hsm hsmbridge aws login --format env >hsm.env
     """
     info = _wait_for_server(timeout)
-    with aws_records() as records:
-        click.echo("\n".join(FORMATS[form](login_to(info, records, services, hsm_port))))
+    with open_database() as records:
+        settings = login_to(info, records, services, hsm_port)
+        lines = FORMATS[form](settings)
+        click.echo("\n".join(lines))
 
 
 @home_command(aws, "fault")
@@ -357,7 +399,7 @@ def fault(service: str, operation: str, error: str, times: int) -> None:
     """
     from bridge.aws.faults import Faults
 
-    with aws_records() as records:
+    with open_database() as records:
         Faults(records).order(service, operation, error, times)
 
 
@@ -371,7 +413,7 @@ def share_key(arn: str, accounts: Sequence[str]) -> None:
     """
     from bridge.aws.kms.key_sharing import share
 
-    with aws_records() as records:
+    with open_database() as records:
         share(records, arn, accounts)
 
 
@@ -382,7 +424,7 @@ def move_clock(time: float) -> None:
 
     This cannot be undone. TIME is a number with s, m, h or d. For example, a deleted backup is gone after 7d.
     """
-    with aws_records() as records, closing(Uses(aws_folder(default_home()))) as uses:
+    with open_database() as records, closing(Uses(aws_folder(default_home()))) as uses:
         Clock(records).move(time)
         let_time_pass(default_home(), time)
         use_addition(uses, Strictness.OFF, "clock")

@@ -6,8 +6,8 @@ import sys
 
 import click
 
-from bridge.cli.commands.aws.identities import aws_records
-from bridge.cli.commands.aws.login import FIRST_CLUSTER
+from bridge.cli.commands.aws.identities import open_database
+from bridge.cli.commands.aws.model import load_first_cluster
 from bridge.cli.session.selection import home_option
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.progress import exit_on_signals
@@ -34,8 +34,8 @@ def control() -> None:
     from bridge.testing.first_cluster_server import FirstClusterServer, exclusive_control
 
     forget_secrets(but_passphrase=True)
-    with exit_on_signals(), aws_records() as records:
-        first = records.get(*FIRST_CLUSTER)
+    with exit_on_signals(), open_database() as records:
+        first = load_first_cluster(records)
         if first is None or not first["ready"]:
             raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, "There is no first cluster: run `hsmbridge aws --ready`.")
 

@@ -36,7 +36,7 @@ _MAX_POLICY_SIZES = {"user": 6144, "role": 10240, "trust": 2048}
 
 
 @contextmanager
-def aws_records() -> Iterator[Records]:
+def open_database() -> Iterator[Records]:
     """Open the server's database."""
     folder = aws_folder(default_home())
     if setting("HSMBRIDGE_ENDPOINT") and not is_served(folder):
@@ -61,7 +61,7 @@ def _account(option: str | None) -> str:
 def _profiles() -> Iterator[Profiles]:
     from bridge.aws.iam.credentials_file import Profiles
 
-    with aws_records() as records:
+    with open_database() as records:
         profiles = Profiles(records, aws_folder(default_home()) / CREDENTIALS)
         profiles.begin()
         yield profiles
@@ -91,7 +91,7 @@ def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = F
         strictness = strictness_from_env()
         has_test_user = True  # the endpoints of test suites write no server info, and have the user `test`
 
-    with aws_records() as records, closing(Uses(folder)) as uses:
+    with open_database() as records, closing(Uses(folder)) as uses:
         additions = Additions(uses, strictness, any_principal=any_principal)
         principals = Identities(records, tests=has_test_user)
         try:
@@ -190,7 +190,7 @@ def add_role(
     if trust:
         trust_policy = _read_policy_file(trust, "trust", any_principal)
 
-    with aws_records() as records:
+    with open_database() as records:
         Identities(records).put_role(name, _account(account), role_policy, trust_policy, max_seconds)
 
 
@@ -199,7 +199,7 @@ def add_role(
 @_account_option
 def remove_role(name: str, account: str | None) -> None:
     """Remove a role, and end its sessions."""
-    with aws_records() as records:
+    with open_database() as records:
         Identities(records).delete(ROLE, _account(account), name)
 
 
@@ -233,7 +233,7 @@ def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], a
     except ValueError as error:
         raise AwsError("ValidationError", f"{keys} is not valid JSON: {error}.") from None
 
-    with aws_records() as records:
+    with open_database() as records:
         Identities(records).put_provider(issuer, _account(account), key_set, audiences)
 
 
@@ -242,14 +242,14 @@ def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], a
 @_account_option
 def remove_identity_provider(issuer: str, account: str | None) -> None:
     """Remove an identity provider, and stop accepting its tokens."""
-    with aws_records() as records:
+    with open_database() as records:
         Identities(records).delete(PROVIDER, _account(account), issuer)
 
 
 @home_command(identities, "list-users")
 def list_users() -> None:
     """List the users: name, account, access key."""
-    with aws_records() as records:
+    with open_database() as records:
         for user in Identities(records).users():
             keys = " ".join(user["access-keys"])
             click.echo(printable(f"{user['user']:24}{user['account']:16}{keys}").rstrip())

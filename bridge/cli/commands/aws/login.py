@@ -14,10 +14,11 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from bridge.aws.core.names import SERVICES, endpoint_variables
-from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.core.records import Records
 from bridge.aws.http.published_address import published_address, published_url
 from bridge.aws.http.server_files import ServerInfo
 from bridge.aws.iam.identities import FIRST_REGION
+from bridge.cli.commands.aws.model import load_first_cluster
 from bridge.cli.session.cluster_addresses import aws_records, customer_ca
 from bridge.cli.session.login_file import first_login
 from bridge.cli.terminal.files import base64_text, read
@@ -31,13 +32,17 @@ from bridge.store.disk.layout import CUSTOMER_CA
 
 _log = logging.getLogger(__name__)
 
-FIRST_CLUSTER = "first-cluster", GLOBAL, "first-cluster"  # the record of the cluster that --ready creates
 WEB_IDENTITY = "AWS_WEB_IDENTITY_TOKEN_FILE"
 
 _ACCESS_KEY = "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"
 _OVERRIDING = (
-    *("AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_DEFAULT_PROFILE", WEB_IDENTITY),
-    *("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"),
+    "AWS_SESSION_TOKEN",
+    "AWS_SECURITY_TOKEN",
+    "AWS_DEFAULT_PROFILE",
+    WEB_IDENTITY,
+    "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS",
+    "AWS_USE_FIPS_ENDPOINT",
+    "AWS_USE_DUALSTACK_ENDPOINT",
 )
 """Variables that override the printed ones, or conflict with them."""
 
@@ -48,22 +53,31 @@ _NOT_FOR_ALL_READERS = re.compile(r"""[\s$`'"\\;&|<>()~]""")
 def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
     """Yield the lines for a local shell. ``with_key`` exports the access key itself, not only its file."""
     url = info["url"]
-    endpoints = endpoint_variables(info["url"])
+    endpoints = endpoint_variables(url)
     others = {name: value for name, value in info["variables"].items() if name not in endpoints}
     wanted = others | endpoint_variables(url, services)
+
     stale = [name for name in endpoints if name not in wanted and os.environ.get(name) == url]
-    yield from (f"unset {name}" for name in (*_ACCESS_KEY, *_OVERRIDING, *stale) if name in os.environ)
-    yield from _exports(wanted | _no_proxy_variables(url) | (_access_key(info) if with_key else {}))
+    for name in (*_ACCESS_KEY, *_OVERRIDING, *stale):
+        if name in os.environ:
+            yield f"unset {name}"
+
+    wanted |= _no_proxy_variables(url)
+    if with_key:
+        wanted |= _access_key(info)
+    yield from _exports(wanted)
 
 
 def _no_proxy_variables(url: str) -> dict[str, str]:
     """Return the variables that make clients bypass an HTTP proxy for the server's address."""
     host = urlsplit(url).hostname or ""
-    names = ("no_proxy", "NO_PROXY")
-    hosts = next((os.environ[name] for name in names if os.environ.get(name)), "")
-    if host in hosts.split(",") or not (os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")):
+    hosts = os.environ.get("no_proxy") or os.environ.get("NO_PROXY") or ""
+    proxy = os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")
+    if not proxy or host in hosts.split(","):
         return {}
-    return dict.fromkeys(names, ",".join(filter(None, (hosts, host))))
+
+    hosts = ",".join(filter(None, (hosts, host)))
+    return {"no_proxy": hosts, "NO_PROXY": hosts}
 
 
 def _profile(info: ServerInfo) -> Mapping[str, str]:
@@ -75,19 +89,19 @@ def _profile(info: ServerInfo) -> Mapping[str, str]:
 
 def _access_key(info: ServerInfo) -> dict[str, str]:
     profile = _profile(info)
-    return {name: profile[name.lower()] for name in _ACCESS_KEY if profile}
+    if not profile:
+        return {}
+    return {name: profile[name.lower()] for name in _ACCESS_KEY}
 
 
 def _exports(variables: Mapping[str, str]) -> Iterator[str]:
     for name, value in variables.items():
         if "\0" in value:
-            raise _cannot_print(name, "a zero byte, which no variable holds", "Change the password")
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD, f"{name} has a zero byte, which no variable holds. Change the password."
+            )
         # Only single quotes mean the same in every POSIX shell: dash has no $'…'.
         yield f"export {name}={shlex.quote(value)}"
-
-
-def _cannot_print(name: str, content: str, remedy: str) -> HsmError:
-    return HsmError(ReturnCode.ARGUMENTS_BAD, f"{name} has {content}. {remedy}.")
 
 
 class Login(NamedTuple):
@@ -105,11 +119,19 @@ def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: 
     url = published_url(info["url"], "localhost")
     variables = endpoint_variables(url, services)
     others = endpoint_variables(url, SERVICES.keys() - set(services))
-    variables |= dict.fromkeys(_ACCESS_KEY, "test") if info.get("test_credentials") else _access_key(info)
-    variables |= dict.fromkeys(("AWS_REGION", "AWS_DEFAULT_REGION"), _profile(info).get("region", FIRST_REGION))
-    cluster = (records.get(*FIRST_CLUSTER) or {}).get("cluster", "")
+
+    if info.get("test_credentials"):
+        variables |= dict.fromkeys(_ACCESS_KEY, "test")
+    else:
+        variables |= _access_key(info)
+    region = _profile(info).get("region", FIRST_REGION)
+    variables |= {"AWS_REGION": region, "AWS_DEFAULT_REGION": region}
+
+    first = load_first_cluster(records)
+    cluster = first["cluster"] if first else ""
     port = port or aws_records("cluster").get(cluster, {}).get("_port", PORT)
     address = Address(published_address("localhost").host, port)
+
     authority = customer_ca(cluster) if cluster else None
     if authority:
         variables |= first_login(authority.parents[1]) | {"HSMBRIDGE_ENDPOINT": str(address)}
@@ -119,27 +141,34 @@ def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: 
 def _for_sh(login: Login) -> Iterator[str]:
     """Yield shell lines. They also write a configuration file, which every version of the jar reads."""
     yield f"unset AWS_PROFILE {' '.join(_OVERRIDING)}"
-    yield from (f'[ "${{{name}-}}" != {for_shell(url)} ] || unset {name}' for name, url in login.others.items())
+    for name, url in login.others.items():
+        yield f'[ "${{{name}-}}" != {for_shell(url)} ] || unset {name}'
     yield from _exports(login.variables)
+
     direct = f'no_proxy={for_shell(login.address.host)},"${{no_proxy-${{NO_PROXY-}}}}"'
     yield f'[ -z "${{http_proxy-}}${{HTTP_PROXY-}}" ] || {{ export {direct}; export NO_PROXY="$no_proxy"; }}'
+
     if login.authority:
-        server = {"hostname": login.address.host, "port": login.address.port, "enable": True}
-        entry = {"cluster_id": login.cluster, "hsm_ca_file": CUSTOMER_CA, "servers": [server]}
         yield f"unset {CA_DATA}"
         yield "HSMBRIDGE_CONFIG=$(mktemp -d)/cloudhsm-jce.cfg"
         yield f"HSMBRIDGE_TLS_CA=${{HSMBRIDGE_CONFIG%/*}}/{CUSTOMER_CA}"
         yield "export HSMBRIDGE_CONFIG HSMBRIDGE_TLS_CA"
+
         yield f"cat >\"$HSMBRIDGE_TLS_CA\" <<'END'\n{login.authority.read_text().strip()}\nEND"
+
+        server = {"hostname": login.address.host, "port": login.address.port, "enable": True}
+        entry = {"cluster_id": login.cluster, "hsm_ca_file": CUSTOMER_CA, "servers": [server]}
         config = json.dumps({"clusters": [{"type": "hsm1", "cluster": entry}]}, indent=2)
         yield f"cat >\"$HSMBRIDGE_CONFIG\" <<'END'\n{config}\nEND"
 
 
 def _for_powershell(login: Login) -> Iterator[str]:
     """Yield one statement per line, since ``Invoke-Expression`` reads a pipe line by line."""
-    unset = ("AWS_PROFILE", *_OVERRIDING, "HSMBRIDGE_CONFIG", "HSMBRIDGE_TLS_CA")
-    yield from (f"$env:{name} = $null" for name in unset)
-    yield from (f"if ($env:{name} -eq '{url}') {{ $env:{name} = $null }}" for name, url in login.others.items())
+    for name in ("AWS_PROFILE", *_OVERRIDING, "HSMBRIDGE_CONFIG", "HSMBRIDGE_TLS_CA"):
+        yield f"$env:{name} = $null"
+    for name, url in login.others.items():
+        yield f"if ($env:{name} -eq '{url}') {{ $env:{name} = $null }}"
+
     for name, value in _variables_with_ca(login).items():
         yield f"$env:{name} = {_powershell_string(value)}"
 
@@ -162,12 +191,17 @@ def _for_env_file(login: Login) -> Iterator[str]:
     """Yield lines without quotes, which Docker, kubectl and GitHub Actions would treat as part of the value."""
     for name, value in _variables_with_ca(login).items():
         if _NOT_IN_A_LINE.search(value):
-            content = "a line break or another control character, which an env file cannot hold"
-            raise _cannot_print(name, content, "Use `--format sh` or `--format powershell`, or change the password")
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD,
+                f"{name} has a line break or another control character, which an env file cannot hold. "
+                "Use `--format sh` or `--format powershell`, or change the password.",
+            )
+
         if _NOT_FOR_ALL_READERS.search(value):
             _log.warning(
-                "hsmbridge: %s has characters that only `docker run --env-file`, kubectl and $GITHUB_ENV take as they "
-                "are. Compose needs `format: raw` for this file, and a shell needs `--format sh`.",
+                "hsmbridge: %s has characters "
+                "that only `docker run --env-file`, kubectl and $GITHUB_ENV take as they are. "
+                "Compose needs `format: raw` for this file, and a shell needs `--format sh`.",
                 name,
             )
         yield f"{name}={value}"
@@ -176,7 +210,9 @@ def _for_env_file(login: Login) -> Iterator[str]:
 def _variables_with_ca(login: Login) -> Mapping[str, str]:
     if login.authority is None:
         return login.variables
-    return {**login.variables, CA_DATA: base64_text(b"".join(each.content for each in blocks(read(login.authority))))}
+
+    der = b"".join(block.content for block in blocks(read(login.authority)))
+    return {**login.variables, CA_DATA: base64_text(der)}
 
 
 FORMATS = {"sh": _for_sh, "powershell": _for_powershell, "env": _for_env_file}
