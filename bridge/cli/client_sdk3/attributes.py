@@ -11,32 +11,54 @@ from bridge.engine.keys.attributes import Value, number
 from bridge.quoting import printable
 
 ALL = 512  # selects all attributes
-_KCV = 371  # the only number that differs from PKCS#11
+_OWN_NUMBERS = {Attribute.CHECK_VALUE: 371}  # the only number that differs from PKCS#11
 
 _DUMPED = (
-    *(Attribute.CLASS, Attribute.KEY_TYPE, Attribute.TOKEN, Attribute.PRIVATE, Attribute.ENCRYPT, Attribute.DECRYPT),
-    *(Attribute.WRAP, Attribute.UNWRAP, Attribute.SIGN, Attribute.VERIFY, Attribute.LOCAL, Attribute.SENSITIVE),
-    *(Attribute.EXTRACTABLE, Attribute.LABEL, Attribute.ID, Attribute.VALUE_LEN, Attribute.CHECK_VALUE),
-    *(Attribute.MODULUS, Attribute.MODULUS_BITS, Attribute.PUBLIC_EXPONENT),
+    Attribute.CLASS,
+    Attribute.KEY_TYPE,
+    Attribute.TOKEN,
+    Attribute.PRIVATE,
+    Attribute.ENCRYPT,
+    Attribute.DECRYPT,
+    Attribute.WRAP,
+    Attribute.UNWRAP,
+    Attribute.SIGN,
+    Attribute.VERIFY,
+    Attribute.LOCAL,
+    Attribute.SENSITIVE,
+    Attribute.EXTRACTABLE,
+    Attribute.LABEL,
+    Attribute.ID,
+    Attribute.VALUE_LEN,
+    Attribute.CHECK_VALUE,
+    Attribute.MODULUS,
+    Attribute.MODULUS_BITS,
+    Attribute.PUBLIC_EXPONENT,
 )
 """The attributes that ``getAttribute`` writes for ``ALL``, in its order."""
 
 _OTHERS = (
-    *(Attribute.TRUSTED, Attribute.DERIVE, Attribute.NEVER_EXTRACTABLE, Attribute.ALWAYS_SENSITIVE),
-    *(Attribute.DESTROYABLE, Attribute.WRAP_WITH_TRUSTED, Attribute.WRAP_TEMPLATE, Attribute.UNWRAP_TEMPLATE),
+    Attribute.TRUSTED,
+    Attribute.DERIVE,
+    Attribute.NEVER_EXTRACTABLE,
+    Attribute.ALWAYS_SENSITIVE,
+    Attribute.DESTROYABLE,
+    Attribute.WRAP_WITH_TRUSTED,
+    Attribute.WRAP_TEMPLATE,
+    Attribute.UNWRAP_TEMPLATE,
 )
 """Attributes that it writes only on request."""
 
 _LONG = (Attribute.VALUE_LEN, Attribute.MODULUS_BITS)
 
 
-_BY_NUMBER = {
-    _KCV if attribute is Attribute.CHECK_VALUE else int(attribute): attribute for attribute in (*_DUMPED, *_OTHERS)
-}
+_BY_NUMBER = {_OWN_NUMBERS.get(attribute, int(attribute)): attribute for attribute in (*_DUMPED, *_OTHERS)}
 
 
 def _name(attribute: Attribute) -> str:
-    return f"OBJ_ATTR_{'KCV' if attribute is Attribute.CHECK_VALUE else attribute.name}"
+    if attribute is Attribute.CHECK_VALUE:
+        return "OBJ_ATTR_KCV"
+    return f"OBJ_ATTR_{attribute.name}"
 
 
 def attribute_table() -> str:
@@ -47,14 +69,22 @@ def attribute_table() -> str:
 
 
 def attribute_by_number(each: int) -> Attribute:
-    """Return the attribute with this number."""
+    """Return the attribute with this number.
+
+    Raises:
+        CommandError: if client SDK 3 has none.
+    """
     if each not in _BY_NUMBER:
         raise CommandError(f"There is no attribute {each}; `listAttributes` shows them.")
     return _BY_NUMBER[each]
 
 
 def parse(attribute: Attribute, text: str) -> Value:
-    """Parse an attribute's value."""
+    """Parse an attribute's value.
+
+    Raises:
+        CommandError: if the attribute is not text, bytes or a flag, or a flag is not 0 or 1.
+    """
     kind = RULES[attribute].kind
     if kind is str:
         return text
@@ -66,28 +96,39 @@ def parse(attribute: Attribute, text: str) -> Value:
 
 
 def format_attributes(key: KeyInfo, each: int) -> str:
-    """Return one attribute of a key, or all, with their names; raises CommandError if the key lacks it."""
+    """Return the attribute with the number ``each``, or :data:`ALL`, with their names.
+
+    Raises:
+        CommandError: if the number is unknown, or the key lacks the attribute.
+    """
     if each == ALL:
         known = [(attribute, _value(key, attribute)) for attribute in _DUMPED]
-        return "".join(_format_attribute(attribute, value, 2) for attribute, value in known if value is not None)
+        return "".join(_format_attribute(attribute, value, digits=2) for attribute, value in known if value is not None)
+
     attribute = attribute_by_number(each)
     value = _value(key, attribute)
     if value is None:
         raise CommandError(f"This key has no {_name(attribute)}.")
-    return _format_attribute(attribute, value, 8)
+    return _format_attribute(attribute, value, digits=8)
 
 
 def _value(key: KeyInfo, attribute: Attribute) -> Value | None:
     if attribute is Attribute.VALUE_LEN:
         return key.value_length
+
     if attribute is Attribute.MODULUS and number(key.attributes, Attribute.KEY_TYPE) == KeyType.EC:
         point = key.attributes[Attribute.EC_POINT]
-        # Drop the header of the octet string that PKCS#11 wraps it in.
         if not isinstance(point, bytes):
             return None
-        return point[2 + (point[1] > 0x80) :]
-    missing = False if RULES[attribute].kind is bool else None
-    return key.attributes.get(attribute, attribute is Attribute.EXTRACTABLE or missing)
+
+        # Drop the header of the octet string that PKCS#11 wraps it in. A length above 127 takes a second byte.
+        header_length = 3 if point[1] > 0x80 else 2
+        return point[header_length:]
+
+    if RULES[attribute].kind is bool:
+        default = attribute is Attribute.EXTRACTABLE
+        return key.attributes.get(attribute, default)
+    return key.attributes.get(attribute)
 
 
 def _format_attribute(attribute: Attribute, value: Value, digits: int) -> str:
@@ -97,8 +138,10 @@ def _format_attribute(attribute: Attribute, value: Value, digits: int) -> str:
         text = printable(value.decode(errors="backslashreplace"))
     elif isinstance(value, bytes):
         text = f"0x{value.hex()}"
+    elif attribute in _LONG and isinstance(value, int):
+        text = f"0x{value:08x}"
     elif isinstance(value, int):
-        text = f"0x{value:0{8 if attribute in _LONG else digits}x}"
+        text = f"0x{value:0{digits}x}"
     elif isinstance(value, tuple):
         text = ", ".join(f"{_name(each)}={inner!r}" for each, inner in value)
     else:

@@ -38,9 +38,15 @@ def hsm_info_text(session: Session) -> str:
 
 
 def certificate(home: Path, kind: int) -> bytes:
-    """Return a cluster's certificate by the number of its type; raises ``TOKEN_NOT_PRESENT`` if it has none yet."""
+    """Return a cluster's certificate by the number of its type.
+
+    Raises:
+        CommandError: if the type is unknown, or this kind of home never has it.
+        HsmError: ``TOKEN_NOT_PRESENT`` if the cluster has no such certificate yet.
+    """
     if kind not in _CERTIFICATES:
         raise CommandError(f"There is no type {kind}; 4 is the customer's root, 8 the cluster's certificate.")
+
     identity = home / IDENTITY
     if identity.is_dir():
         file = identity / _CERTIFICATES[kind]
@@ -50,6 +56,7 @@ def certificate(home: Path, kind: int) -> bytes:
         remedy = "`hsmbridge certs create` makes them"
     else:
         raise CommandError("An emulated HSM has no manufacturer certificate: use type 4 or 8.")
+
     if not file.exists():
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The cluster has no certificate of type {kind} yet: {remedy}.")
     return read(file)
@@ -66,7 +73,11 @@ TYPES = {
 
 
 def parse_user_type(user_type: str) -> Role:
-    """Return the role of a user type."""
+    """Return the role of a user type.
+
+    Raises:
+        CommandError: if the type is unknown.
+    """
     if user_type not in TYPES:
         raise CommandError(f"There is no user type {user_type!r}; there are {', '.join(TYPES)}, in capitals.")
     return TYPES[user_type]
@@ -74,13 +85,17 @@ def parse_user_type(user_type: str) -> Role:
 
 def user_type_name(user: UserInfo) -> str:
     """Return a user's type."""
-    if (user.role, user.name) == (Role.ADMIN, FIRST_ADMIN):
+    if user.role == Role.ADMIN and user.name == FIRST_ADMIN:
         return "PCO"
     return next(name for name, role in TYPES.items() if role is user.role)
 
 
 def user_by_number(session: Session, number: int) -> UserInfo:
-    """Return the user with this number."""
+    """Return the user with this number.
+
+    Raises:
+        CommandError: if there is none.
+    """
     users = {user.number: user for user in session.users()}
     if number not in users:
         raise CommandError(f"There is no user {number}; `listUsers` shows the numbers.")
@@ -91,9 +106,12 @@ def owner_text(session: Session, key: KeyInfo) -> str:
     """Describe a key's owner, shares and quorum."""
     numbers = {user.name: user.number for user in session.users() if user.role is Role.CRYPTO_USER}
     text = f"\n\tOwned by user {numbers.get(key.owner, 0)}\n"
+
     if key.shared_with:
-        shared = "".join(f"\t\t {number}\n" for number in sorted(numbers.get(name, 0) for name in key.shared_with))
-        text += f"\n\talso, shared to following {len(key.shared_with)} user(s):\n\n{shared}"
+        text += f"\n\talso, shared to following {len(key.shared_with)} user(s):\n\n"
+        for number in sorted(numbers.get(name, 0) for name in key.shared_with):
+            text += f"\t\t {number}\n"
+
     if approvals := max(key.quorum):
         text += f"\t {approvals} Users need to approve to use/manage this key\n"
     return text

@@ -21,7 +21,7 @@ from bridge.text import decode_text, lines
 _Tool = TypeVar("_Tool")
 
 _WORD = re.compile(r'"([^"]*)"|(\S+)')
-_PART = re.compile(r"(\[?)(?:(-\w+)(?: <([^>]+)>)?|<([^>]+)>)")
+_PART = re.compile(r"(?P<optional>\[?)(?:(?P<option>-\w+)(?: <(?P<value>[^>]+)>)?|<(?P<argument>[^>]+)>)")
 
 
 class CommandError(Exception):
@@ -32,13 +32,21 @@ class Arguments(dict[str, str]):
     """The arguments and options of a command, by their names in its syntax. A flag's value is empty."""
 
     def number(self, name: str, default: int = 0) -> int:
-        """Return a number, decimal or hexadecimal with ``0x``; ``default`` for an omitted option."""
+        """Return a number, decimal or hexadecimal with ``0x``; ``default`` for an omitted option.
+
+        Raises:
+            CommandError: if the value is not a number, or is negative.
+        """
         if name in self:
             return _parse_number(name, self[name])
         return default
 
     def numbers(self, name: str) -> list[int]:
-        """Return the numbers of a comma-separated list, which may be omitted."""
+        """Return the numbers of a comma-separated list, which may be omitted.
+
+        Raises:
+            CommandError: if an item is not a number, or is negative.
+        """
         return [_parse_number(name, text) for text in self.get(name, "").split(",") if text.strip()]
 
     def read(self, name: str) -> bytes:
@@ -51,8 +59,9 @@ class Arguments(dict[str, str]):
 
 
 def _parse_number(name: str, text: str) -> int:
+    base = 16 if text.lower().startswith("0x") else 10
     with suppress(ValueError):
-        number = int(text, 16 if text.lower().startswith("0x") else 10)
+        number = int(text, base)
         if number >= 0:
             return number
     raise CommandError(f"{name} is a number, not {text!r}.")
@@ -67,25 +76,35 @@ class Command(Generic[_Tool]):
     syntax: str = ""
 
     def parse(self, words: Sequence[str]) -> tuple[Arguments, Sequence[str]]:
-        """Return this command's arguments, and the remaining words."""
+        """Return this command's arguments, and the remaining words.
+
+        Raises:
+            CommandError: if an option's value, or a required option or argument, is missing.
+        """
+        parts = list(_PART.finditer(self.syntax))
+        options = {part["option"] for part in parts if part["value"]}
+        flags = {part["option"] for part in parts if part["option"] and not part["value"]}
+        arguments = [part["argument"] for part in parts if part["argument"]]
+
         args = Arguments()
         position = 0
-        parts = _PART.findall(self.syntax)
-        has_value = {option: bool(value) for _, option, value, _ in parts if option}
-        arguments = [argument for *_, argument in parts if argument]
         while position < len(words):
             word = words[position]
-            if word in has_value:
-                position += has_value[word]
+            if word in options:
+                position += 1
                 if position == len(words):
                     raise CommandError(f"{word} needs a value.")
-                args[word] = words[position] if has_value[word] else ""
+                args[word] = words[position]
+            elif word in flags:
+                args[word] = ""
             elif arguments:
-                args[arguments.pop(0)] = word
+                name = arguments.pop(0)
+                args[name] = word
             else:
                 break
             position += 1
-        required = [option or argument for bracket, option, _, argument in parts if not bracket]
+
+        required = [part["option"] or part["argument"] for part in parts if not part["optional"]]
         if missing := [name for name in required if name not in args]:
             raise CommandError(f"{missing[0]} is missing.")
         return args, words[position:]
@@ -100,15 +119,25 @@ class Table(Generic[_Tool]):
         self._unsupported = unsupported
 
     def run(self, tool: _Tool, words: Sequence[str], *, several: bool = False) -> Sequence[str]:
-        """Run the first command in ``words`` and return the rest, which must be empty unless ``several`` is set."""
+        """Run the first command in ``words``, and return the rest.
+
+        Args:
+            several: allow further commands after it.
+
+        Raises:
+            CommandError: if the command is unknown, or is used wrongly; then the message ends with its syntax.
+            Quit: if the command ends the tool, or the input ends at one of its prompts.
+        """
         if words[0] == "help":
             self.help(*words[1:2])
             return ()
+
         name = self._find(words[0])
         command = self._commands[name]
         if "-h" in words[1:2]:
             self.help(name)
             return ()
+
         try:
             args, rest = command.parse(words[1:])
             if rest and (not several or rest[0].startswith("-")):
@@ -128,6 +157,7 @@ class Table(Generic[_Tool]):
             command = self._commands[name]
             click.echo(f"{command.summary}\n\nUsage: {name} {command.syntax}".rstrip())
             return
+
         width = max(map(len, self._commands))
         for each, command in self._commands.items():
             click.echo(f"  {each:<{width}}  {command.summary}")
@@ -136,9 +166,11 @@ class Table(Generic[_Tool]):
         """Return the command with this name, or the only one with this prefix."""
         if text in self._commands:
             return text
+
         found = [name for name in self._commands if text and name.startswith(text)]
         if len(found) == 1:
             return found[0]
+
         self._refuse_unsupported(text)
         if found:
             raise CommandError(f"{text!r} may be {' or '.join(found)}.")
@@ -155,7 +187,12 @@ def split_words(line: str) -> list[str]:
 
 
 def read_text(path: Path) -> str:
-    """Return the text of a file that a command names."""
+    """Return the text of a file that a command names.
+
+    Raises:
+        HsmError: if the file cannot be read.
+        CommandError: if it is not text.
+    """
     try:
         return decode_text(read(path))
     except ValueError as error:
@@ -173,7 +210,11 @@ class Terminal:
         self._lines = lines(sys.stdin.buffer)
 
     def ask(self, prompt: str) -> str:
-        """Return the next line; raises Quit at the end of the input."""
+        """Return the next line.
+
+        Raises:
+            Quit: at the end of the input.
+        """
         click.echo(prompt, nl=False)
         for line in self._lines:
             return line.rstrip("\r")
@@ -187,10 +228,13 @@ class Terminal:
 
     def choose(self, question: str, answers: str) -> str:
         """Prompt until the user types one of these letters, and return it in upper case."""
-        while (answer := self.ask(question).strip().upper()) not in answers or len(answer) != 1:
+        while True:
+            answer = self.ask(question).strip().upper()
+            if len(answer) == 1 and answer in answers:
+                return answer
+
             wanted = " or ".join(f"'{each}'" for each in answers.lower())
             click.echo(f"Invalid option, please type {wanted}\n")
-        return answer
 
 
 def quit_tool(tool: object, args: Arguments) -> None:
@@ -202,7 +246,8 @@ def run_prompt(terminal: Terminal, prompt: Callable[[], str], table: Table[_Tool
     """Read and run commands until the user quits."""
     while True:
         try:
-            if words := split_words(terminal.ask(prompt())):
+            line = terminal.ask(prompt())
+            if words := split_words(line):
                 table.run(tool, words)
         except CommandError as error:
             click.echo(message_line(str(error)))

@@ -41,6 +41,7 @@ def cloudhsm_mgmt_util(config: Path | None) -> None:
       hsmbridge cloudhsm_mgmt_util cloudhsm_mgmt_util.cfg < commands.txt
     """
     require_local_hsm()
+
     hasher = PasswordHasher()
     with connect(read_config(config), hasher) as servers:
         note_sdk3(servers[0].cluster)

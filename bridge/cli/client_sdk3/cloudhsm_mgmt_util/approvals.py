@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 
 import click
@@ -24,10 +25,16 @@ from bridge.engine import Role
 from bridge.engine.keys.private_keys import load_key_file
 from bridge.engine.model.quorum import Approval, Service, Signature
 
-_SERVICES = {3: (Service.USER, "USER_MGMT"), 4: (Service.QUORUM, "MISC_CO")}
+_SERVICES = {3: Service.USER, 4: Service.QUORUM}
+_SERVICE_NAMES = {Service.USER: "USER_MGMT", Service.QUORUM: "MISC_CO"}
 _SERVICE = "service"
 _VALUE = "value"
 _FILE = "file"
+
+# Where a token has these numbers.
+_TOKEN_SERVICE = slice(2, 4)
+_TOKEN_ID = slice(4, 8)
+_TOKEN_KEY = slice(8, 16)
 
 _RULE = "=" * 21
 _COMMENT = re.compile(r"#.*")
@@ -38,38 +45,46 @@ def _service(args: Arguments) -> Service:
     number = args.number(_SERVICE)
     if number not in _SERVICES:
         raise CommandError(f"There is no service {number}: 3 is for users, 4 for the values themselves.")
-    return _SERVICES[number][0]
+    return _SERVICES[number]
 
 
 def _get_value(tool: ManagementTool, args: Arguments) -> None:
     service = _service(args)
     number = args.number(_SERVICE)
-    name = f"MValue of service {number}[{_SERVICES[number][1]}]"
-    tool.report("getMValue", lambda hsm: f"{name} on server {hsm.number} : [{hsm.session.quorum_values()[service]}]\n")
+
+    def describe(server: Server) -> str:
+        value = server.session.quorum_values()[service]
+        return f"MValue of service {number}[{_SERVICE_NAMES[service]}] on server {server.number} : [{value}]\n"
+
+    tool.report("getMValue", describe)
 
 
 def _set_value(tool: ManagementTool, args: Arguments) -> None:
     service = _service(args)
     value = args.number(_VALUE)
+
     if tool.confirm():
         click.echo(f"Setting M Value({value}) for {args[_SERVICE]} on {len(tool.targets())} nodes")
         approval = tool.approvals.get(Service.QUORUM)
         tool.run_on_each("setMValue", lambda server: server.session.set_quorum_value(service, value, approval))
 
 
-def _register(tool: ManagementTool, args: Arguments) -> None:
-    password = None
+def _read_approver_key(tool: ManagementTool, args: Arguments) -> RSAPrivateKey:
     content = args.read("key-file")
+    password = None
     if b"ENCRYPTED" in content:
         password = tool.terminal.secret("Enter PEM pass phrase:").encode()
-    try:
-        found = load_key_file(content, password)
-        # Validate the key here, since the HSM never sees it.
-        key = found.private_numbers().private_key() if isinstance(found, RSAPrivateKey) else None
-    except (ValueError, TypeError, UnsupportedAlgorithm):
-        key = None
-    if key is None:
-        raise CommandError(f"{args['key-file']} holds no RSA key in PEM, or the pass phrase is wrong.")
+
+    with suppress(ValueError, TypeError, UnsupportedAlgorithm):
+        key = load_key_file(content, password)
+        if isinstance(key, RSAPrivateKey):
+            # Validate the key here, since the HSM never sees it.
+            return key.private_numbers().private_key()
+    raise CommandError(f"{args['key-file']} holds no RSA key in PEM, or the pass phrase is wrong.")
+
+
+def _register(tool: ManagementTool, args: Arguments) -> None:
+    key = _read_approver_key(tool, args)
     public = key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
 
     def register(server: Server) -> None:
@@ -83,28 +98,38 @@ def _register(tool: ManagementTool, args: Arguments) -> None:
 
 def _get_token(tool: ManagementTool, args: Arguments) -> None:
     service = _service(args)
-    # In global mode the HSMs of a cluster share the token, so one signature is valid on all.
-    session = tool.servers[0].replicating_session if tool.selected is None else tool.selected.session
+
+    if tool.selected is None:
+        # In global mode the HSMs of a cluster share the token, so one signature is valid on all.
+        session = tool.servers[0].replicating_session
+    else:
+        session = tool.selected.session
     token = session.generate_token(service)
     args.write(_FILE, token, private=True)
+
     for server in tool.targets():
         description = _describe_token(server, token, tool.targets()[0].session.user_name)
         click.echo(f"getToken success on server {server}\n{description}", nl=False)
 
 
 def _describe_token(server: Server, token: bytes, user: str) -> str:
-    service, number, key = (int.from_bytes(token[start:end]) for start, end in ((2, 4), (4, 8), (8, 16)))
+    service = int.from_bytes(token[_TOKEN_SERVICE])
+    number = int.from_bytes(token[_TOKEN_ID])
+    key = int.from_bytes(token[_TOKEN_KEY])
     return f"Token:\nId:{number}\nService:{service}\nNode:{server.number}\nKey Handle:{key}\nUser:{user}\n"
 
 
-def _approve(tool: ManagementTool, args: Arguments) -> None:
-    path = Path(args[_FILE])
+def _read_approval_file(path: Path) -> Approval:
+    """Read the token and the signatures whose files an approval file lists. The token is empty if it lists none."""
+    text = _COMMENT.sub("", read_text(path))
+
     token = b""
     signatures = list[Signature]()
     role = Role.ADMIN
     name = ""
-    lines = _LINE.findall(_COMMENT.sub("", read_text(path)))
-    for field, value in ((field.strip(), value.strip()) for field, value in lines):
+    for line in _LINE.finditer(text):
+        field = line[1].strip()
+        value = line[2].strip()
         if field.endswith("Token File Path") and value:
             token = read(path.parent / value)
         elif field == "Approver Type":
@@ -112,27 +137,39 @@ def _approve(tool: ManagementTool, args: Arguments) -> None:
         elif field == "Approver Name":
             name = value
         elif field == "Approval File":
-            signatures.append(Signature(name, role, read(path.parent / value)))
-    number = int.from_bytes(token[2:4])
+            signature = read(path.parent / value)
+            signatures.append(Signature(name, role, signature))
+
+    return Approval(token, tuple(signatures))
+
+
+def _approve(tool: ManagementTool, args: Arguments) -> None:
+    path = Path(args[_FILE])
+    approval = _read_approval_file(path)
+
+    number = int.from_bytes(approval.approval_data[_TOKEN_SERVICE])
     if number not in _SERVICES:
         raise CommandError(f"{path} names no token that getToken wrote.")
-    tool.approvals[_SERVICES[number][0]] = Approval(token, tuple(signatures))
+    tool.approvals[_SERVICES[number]] = approval
+
     for server in tool.targets():
         click.echo(f"approveToken success on server {server}")
 
 
 def _list(tool: ManagementTool, args: Arguments) -> None:
     def tokens(server: Server) -> str:
-        text = f"\n{_RULE}\n    Server {server}\n{_RULE}\n"
         found = server.session.tokens()
         data = {(each.name, each.service, each.key or None): each.approval_data for each in server.hsm.tokens()}
+
+        text = f"\n{_RULE}\n    Server {server}\n{_RULE}\n"
         for index, token in enumerate(found):
+            description = _describe_token(server, data[token.name, token.service, token.key], token.name)
             signatures = tool.approvals.get(token.service, Approval(b"")).signatures
             approvers = "".join(f"Approver-{each}: {entry.username}\n" for each, entry in enumerate(signatures))
             text += (
-                f"-------- Token - {index} ----------\n"
-                f"{_describe_token(server, data[token.name, token.service, token.key], token.name)}"
-                f"Token Validity: {token.expires_in} sec\nRequired num of approvers : {token.required}\n"
+                f"-------- Token - {index} ----------\n{description}"
+                f"Token Validity: {token.expires_in} sec\n"
+                f"Required num of approvers : {token.required}\n"
                 f"Current num of approvals : {len(signatures)}\n{approvers}"
             )
         return f"{text}Num of tokens = {len(found)}\n"

@@ -37,7 +37,10 @@ def _enable_e2e(tool: ManagementTool, args: Arguments) -> None:
 
 def _info(tool: ManagementTool, args: Arguments) -> None:
     server = tool.server(args.number(_SERVER))
-    login = f"Logged in as '{server.login}'" if server.login else "Not logged in"
+    login = "Not logged in"
+    if server.login:
+        login = f"Logged in as '{server.login}'"
+
     known = membership_of(server.hsm)
     click.echo(
         "Id      Name                    Hostname         Port   State           Partition               LoginState\n"
@@ -62,11 +65,14 @@ def _certificate(tool: ManagementTool, args: Arguments) -> None:
 def _sync_key(tool: ManagementTool, args: Arguments) -> None:
     source = tool.require_server_mode("syncKey")
     destination = tool.server(args.number(_SERVER))
+
     try:
         masked = source.session.extract_masked(args.number(KEY))
-        # Within a clone, let its HSMs synchronise the new key.
-        session = destination.session if source.cluster is destination.cluster else destination.replicating_session
-        session.insert_masked(masked)
+        if source.cluster is destination.cluster:
+            destination.session.insert_masked(masked)
+        else:
+            # Within a clone, let its HSMs synchronise the new key.
+            destination.replicating_session.insert_masked(masked)
     except HsmError as error:
         click.echo(f"syncKey failed: {error_text(error)}")
     else:
@@ -77,10 +83,12 @@ def _sync_user(tool: ManagementTool, args: Arguments) -> None:
     source = tool.require_server_mode("syncUser")
     destination = tool.server(args.number(_SERVER))
     user = user_by_number(source.session, args.number(USER))
+
     step = "ExtractMaskedObject"
     try:
         masked = source.session.extract_masked_user(user.role, user.name)
         click.echo(f"{step}: 0x0 !")
+
         step = "InsertMaskedObject"
         destination.session.insert_masked_user(masked, tool.approvals.get(Service.USER), replaces=True)
         click.echo(f"{step}: 0x0 !")

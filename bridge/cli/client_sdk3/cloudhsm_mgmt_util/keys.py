@@ -32,8 +32,12 @@ def _find_all(tool: ManagementTool, args: Arguments) -> None:
         user = user_by_number(server.session, number)
         every = describe_keys(server.session, server.session.find({}))
         found = [key for key in every if user.role is Role.CRYPTO_USER and user.name in (key.owner, *key.shared_with)]
-        marked = ",".join(f"{key.handle}{'(s)' if key.shared_with else '(o)'}" for key in found)
-        digest = f"Key Hash:\n{_digest(every)}\n\n" if hashed and found else ""
+        marked = ",".join(map(_marked_handle, found))
+
+        digest = ""
+        if hashed and found:
+            digest = f"Key Hash:\n{_digest(every)}\n\n"
+
         return (
             f"Keys on server {server}:\nNumber of keys found {len(found)}\n"
             f"number of keys matched from start index 0::{len(found)}\n{marked}\n{digest}"
@@ -41,6 +45,12 @@ def _find_all(tool: ManagementTool, args: Arguments) -> None:
         )
 
     tool.report("findAllKeys", keys, args.get(FILE))
+
+
+def _marked_handle(key: KeyInfo) -> str:
+    if key.shared_with:
+        return f"{key.handle}(s)"
+    return f"{key.handle}(o)"
 
 
 def _digest(keys: Iterable[KeyInfo]) -> str:
@@ -64,7 +74,8 @@ def _get(tool: ManagementTool, args: Arguments) -> None:
     number = args.number(_ATTRIBUTE)
 
     def value(server: Server) -> str:
-        return f"\nAttribute Value on server {server}:\n{format_attributes(server.session.info(handle), number)}"
+        key = server.session.info(handle)
+        return f"\nAttribute Value on server {server}:\n{format_attributes(key, number)}"
 
     tool.report("getAttribute", value, args.get(FILE))
 
@@ -73,6 +84,7 @@ def _set(tool: ManagementTool, args: Arguments) -> None:
     handle = args.number(KEY)
     attribute = attribute_by_number(args.number(_ATTRIBUTE))
     template = {attribute: parse(attribute, args[_VALUE])}
+
     if tool.confirm():
         tool.run_on_each("setAttribute", lambda server: server.session.set_attributes(handle, template))
 
@@ -84,7 +96,10 @@ def _share(tool: ManagementTool, args: Arguments) -> None:
 
     def share(server: Server) -> None:
         name = user_by_number(server.session, number).name
-        (server.session.share if shares else server.session.unshare)(handle, name)
+        if shares:
+            server.session.share(handle, name)
+        else:
+            server.session.unshare(handle, name)
 
     if tool.confirm():
         tool.run_on_each("shareKey", share)

@@ -9,6 +9,7 @@ from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from pathlib import Path
+from typing import NamedTuple
 
 import click
 
@@ -33,7 +34,11 @@ DEFAULT_CONFIG = Path("/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg")
 """The configuration file that scripts name. AWS's configure writes it; here it need not exist."""
 
 
-Entry = tuple[str, Path]  # an HSM's address (empty for all), and its cluster's home
+class Entry(NamedTuple):
+    """An HSM that a configuration file lists."""
+
+    address: str  # empty for all HSMs of the home
+    home: Path
 
 
 @dataclass
@@ -55,29 +60,46 @@ class Server:
 
 
 def read_config(path: Path | None) -> Sequence[Entry]:
-    """Return the HSMs that a configuration file lists, or else all of the home."""
+    """Return the HSMs that a configuration file lists, or else all of the home.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if the file is missing or malformed.
+    """
     home = hsm_home()
     if path is None or (path == DEFAULT_CONFIG and not path.exists()):
-        return [("", home)]
+        return [Entry("", home)]
     if not path.exists():
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no file {path}: leave it out to connect to all HSMs.")
+
     try:
         content = json_value(read(path))
-        servers = content.get("servers", [{}]) if isinstance(content, dict) else None
+        servers = None
+        if isinstance(content, dict):
+            servers = content.get("servers", [{}])
         if not isinstance(servers, list) or not all(isinstance(each, dict) for each in servers):
             raise ValueError('it has no list of "servers"')
     except ValueError as error:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path}: {error}.") from None
-    return [
-        (real_address(str(each.get("hostname", ""))), absolute_path(str(each["home"])) if "home" in each else home)
-        for each in servers
-    ]
+
+    entries = []
+    for server in servers:
+        address = real_address(str(server.get("hostname", "")))
+        if "home" in server:
+            entries.append(Entry(address, absolute_path(str(server["home"]))))
+        else:
+            entries.append(Entry(address, home))
+    return entries
 
 
 @contextmanager
 def connect(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Sequence[Server]]:
-    """Connect to the HSMs for a block, and print the progress."""
+    """Connect to the HSMs for a block, and print the progress. Those that cannot be reached are left out.
+
+    Raises:
+        HsmError: if a home cannot be opened or an address is unknown; ``DEVICE_REMOVED`` if no HSM can be reached.
+    """
     click.echo("Connecting to the server(s), it may take time\ndepending on the server(s) load, please wait...")
+
     servers: list[Server] = []
     ask = cache(ask_passphrase)
     with ExitStack() as stack:
@@ -85,29 +107,49 @@ def connect(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Sequenc
         @cache
         def open_home(home: Path) -> tuple[Cluster, SharedLogin]:
             cluster = stack.enter_context(closing(Cluster(home, partial(ask, home))))
-            return cluster, stack.enter_context(closing(SharedLogin(home)))
+            logins = stack.enter_context(closing(SharedLogin(home)))
+            return cluster, logins
 
-        for wanted_address, home in wanted:
-            cluster, logins = open_home(home_at(wanted_address, home, partial(ask, home)) if wanted_address else home)
-            for hsm in [find(cluster, wanted_address)] if wanted_address else existing_hsms(cluster):
-                address = membership_of(hsm).address
-                name = f"server '{address}': hostname '{address}', port {PORT}"
-                click.echo(f"\nConnecting to {name}...")
-                try:
-                    hsm.refresh()
-                except HsmError as error:
-                    click.echo(f"Failed to connect to {name}: {error.message}")
-                    continue
-                # Client SDK 3 accepts a key that only one HSM has.
-                rules = SessionRules(min_hsms=1)
-                state = _State(logins)
-                session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
-                servers.append(Server(len(servers), hsm, cluster, session, hsm.open_session(rules, state)))
-                click.echo(f"Connected to {name}.")
+        hsms: Sequence[Hsm]
+        for entry in wanted:
+            if entry.address:
+                home = home_at(entry.address, entry.home, partial(ask, entry.home))
+                cluster, logins = open_home(home)
+                hsms = [find(cluster, entry.address)]
+            else:
+                cluster, logins = open_home(entry.home)
+                hsms = existing_hsms(cluster)
+
+            for hsm in hsms:
+                if server := _connect_to(hsm, len(servers), cluster, logins, hasher):
+                    servers.append(server)
+
         if not servers:
             raise HsmError(ReturnCode.DEVICE_REMOVED, "None of these HSMs can be reached.")
         click.echo()
         yield servers
+
+
+def _connect_to(hsm: Hsm, number: int, cluster: Cluster, logins: SharedLogin, hasher: PasswordHasher) -> Server | None:
+    """Open an HSM's sessions; None if it cannot be reached."""
+    address = membership_of(hsm).address
+    name = f"server '{address}': hostname '{address}', port {PORT}"
+
+    click.echo(f"\nConnecting to {name}...")
+    try:
+        hsm.refresh()
+    except HsmError as error:
+        click.echo(f"Failed to connect to {name}: {error.message}")
+        return None
+
+    # Client SDK 3 accepts a key that only one HSM has.
+    rules = SessionRules(min_hsms=1)
+    state = _State(logins)
+    session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
+    replicating_session = hsm.open_session(rules, state)
+
+    click.echo(f"Connected to {name}.")
+    return Server(number, hsm, cluster, session, replicating_session)
 
 
 class SharedLogin(HomePresence):
@@ -120,14 +162,14 @@ class SharedLogin(HomePresence):
 
     @override
     def enter(self, user: Actor) -> None:
-        if not self._logins[user[:2]]:
+        if not self._logins[user.role, user.name]:
             super().enter(user)
-        self._logins[user[:2]] += 1
+        self._logins[user.role, user.name] += 1
 
     @override
     def leave(self, user: Actor) -> None:
-        self._logins[user[:2]] -= 1
-        if not self._logins[user[:2]]:
+        self._logins[user.role, user.name] -= 1
+        if not self._logins[user.role, user.name]:
             super().leave(user)
 
     def with_shared_id(self, user: Actor) -> Actor:

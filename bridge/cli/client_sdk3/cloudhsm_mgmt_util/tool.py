@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import closing
+from enum import Enum
 from pathlib import Path
 
 import click
@@ -26,8 +27,22 @@ ensure this operation is executed on all nodes in the cluster.
 """
 
 
+class _Reaction(Enum):
+    """What to do when a command fails on an HSM, by the letter that the user types."""
+
+    RETRY = "R"
+    IGNORE = "I"
+    ABORT = "A"
+    ROLL_BACK = "B"
+
+
 class ManagementTool:
-    """``selected`` is the HSM of server mode. ``approvals`` holds signatures for each service's next operation."""
+    """The running tool.
+
+    Attributes:
+        selected: the HSM of server mode; None in global mode.
+        approvals: the signatures for each service's next operation.
+    """
 
     def __init__(self, servers: Sequence[Server], terminal: Terminal, hasher: PasswordHasher) -> None:
         self.servers = servers
@@ -49,13 +64,21 @@ class ManagementTool:
         return [self.selected]
 
     def server(self, number: int) -> Server:
-        """Return an HSM by its number."""
+        """Return an HSM by its number.
+
+        Raises:
+            CommandError: if there is none.
+        """
         if number not in range(len(self.servers)):
             raise CommandError(f"There is no server {number}; there are 0 to {len(self.servers) - 1}.")
         return self.servers[number]
 
     def require_server_mode(self, command: str) -> Server:
-        """Return the selected HSM; refuse the command in global mode."""
+        """Return the selected HSM.
+
+        Raises:
+            CommandError: in global mode.
+        """
         if self.selected is None:
             raise CommandError(f"{command} works in server mode only: `server <number>` enters it, `exit` leaves it.")
         return self.selected
@@ -74,15 +97,13 @@ class ManagementTool:
         prompt_on_error: bool = False,
         failed: str = "{name} failed on server {server}",
     ) -> None:
-        """Run a command on each target HSM, and print the result; ``failed`` is the format of a failure.
+        """Run a command on each target HSM, and print the result.
 
-        With ``prompt_on_error`` the user can retry or ignore a failure, and roll back with ``undo`` or else abort.
+        Args:
+            undo: reverts the work on one HSM. With it, the prompt offers to roll back instead of to abort.
+            prompt_on_error: let the user retry or stop after a failure. Otherwise go on with the next HSM.
+            failed: the format of a failure's second line.
         """
-        question = "Retry/Ignore/Abort?(R/I/A):"
-        answers = "RIA"
-        if undo is not None:
-            question = "Retry/rollBack/Ignore?(R/B/I):"
-            answers = "RBI"
         done: list[Server] = []
         waiting = list(self.targets())
         with closing(self._hasher), sync_used_tokens([server.hsm for server in waiting]):
@@ -92,19 +113,31 @@ class ManagementTool:
                     work(server)
                 except HsmError as error:
                     where = failed.format(name=name, server=server)
-                    click.echo(f"{name} failed: {error_text(error)}\n{where}" + "\n" * prompt_on_error)
-                    answer = self.terminal.choose(question, answers) if prompt_on_error else "I"
-                    if answer == "R":
+                    click.echo(f"{name} failed: {error_text(error)}\n{where}")
+
+                    reaction = _Reaction.IGNORE
+                    if prompt_on_error:
+                        reaction = self._ask_reaction(can_undo=undo is not None)
+
+                    if reaction is _Reaction.RETRY:
                         continue
-                    if answer == "B" and undo is not None:
+                    if reaction is _Reaction.ROLL_BACK and undo is not None:
                         for each in done:
                             undo(each)
-                    if answer != "I":
+                    if reaction is not _Reaction.IGNORE:
                         return
                 else:
                     click.echo(f"{name} success on server {server}")
                     done.append(server)
                 del waiting[0]
+
+    def _ask_reaction(self, *, can_undo: bool) -> _Reaction:
+        click.echo()
+        if can_undo:
+            letter = self.terminal.choose("Retry/rollBack/Ignore?(R/B/I):", "RBI")
+        else:
+            letter = self.terminal.choose("Retry/Ignore/Abort?(R/I/A):", "RIA")
+        return _Reaction(letter)
 
     def report(self, name: str, body: Callable[[Server], str], path: str | None = None) -> None:
         """Print a text for each target HSM, or write them to a file."""
@@ -114,6 +147,7 @@ class ManagementTool:
                 texts.append(body(server))
             except HsmError as error:
                 texts.append(f"{name} failed: {error_text(error)}\n{name} failed on server {server}\n")
+
         if path is None:
             click.echo("".join(texts), nl=False)
         else:
@@ -122,7 +156,6 @@ class ManagementTool:
 
 def error_text(error: HsmError) -> str:
     """Format a refusal as AWS's tool does, where its format is known."""
-    refused = error.code in (ReturnCode.QUORUM_REQUIRED, ReturnCode.QUORUM_FAILED)
-    if refused:
+    if error.code in (ReturnCode.QUORUM_REQUIRED, ReturnCode.QUORUM_FAILED):
         return "RET_MXN_AUTH_FAILED"
     return f"HSM Error: {error.message}"

@@ -22,33 +22,6 @@ from bridge.engine.model.quorum import Service
 from bridge.engine.model.users import FIRST_ADMIN
 from bridge.text import base64_bytes, json_value
 
-_QUESTION = """
-Sign each digest in the file with the RSA key of the second factor: RSA PKCS#1 v1.5, taking it as a SHA-256. Add the
-signatures in Base64 and, if it is to be registered, the public key.
-Enter filename (empty for the same file): """
-
-
-def _ask_second_factor(tool: ManagementTool, args: Arguments) -> tuple[bytes, Mapping[int, bytes]]:
-    """Write digests to the ``-2fa`` file, if any, and return the public key and signatures that the user adds."""
-    if _FACTOR not in args:
-        return b"", {}
-    servers = tool.targets()
-    data = [
-        {"HsmId": membership_of(each.hsm).identifier, "Digest": base64_text(each.session.mfa_token()), "Signature": ""}
-        for each in servers
-    ]
-    content = json.dumps({"Version": "1.0", "PublicKey": "", "Data": data}, indent=4)
-    args.write(_FACTOR, f"{content}\n".encode(), private=True)
-    signed = tool.terminal.ask(_QUESTION).strip() or args[_FACTOR]
-    try:
-        file = json_value(read(Path(signed)))
-        signatures = [base64_bytes(entry["Signature"]) for entry in file["Data"]]
-        by_number = {each.number: signature for each, signature in zip(servers, signatures, strict=True)}
-        return file["PublicKey"].encode(), by_number
-    except (ValueError, KeyError, TypeError, AttributeError):
-        raise CommandError(f"{signed} is not the file that the tool wrote, with a signature for each HSM.") from None
-
-
 TYPE = "user-type"
 NAME = "user-name"
 PASSWORD = "password|-hpswd"  # noqa: S105
@@ -58,6 +31,40 @@ _FACTOR = "-2fa"
 _WITH_FACTOR = f"{_USER} <{PASSWORD}> [{_FACTOR} <file>]"
 
 _TITLES = f"{'User Id':>11}{'':13}{'User Type':<16}{'User Name':<35}{'MofnPubKey':<14}{'LoginFailureCnt':<24}2FA"
+
+_QUESTION = """
+Sign each digest in the file with the RSA key of the second factor: RSA PKCS#1 v1.5, taking it as a SHA-256. Add the
+signatures in Base64 and, if it is to be registered, the public key.
+Enter filename (empty for the same file): """
+
+
+def _ask_second_factor(tool: ManagementTool, args: Arguments) -> tuple[bytes, Mapping[int, bytes]]:
+    """Write digests to the ``-2fa`` file, and let the user sign them.
+
+    Returns:
+        The public key that the user adds, and the signatures by server number. Both are empty without ``-2fa``.
+    """
+    if _FACTOR not in args:
+        return b"", {}
+
+    servers = tool.targets()
+    data = []
+    for server in servers:
+        identifier = membership_of(server.hsm).identifier
+        digest = server.session.mfa_token()
+        data.append({"HsmId": identifier, "Digest": base64_text(digest), "Signature": ""})
+
+    content = json.dumps({"Version": "1.0", "PublicKey": "", "Data": data}, indent=4)
+    args.write(_FACTOR, f"{content}\n".encode(), private=True)
+
+    signed = tool.terminal.ask(_QUESTION).strip() or args[_FACTOR]
+    try:
+        file = json_value(read(Path(signed)))
+        signatures = [base64_bytes(entry["Signature"]) for entry in file["Data"]]
+        by_number = {each.number: signature for each, signature in zip(servers, signatures, strict=True)}
+        return file["PublicKey"].encode(), by_number
+    except (ValueError, KeyError, TypeError, AttributeError):
+        raise CommandError(f"{signed} is not the file that the tool wrote, with a signature for each HSM.") from None
 
 
 def _log_in(tool: ManagementTool, args: Arguments) -> None:
@@ -72,6 +79,7 @@ def _log_in(tool: ManagementTool, args: Arguments) -> None:
             server.session.login(role, args[NAME], encode_password(password), signatures.get(server.number))
         elif not any(user.role is role for user in server.session.users()):
             raise HsmError(ReturnCode.PIN_INCORRECT, "This HSM has been activated: its admin is a CO with a password.")
+
         # The admin of an unactivated HSM has no password, and sets one with changePswd.
         server.login = _name_and_type(args)
 
@@ -90,6 +98,7 @@ def _log_out(tool: ManagementTool, args: Arguments) -> None:
 def _new_password(tool: ManagementTool, args: Arguments) -> bytes:
     if args[PASSWORD] != _HIDDEN:
         return encode_password(args[PASSWORD])
+
     password = tool.terminal.secret("Enter new password: ")
     if tool.terminal.secret("Re-enter new password: ") != password:
         raise CommandError("The passwords differ.")
@@ -138,23 +147,29 @@ def _change_password(tool: ManagementTool, args: Arguments) -> None:
             server.session.change_mfa(role, args[NAME], password, public_key, signature, approval)
         elif role is not Role.UNACTIVATED_ADMIN:
             server.session.change_password(role, args[NAME], password, approval)
-        if role is not Role.UNACTIVATED_ADMIN:
+
+        if role is Role.UNACTIVATED_ADMIN:
+            _activate(server, password)
+        else:
             renew_login(server.cluster.home, role, args[NAME], password)
-            return
-        require_initialized(server.cluster.home)
-        server.session.activate(password)
-        if server.login and not server.session.logged_in:
-            server.session.login(Role.ADMIN, FIRST_ADMIN, password)
-            server.login = f"{FIRST_ADMIN}(PCO)"
 
     if tool.confirm():
         click.echo(f"Changing password for {_name_and_type(args)} on {len(tool.targets())} nodes")
         tool.run_on_each("changePswd", change, prompt_on_error=True)
 
 
+def _activate(server: Server, password: bytes) -> None:
+    """Set the first admin's password. A login as PRECO becomes that admin's."""
+    require_initialized(server.cluster.home)
+    server.session.activate(password)
+
+    if server.login and not server.session.logged_in:
+        server.session.login(Role.ADMIN, FIRST_ADMIN, password)
+        server.login = f"{FIRST_ADMIN}(PCO)"
+
+
 def _list(tool: ManagementTool, args: Arguments) -> None:
     def users(server: Server) -> str:
-
         rows = [
             f"{user.number:>10}{'':14}{user_type_name(user):<16}{user.name:<40}"
             f"{yes_or_no(user.quorum):>3}{user.failures:>16}{yes_or_no(user.mfa):>17}\n"

@@ -16,9 +16,12 @@ from bridge.cli.terminal.help import environment
 
 TABLE = Table(
     {
-        name: command
-        for module in (users, generating, keys, wrapping, import_export, signing)
-        for name, command in module.COMMANDS.items()
+        **users.COMMANDS,
+        **generating.COMMANDS,
+        **keys.COMMANDS,
+        **wrapping.COMMANDS,
+        **import_export.COMMANDS,
+        **signing.COMMANDS,
     },
     {
         **dict.fromkeys(
@@ -57,16 +60,20 @@ def key_mgmt_util(context: click.Context, words: tuple[str, ...]) -> None:
       hsmbridge key_mgmt_util singlecmd loginHSM -u CU -s alice -hpswd genSymKey -t 31 -s 32 -l data
     """
     require_local_hsm()
+
     # AWS's guide has an example with the name of another program in front.
-    words = words[words[:1] == ("Cfm3Util",) :]
+    if words and words[0] == "Cfm3Util":
+        words = words[1:]
     if words and words[0] != _ONE_LINE:
         raise click.UsageError(f"{words[0]!r} is not allowed here: put {_ONE_LINE} before the commands.")
+
     with open_cluster(hsm_home()) as cluster:
         note_sdk3(cluster)
         tool = KeyTool(cluster, Terminal())
         if not words:
             run_prompt(tool.terminal, lambda: "Command:  ", TABLE, tool)
             return
+
         rest: Sequence[str] = words[1:]
         try:
             while rest and not tool.failed:

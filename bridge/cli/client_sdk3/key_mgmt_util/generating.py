@@ -18,15 +18,19 @@ from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
 from bridge.engine.operations.availability import require_room_for_copies
 
 _AES: Attributes = {
-    **dict.fromkeys((Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.WRAP, Attribute.UNWRAP), True),
-    **dict.fromkeys((Attribute.SIGN, Attribute.VERIFY), False),
+    Attribute.ENCRYPT: True,
+    Attribute.DECRYPT: True,
+    Attribute.WRAP: True,
+    Attribute.UNWRAP: True,
+    Attribute.SIGN: False,
+    Attribute.VERIFY: False,
 }
 KEY_USAGE: Mapping[tuple[ObjectClass, KeyType], Attributes] = {
     (ObjectClass.SECRET_KEY, KeyType.AES): _AES,
     (ObjectClass.SECRET_KEY, KeyType.DES3): _AES,
     (ObjectClass.SECRET_KEY, KeyType.GENERIC_SECRET): {},
-    (ObjectClass.PUBLIC_KEY, KeyType.RSA): dict.fromkeys((Attribute.ENCRYPT, Attribute.VERIFY, Attribute.WRAP), True),
-    (ObjectClass.PRIVATE_KEY, KeyType.RSA): dict.fromkeys((Attribute.DECRYPT, Attribute.SIGN, Attribute.UNWRAP), True),
+    (ObjectClass.PUBLIC_KEY, KeyType.RSA): {Attribute.ENCRYPT: True, Attribute.VERIFY: True, Attribute.WRAP: True},
+    (ObjectClass.PRIVATE_KEY, KeyType.RSA): {Attribute.DECRYPT: True, Attribute.SIGN: True, Attribute.UNWRAP: True},
     (ObjectClass.PUBLIC_KEY, KeyType.EC): {Attribute.VERIFY: True},
     (ObjectClass.PRIVATE_KEY, KeyType.EC): {Attribute.SIGN: True},
 }
@@ -37,6 +41,7 @@ _GENERATION_MECHANISMS = {
     KeyType.DES3: MechanismType.DES3_KEY_GEN,
     KeyType.AES: MechanismType.AES_KEY_GEN,
 }
+_PAIR_MECHANISMS = {KeyType.RSA: MechanismType.RSA_PKCS_KEY_PAIR_GEN, KeyType.EC: MechanismType.EC_KEY_PAIR_GEN}
 _CURVES = {
     2: ("secp256r1", "NID_X9_62_prime256v1"),
     14: ("secp384r1", "NID_secp384r1"),
@@ -50,9 +55,14 @@ _NEW = f"-l <label> [-nex] {STORAGE_OPTIONS} [-u <user-ids>] [-m_value <0..8>]"
 
 
 def key_template(tool: KeyTool, args: Arguments, kind: ObjectClass, key_type: KeyType, value: Attributes) -> Attributes:
-    """Return the template of a new key, from the options, its usage, and the attributes of its ``value``."""
+    """Return the template of a new key, from the options, its usage, and the attributes of its ``value``.
+
+    Raises:
+        HsmError: if fewer HSMs can be reached than ``-min_srv`` asks for.
+    """
     if "-min_srv" in args:
         require_room_for_copies(args.number("-min_srv"), len(tool.cluster.reachable_hsms()))
+
     chosen = {**KEY_USAGE[kind, key_type], Attribute.ID: os.fsencode(args.get("-id", ""))}
     if kind is not ObjectClass.PUBLIC_KEY:
         chosen[Attribute.EXTRACTABLE] = "-nex" not in args
@@ -60,31 +70,44 @@ def key_template(tool: KeyTool, args: Arguments, kind: ObjectClass, key_type: Ke
 
 
 def shared_users(tool: KeyTool, args: Arguments) -> list[str]:
-    """Return the names of the users that a new key is shared with."""
+    """Return the names of the users that a new key is shared with.
+
+    Raises:
+        CommandError: if ``-u`` has something that is not a user's number.
+    """
     return [user_by_number(tool.session, number).name for number in args.numbers("-u")]
 
 
-def _sharing(tool: KeyTool, args: Arguments) -> tuple[list[str], KeyQuorum]:
-    approvals = args.number("-m_value")
-    return shared_users(tool, args), KeyQuorum(approvals, approvals) if approvals else NO_QUORUM
+def _quorum(args: Arguments) -> KeyQuorum:
+    if approvals := args.number("-m_value"):
+        return KeyQuorum(approvals, approvals)
+    return NO_QUORUM
 
 
 def _generate_secret(tool: KeyTool, args: Arguments) -> str:
     number = args.number("-t")
     if number not in _GENERATION_MECHANISMS:
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"genSymKey supports the types 16, 21 and 31, not {number}.")
+
     key_type = KeyType(number)
-    size: Attributes = {} if key_type is KeyType.DES3 else {Attribute.VALUE_LEN: args.number("-s")}
+    size: Attributes = {}
+    if key_type is not KeyType.DES3:
+        size = {Attribute.VALUE_LEN: args.number("-s")}
+
     new = key_template(tool, args, ObjectClass.SECRET_KEY, key_type, size)
-    handle = tool.session.generate_key(_GENERATION_MECHANISMS[key_type], new, *_sharing(tool, args))
-    return f"\n\tSymmetric Key Created.  Key Handle: {tool.report_for(handle)}\n"
+    quorum = _quorum(args)
+    users = shared_users(tool, args)
+    handle = tool.session.generate_key(_GENERATION_MECHANISMS[key_type], new, users, quorum)
+
+    tool.report_for(handle)
+    return f"\n\tSymmetric Key Created.  Key Handle: {handle}\n"
 
 
 def _generate_rsa(tool: KeyTool, args: Arguments) -> str:
     exponent = args.number("-e")
     size: Attributes = {
         Attribute.MODULUS_BITS: args.number("-m"),
-        Attribute.PUBLIC_EXPONENT: exponent.to_bytes(exponent.bit_length() // 8 + 1).lstrip(b"\0"),
+        Attribute.PUBLIC_EXPONENT: exponent.to_bytes((exponent.bit_length() + 7) // 8),
     }
     return _generate_pair(tool, args, KeyType.RSA, size)
 
@@ -93,15 +116,19 @@ def _generate_ec(tool: KeyTool, args: Arguments) -> str:
     number = args.number("-i")
     if number not in _CURVES:
         raise HsmError(ReturnCode.CURVE_NOT_SUPPORTED, f"The HSM has no curve {number}; it has 2, 14 and 16.")
-    curve: Attributes = {Attribute.EC_PARAMS: curve_named(_CURVES[number][0]).params}
+
+    name, _ = _CURVES[number]
+    curve: Attributes = {Attribute.EC_PARAMS: curve_named(name).params}
     return _generate_pair(tool, args, KeyType.EC, curve)
 
 
 def _generate_pair(tool: KeyTool, args: Arguments, key_type: KeyType, size: Attributes) -> str:
-    mechanism = MechanismType.RSA_PKCS_KEY_PAIR_GEN if key_type is KeyType.RSA else MechanismType.EC_KEY_PAIR_GEN
     new_public = key_template(tool, args, ObjectClass.PUBLIC_KEY, key_type, size)
     new_private = key_template(tool, args, ObjectClass.PRIVATE_KEY, key_type, {})
-    public, private = tool.session.generate_key_pair(mechanism, new_public, new_private, *_sharing(tool, args))
+    quorum = _quorum(args)
+    users = shared_users(tool, args)
+    public, private = tool.session.generate_key_pair(_PAIR_MECHANISMS[key_type], new_public, new_private, users, quorum)
+
     tool.report_for(private)
     return f"\n\tCfm3GenerateKeyPair:    public key handle: {public}    private key handle: {private}\n"
 

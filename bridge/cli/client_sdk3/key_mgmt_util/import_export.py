@@ -31,13 +31,14 @@ _WRAPPED_SYNTAX = f"-w <wrapping-key> [-wk <file>] [-u <user-ids>] {_IMPORT_SYNT
 _EXPORT_SYNTAX = "-k <key-handle> -w <wrapping-key> -out <file> [-m <mechanism>] [-wk <file>]"
 _KEY_TO_FILE = "-k <key-handle> -out <file>"
 _STEPS = ("Cfm3WrapHostKey", "Cfm3CreateUnwrapTemplate")
-_BITS = 2048
+_RSA_BITS = 2048  # of the temporary key of an export
 
 
 def _import_secret(tool: KeyTool, args: Arguments) -> str:
     number = args.number("-t")
     if (ObjectClass.SECRET_KEY, number) not in KEY_USAGE:
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"imSymKey supports the types 16, 21 and 31, not {number}.")
+
     value: Attributes = {Attribute.VALUE: args.read(_FILE)}
     handle = _import(tool, args, ObjectClass.SECRET_KEY, KeyType(number), value)
     return f"\n\tSymmetric Key Unwrapped.  Key Handle: {handle}\n"
@@ -47,10 +48,14 @@ def _import_private(tool: KeyTool, args: Arguments) -> str:
     try:
         key = load_key_file(args.read(_FILE))
     except (ValueError, UnsupportedAlgorithm) as error:
-        why = f" {error}" if isinstance(error, UnusableKey) else " `openssl pkey -in FILE -out NEW` converts it."
+        why = " `openssl pkey -in FILE -out NEW` converts it."
+        if isinstance(error, UnusableKey):
+            why = f" {error}"
         raise _content_error(args, "private key in PEM without a password", why) from None
+
     info = key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
     click.echo(f"BER encoded key length is {len(info)}")
+
     value: Attributes = {Attribute.PRIVATE_KEY_INFO: info}
     handle = _import(tool, args, ObjectClass.PRIVATE_KEY, _key_type(args, key), value)
     return f"\n\tPrivate Key Unwrapped.  Key Handle: {handle}\n"
@@ -63,6 +68,7 @@ def _import_public(tool: KeyTool, args: Arguments) -> str:
         raise _content_error(args, "RSA or EC key") from None
     except ValueError as error:
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{args[_FILE]}: {error}.") from None
+
     value: Attributes = {Attribute.PUBLIC_KEY_INFO: key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)}
     handle = _import(tool, args, ObjectClass.PUBLIC_KEY, _key_type(args, key), value)
     return f"\nPublic Key Handle: {handle}\n"
@@ -79,7 +85,9 @@ def _key_type(args: Arguments, key: object) -> KeyType:
 def _import(tool: KeyTool, args: Arguments, object_class: ObjectClass, key_type: KeyType, value: Attributes) -> int:
     names = shared_users(tool, args)
     new = key_template(tool, args, object_class, key_type, {Attribute.KEY_TYPE: key_type, **value})
-    handle = tool.report_for(tool.session.import_key(new))
+
+    handle = tool.session.import_key(new)
+    tool.report_for(handle)
     share_with(tool.session, handle, names)
     return handle
 
@@ -93,12 +101,14 @@ def _export_public(tool: KeyTool, args: Arguments) -> str:
     info = key.attributes.get(Attribute.PUBLIC_KEY_INFO)
     if not isinstance(info, bytes):
         raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "A secret key has no public half.")
+
     args.write(_OUT, encode_pem("PUBLIC KEY", info))
     return f"\nPEM formatted public key is written to {args[_OUT]}\n"
 
 
 def _write_reference(tool: KeyTool, args: Arguments) -> str:
-    args.write(_OUT, reference_pem(tool.session.info(args.number("-k"))), private=True)
+    key = tool.session.info(args.number("-k"))
+    args.write(_OUT, reference_pem(key), private=True)
     return f"\nPrivate Key Handle is written to {args[_OUT]} in fake PEM format\n"
 
 
@@ -106,48 +116,56 @@ def _check_reference(tool: KeyTool, args: Arguments) -> str:
     for block in blocks(args.read(_FILE)):
         _, mark, rest = block.content.partition(REFERENCE_MARK)
         if mark:
-            return f"\nInput file has invalid key handle: {int.from_bytes(rest[:8])}\n"
+            handle = int.from_bytes(rest[:8])
+            return f"\nInput file has invalid key handle: {handle}\n"
     return "\nInput key file has real private key\n"
 
 
 def _extract(tool: KeyTool, args: Arguments) -> str:
-    args.write(_OUT, tool.session.extract_masked(args.number("-o")), private=True)
+    masked = tool.session.extract_masked(args.number("-o"))
+    args.write(_OUT, masked, private=True)
     return f'\nObject was masked and written to file "{args[_OUT]}"\n'
 
 
 def _insert(tool: KeyTool, args: Arguments) -> str:
-    return f"\tNew Key Handle: {tool.session.insert_masked(args.read(_FILE))}\n"
+    handle = tool.session.insert_masked(args.read(_FILE))
+    return f"\tNew Key Handle: {handle}\n"
 
 
 def _export_in_clear(tool: KeyTool, handle: int, expected: ObjectClass) -> bytes:
     """Return a secret key's bytes or a private key's PKCS#8, by wrapping it for a temporary RSA key."""
     if tool.session.attributes(handle)[Attribute.CLASS] != expected:
         raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "exSymKey is for secret, exportPrivateKey for private keys.")
-    rsa_key = generate_private_key(65537, _BITS)
-    wrapping = WRAPPINGS["rsa-aes"]
+
+    rsa_key = generate_private_key(65537, _RSA_BITS)
     info = rsa_key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+    wrapping = WRAPPINGS["rsa-aes"]
+    parameter = wrapping.parameter("sha256", "mgf1-sha256")
+
     wrapping_key = tool.session.import_key(
         {Attribute.PUBLIC_KEY_INFO: info, Attribute.WRAP: True, Attribute.TOKEN: False}
     )
     try:
-        wrapped = tool.session.wrap(
-            wrapping_key, wrapping.mechanism, handle, wrapping.parameter("sha256", "mgf1-sha256")
-        )
+        wrapped = tool.session.wrap(wrapping_key, wrapping.mechanism, handle, parameter)
     finally:
         tool.session.destroy(wrapping_key)
-    temporary = rsa_key.decrypt(wrapped[: _BITS // 8], OAEP(MGF1(SHA256()), SHA256(), None))
-    return aes_key_unwrap_with_padding(temporary, wrapped[_BITS // 8 :])
+
+    # The result is an AES key that RSA has encrypted, and then the key that this AES key has wrapped.
+    rsa_length = _RSA_BITS // 8
+    aes_key = rsa_key.decrypt(wrapped[:rsa_length], OAEP(MGF1(SHA256()), SHA256(), None))
+    return aes_key_unwrap_with_padding(aes_key, wrapped[rsa_length:])
 
 
 def _export_secret(tool: KeyTool, args: Arguments) -> str:
-    args.write(_OUT, _export_in_clear(tool, args.number("-k"), ObjectClass.SECRET_KEY), private=True)
-    return f'\n\nWrapped Symmetric Key written to file "{args["-out"]}"\n'
+    value = _export_in_clear(tool, args.number("-k"), ObjectClass.SECRET_KEY)
+    args.write(_OUT, value, private=True)
+    return f'\n\nWrapped Symmetric Key written to file "{args[_OUT]}"\n'
 
 
 def _export_private(tool: KeyTool, args: Arguments) -> str:
     info = _export_in_clear(tool, args.number("-k"), ObjectClass.PRIVATE_KEY)
     args.write(_OUT, encode_pem("PRIVATE KEY", info), private=True)
-    return f"\nPEM formatted private key is written to {args['-out']}\n"
+    return f"\nPEM formatted private key is written to {args[_OUT]}\n"
 
 
 _export = partial(with_status, "Cfm3WrapKey", after=("Cfm3UnWrapHostKey",), status=False)

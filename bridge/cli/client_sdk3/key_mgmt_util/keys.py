@@ -18,11 +18,12 @@ from bridge.engine.operations.search import describe_keys
 from bridge.text import hex_bytes
 
 
-def _find(tool: KeyTool, args: Arguments) -> str:
+def _search_template(args: Arguments) -> dict[Attribute, Value]:
     wanted: dict[Attribute, Value] = {}
-    for option, attribute in (("-c", Attribute.CLASS), ("-t", Attribute.KEY_TYPE)):
-        if option in args:
-            wanted[attribute] = args.number(option)
+    if "-c" in args:
+        wanted[Attribute.CLASS] = args.number("-c")
+    if "-t" in args:
+        wanted[Attribute.KEY_TYPE] = args.number("-t")
     if "-l" in args:
         wanted[Attribute.LABEL] = args["-l"]
     if "-id" in args:
@@ -32,14 +33,23 @@ def _find(tool: KeyTool, args: Arguments) -> str:
     if "-kcv" in args:
         wanted[Attribute.CHECK_VALUE] = _parse_hex(args["-kcv"])
     if "-m" in args:
-        wanted[Attribute.MODULUS] = _parse_hex(read_text(Path(args["-m"])).rpartition("MODULUS")[2])
-    found = tool.session.find(wanted)
+        # The file may come from getAttribute, which writes the attribute's name first.
+        _, _, modulus = read_text(Path(args["-m"])).rpartition("MODULUS")
+        wanted[Attribute.MODULUS] = _parse_hex(modulus)
+
+    return wanted
+
+
+def _find(tool: KeyTool, args: Arguments) -> str:
+    found = tool.session.find(_search_template(args))
     if names := [user_by_number(tool.session, number).name for number in args.numbers("-u")]:
         keys = describe_keys(tool.session, found)
         found = [key.handle for key in keys if all(_may_use(key, name) for name in names)]
+
     count = f"\n\tTotal number of keys present: {len(found)}\n"
     if not found:
         return count
+
     handles = ", ".join(map(str, found))
     return (
         f"{count}\n\tNumber of matching keys from start index 0::{len(found) - 1}\n"
@@ -60,38 +70,50 @@ def _may_use(key: KeyInfo, name: str) -> bool:
 
 def _find_one(tool: KeyTool, args: Arguments) -> str:
     handle = args.number("-k")
-    tool.session.info(handle)
+    tool.session.info(handle)  # refuses a key that the user cannot see
     tool.cluster.refresh()
+
     missing = error_status(HsmError(ReturnCode.OBJECT_HANDLE_INVALID, ""))
     answers = dict.fromkeys(range(len(tool.cluster.reachable_hsms())), missing)
-    return cluster_status(answers | dict.fromkeys(tool.holders(handle), (0, SUCCESS)))
+    for node in tool.holders(handle):
+        answers[node] = SUCCESS
+    return cluster_status(answers)
 
 
 def _info(tool: KeyTool, args: Arguments) -> str:
-    return owner_text(tool.session, tool.session.info(args.number("-k")))
+    key = tool.session.info(args.number("-k"))
+    return owner_text(tool.session, key)
 
 
 def _get(tool: KeyTool, args: Arguments) -> str:
     number = args.number("-a")
-    text = format_attributes(tool.session.info(args.number("-o")), number)
+    key = tool.session.info(args.number("-o"))
+    text = format_attributes(key, number)
     args.write("-out", text.encode())
-    summary = f"got all attributes of size {len(text)} attr cnt {text.count('OBJ_ATTR')}\n"
-    return f"\n{summary if number == ALL else ''}Attributes dumped into {args['-out']} file\n"
+
+    summary = ""
+    if number == ALL:
+        summary = f"got all attributes of size {len(text)} attr cnt {text.count('OBJ_ATTR')}\n"
+    return f"\n{summary}Attributes dumped into {args['-out']} file\n"
 
 
 def _set(tool: KeyTool, args: Arguments) -> None:
     if args.number("-a") != Attribute.TOKEN:
         raise CommandError("Only attribute 1 (token) can be set here; use cloudhsm_mgmt_util for others.")
+
     click.echo("\tThis attribute is defined as a boolean value.")
     if tool.terminal.choose("\tEnter the boolean attribute value (0 or 1):", "01") == "0":
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, "A persistent key cannot become a session key.")
+
     tool.session.set_attributes(args.number("-o"), {Attribute.TOKEN: True})
 
 
 def _delete(tool: KeyTool, args: Arguments) -> None:
     handle = args.number("-k")
-    tool.session.attributes(handle)
-    tool.session.destroy(tool.report_for(handle))
+    tool.session.attributes(handle)  # refuse an unknown key while the status still lists every HSM
+
+    tool.report_for(handle)
+    tool.session.destroy(handle)
 
 
 COMMANDS: Mapping[str, Command[KeyTool]] = {

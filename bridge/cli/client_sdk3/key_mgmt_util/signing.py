@@ -13,12 +13,22 @@ from bridge.cli.terminal.files import read
 from bridge.engine import MechanismType
 from bridge.text import MAX_FILE_BYTES
 
-_RSA_HASHES = ("sha1", "sha256", "sha384", "sha512", "sha224")
-_EC_HASHES = ("sha1", "sha224", "sha256", "sha384", "sha512")
 _SIGNINGS = {
-    **{number: ("rsa-pkcs", name) for number, name in enumerate(_RSA_HASHES)},
-    **{number: ("rsa-pkcs-pss", name) for number, name in enumerate(_RSA_HASHES, 5)},
-    **{number: ("ecdsa", name) for number, name in enumerate(_EC_HASHES, 15)},
+    0: ("rsa-pkcs", "sha1"),
+    1: ("rsa-pkcs", "sha256"),
+    2: ("rsa-pkcs", "sha384"),
+    3: ("rsa-pkcs", "sha512"),
+    4: ("rsa-pkcs", "sha224"),
+    5: ("rsa-pkcs-pss", "sha1"),
+    6: ("rsa-pkcs-pss", "sha256"),
+    7: ("rsa-pkcs-pss", "sha384"),
+    8: ("rsa-pkcs-pss", "sha512"),
+    9: ("rsa-pkcs-pss", "sha224"),
+    15: ("ecdsa", "sha1"),
+    16: ("ecdsa", "sha224"),
+    17: ("ecdsa", "sha256"),
+    18: ("ecdsa", "sha384"),
+    19: ("ecdsa", "sha512"),
 }
 """By the number of a mechanism: its name in cloudhsm-cli, and the hash."""
 
@@ -27,10 +37,12 @@ def _operation(args: Arguments) -> Operation:
     number = args.number("-m")
     if number not in _SIGNINGS:
         raise CommandError(f"There is no mechanism {number}; RSA has 0 to 4, RSA PSS 5 to 9, and ECDSA 15 to 19.")
+
     name, hash_name = _SIGNINGS[number]
     data = read(Path(args["-f"]), MAX_FILE_BYTES)
     if name != "rsa-pkcs-pss":
         return SIGNINGS[name].operation(data, hash_name, RAW)
+
     salt_length = hashlib.new(hash_name).digest_size
     return SIGNINGS[name].operation(data, hash_name, RAW, f"mgf1-{hash_name}", salt_length)
 
@@ -38,9 +50,11 @@ def _operation(args: Arguments) -> Operation:
 def _sign(tool: KeyTool, args: Arguments) -> str:
     handle = args.number("-k")
     operation = _operation(args)
+
     signature = tool.session.sign(handle, *operation)
     if operation.mechanism is MechanismType.ECDSA:
         signature = ecdsa_to_raw(tool.session, handle, signature)
+
     args.write("-out", signature)
     return f"\nsignature is written to file {args['-out']}\n"
 
@@ -48,9 +62,11 @@ def _sign(tool: KeyTool, args: Arguments) -> str:
 def _verify(tool: KeyTool, args: Arguments) -> str:
     handle = args.number("-k")
     operation = _operation(args)
+
     signature = args.read("-s")
     if operation.mechanism is MechanismType.ECDSA:
         signature = ecdsa_to_der(tool.session, handle, signature)
+
     tool.session.verify(handle, operation.mechanism, operation.data, signature, operation.parameter)
     return "\nSignature verification successful\n"
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial
+from typing import NamedTuple
 
 import click
 
@@ -14,15 +15,24 @@ from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
 from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.engine.strict_mode import strictness_from_env
 
-SUCCESS = "HSM Return: SUCCESS"
 
-_PUBLISHED: Mapping[ReturnCode, tuple[int, str]] = {
-    ReturnCode.SIGNATURE_INVALID: (0x1B, "CSP Error: ERR_BAD_PKCS_DATA"),
-    ReturnCode.OBJECT_HANDLE_INVALID: (0xA8, "HSM Error: Invalid object handle is passed to this operation"),
-    ReturnCode.CURVE_NOT_SUPPORTED: (0xB3, "HSM Error: This operation violates the current configured/FIPS policies"),
-    ReturnCode.MECHANISM_INVALID: (0xB3, "HSM Error: This operation violates the current configured/FIPS policies"),
-    ReturnCode.ACTION_PROHIBITED: (0xC6, "HSM Error: Key Access is denied"),
-    ReturnCode.USER_TYPE_INVALID: (0xDB, "HSM Error: Invalid User Type."),
+class Status(NamedTuple):
+    """A return code, and its text."""
+
+    code: int
+    text: str
+
+
+SUCCESS = Status(0, "HSM Return: SUCCESS")
+_AGAINST_POLICY = Status(0xB3, "HSM Error: This operation violates the current configured/FIPS policies")
+
+_PUBLISHED: Mapping[ReturnCode, Status] = {
+    ReturnCode.SIGNATURE_INVALID: Status(0x1B, "CSP Error: ERR_BAD_PKCS_DATA"),
+    ReturnCode.OBJECT_HANDLE_INVALID: Status(0xA8, "HSM Error: Invalid object handle is passed to this operation"),
+    ReturnCode.CURVE_NOT_SUPPORTED: _AGAINST_POLICY,
+    ReturnCode.MECHANISM_INVALID: _AGAINST_POLICY,
+    ReturnCode.ACTION_PROHIBITED: Status(0xC6, "HSM Error: Key Access is denied"),
+    ReturnCode.USER_TYPE_INVALID: Status(0xDB, "HSM Error: Invalid User Type."),
 }
 """User guide, pages of deleteKey, genECCKeyPair, verify and Error2String."""
 
@@ -35,6 +45,7 @@ class KeyTool:
     def __init__(self, cluster: Cluster, terminal: Terminal) -> None:
         self.cluster = cluster
         self.terminal = terminal
+
         # Client SDK 3 accepts a key that only one HSM has, and generates longer secrets (user guide, "genSymKey").
         rules = SessionRules(
             min_hsms=1,
@@ -49,22 +60,24 @@ class KeyTool:
     def holders(self, handle: int) -> Collection[int]:
         """Return the indexes of the HSMs that have a key. A session key is on the HSM that issued its handle."""
         hsms = self.cluster.reachable_hsms()
-        found = [node for node, hsm in enumerate(hsms) if hsm.version(handle) >= 0]
-        return found or [node for node, hsm in enumerate(hsms) if hsm.membership.number == handle // HANDLES_PER_HSM]
+        if found := [node for node, hsm in enumerate(hsms) if hsm.version(handle) >= 0]:
+            return found
+        return [node for node, hsm in enumerate(hsms) if hsm.membership.number == handle // HANDLES_PER_HSM]
 
-    def report_for(self, handle: int) -> int:
-        """Limit the next status to the HSMs that have this key, and return its handle."""
+    def report_for(self, handle: int) -> None:
+        """Limit the next status to the HSMs that have this key."""
         self._nodes = self.holders(handle)
-        return handle
 
-    def status(self, code: int = 0, text: str = SUCCESS) -> str:
+    def status(self, result: Status) -> str:
         """Return the same status for every HSM that took part in the command."""
-        nodes = range(len(self.cluster.reachable_hsms())) if self._nodes is None else self._nodes
+        nodes = self._nodes
         self._nodes = None
-        return cluster_status(dict.fromkeys(nodes, (code, text)))
+        if nodes is None:
+            nodes = range(len(self.cluster.reachable_hsms()))
+        return cluster_status(dict.fromkeys(nodes, result))
 
 
-def cluster_status(answers: Mapping[int, tuple[int, str]]) -> str:
+def cluster_status(answers: Mapping[int, Status]) -> str:
     """Format each HSM's status."""
     rows = (f"\tNode id {node} status: 0x{code:08x} : {text}\n" for node, (code, text) in answers.items())
     return f"\n\tCluster Status:\n{''.join(rows)}"
@@ -81,28 +94,37 @@ def with_status(
 ) -> Callable[[KeyTool, Arguments], None]:
     """Wrap a handler so that it prints return codes as AWS's tool does.
 
-    ``name`` is the function that AWS's tool calls; its return code comes first, or ``at_end``. On success the functions
-    ``before`` and ``after`` it are printed too. With ``status``, each HSM's status follows.
+    Args:
+        name: the function that AWS's tool calls.
+        before: the functions that it calls first. They are printed only on success.
+        after: the functions that it calls afterwards, likewise.
+        status: print each HSM's status after the output.
+        at_end: print the return codes last, not first.
     """
 
     def run(tool: KeyTool, args: Arguments) -> None:
         output = ""
-        code = 0
-        text = SUCCESS
+        result = SUCCESS
         names = [*before, name, *after]
         try:
             output = handler(tool, args) or ""
         except HsmError as error:
             tool.failed = True
-            code, text = error_status(error)
+            result = error_status(error)
             names = [name]
-            if error.message not in text:
+            if error.message not in result.text:  # never print it twice
                 click.echo(f"hsmbridge: {error.message}", err=True)
-        if "-attest" in args and not code:
+
+        if "-attest" in args and result == SUCCESS:
             output += "\n\tAttestation Check : [PASS]\n"
-        nodes = tool.status(code, text) if status else ""
-        returned = "".join(f"\n\t{each} returned: 0x{code:02x} : {text}\n" for each in names)
-        click.echo(f"{output}{nodes}{returned}" if at_end else f"{returned}{output}{nodes}")
+        if status:
+            output += tool.status(result)
+
+        returned = "".join(f"\n\t{each} returned: 0x{result.code:02x} : {result.text}\n" for each in names)
+        if at_end:
+            click.echo(output + returned)
+        else:
+            click.echo(returned + output)
 
     return run
 
@@ -111,12 +133,14 @@ without_status = partial(with_status, status=False, at_end=True)
 """For a command that runs on one HSM: the return code comes last."""
 
 
-def error_status(error: HsmError) -> tuple[int, str]:
+def error_status(error: HsmError) -> Status:
     """Return the code and text of a refusal: AWS's if it has published them, otherwise the HSM's own."""
-    return _PUBLISHED.get(error.code, (int(error.code), f"HSM Error: {error.message}"))
+    return _PUBLISHED.get(error.code, Status(int(error.code), f"HSM Error: {error.message}"))
 
 
 def return_code_text(number: int) -> str:
     """Return the text of a return code."""
-    own = {int(code): f"HSM Error: {code.name}" for code in ReturnCode}
-    return (own | {0: SUCCESS} | dict(_PUBLISHED.values())).get(number, "HSM Error: Unknown")
+    texts = {int(code): f"HSM Error: {code.name}" for code in ReturnCode}
+    for status in (SUCCESS, *_PUBLISHED.values()):
+        texts[status.code] = status.text
+    return texts.get(number, "HSM Error: Unknown")

@@ -21,7 +21,11 @@ _TITLES = f"{'Index':<12}{'User ID':<12}{'User Type':<16}{'User Name':<20}{'Mofn
 def _log_in(tool: KeyTool, args: Arguments) -> None:
     if parse_user_type(args["-u"]) is not Role.CRYPTO_USER:
         raise HsmError(ReturnCode.USER_TYPE_INVALID, "Only a CU uses keys.")
-    password = tool.terminal.secret("Enter password: ") if "-hpswd" in args else args.get("-p", "")
+
+    if "-hpswd" in args:
+        password = tool.terminal.secret("Enter password: ")
+    else:
+        password = args.get("-p", "")
     tool.session.login(Role.CRYPTO_USER, args["-s"], encode_password(password))
 
 
@@ -40,7 +44,10 @@ def _list(tool: KeyTool, args: Arguments) -> str:
 
 
 def _log_in_status(tool: KeyTool, args: Arguments) -> None:
-    click.echo(f"\n\t{'CU' if tool.session.logged_in else 'No user'} has logged-in\n")
+    if tool.session.logged_in:
+        click.echo("\n\tCU has logged-in\n")
+    else:
+        click.echo("\n\tNo user has logged-in\n")
 
 
 def _describe(tool: KeyTool, args: Arguments) -> None:
@@ -51,6 +58,7 @@ def _describe_partition(tool: KeyTool, args: Arguments) -> None:
     hsm = tool.cluster.first()
     values = tool.session.quorum_values()
     users = len(hsm.users())
+
     rows = {
         "name": membership_of(hsm).identifier,
         "status": "occupied",
@@ -64,16 +72,21 @@ def _describe_partition(tool: KeyTool, args: Arguments) -> None:
         "MValue[   USER_MGMT]": values[Service.USER],
         "MValue[     MISC_CO]": values[Service.QUORUM],
     }
+
     text = "".join(f"\t{name:<28}:{value:>5} \n" for name, value in rows.items())
     click.echo(f"\n\tGetting Partition Info\n{text}")
 
 
 def _certificate(tool: KeyTool, args: Arguments) -> None:
-    kind = next((option for option in ("-s", "-t") if option in args), None)
-    if kind is None:
+    if "-s" in args:
+        kind = args.number("-s")
+    elif "-t" in args:
+        kind = args.number("-t")
+    else:
         raise CommandError("-s is missing.")
-    args.write("-f", certificate(tool.cluster.home, args.number(kind)))
-    click.echo(f"\nCfm3GetCert() returned 0 :{SUCCESS}")
+
+    args.write("-f", certificate(tool.cluster.home, kind))
+    click.echo(f"\nCfm3GetCert() returned 0 :{SUCCESS.text}")
 
 
 def _explain(tool: KeyTool, args: Arguments) -> None:
@@ -97,6 +110,7 @@ COMMANDS: Mapping[str, Command[KeyTool]] = {
         "Save the customer's root (4) or cluster certificate (8).",
         "-f <file> [-s <certificate-type>] [-t <certificate-type>]",
     ),
-    **dict.fromkeys(("exit", "quit"), Command(quit_tool, "End the tool.")),
+    "exit": Command(quit_tool, "End the tool."),
+    "quit": Command(quit_tool, "End the tool."),
     "Error2String": Command(_explain, "Explain a return code.", "-r <code>"),
 }

@@ -36,7 +36,9 @@ _MECHANISMS = {
 _HASHES = {2: "sha1", 3: "sha256", 4: "sha384", 5: "sha512", 6: "sha224"}
 
 _HEADER_ATTRIBUTES = (
-    *(Attribute.CLASS, Attribute.KEY_TYPE, Attribute.ID),
+    Attribute.CLASS,
+    Attribute.KEY_TYPE,
+    Attribute.ID,
     *(name for name, rule in RULES.items() if rule.origin is Origin.CALLER and rule.kind in (bool, str, tuple)),
 )
 """Every attribute that a key's creator chooses, except its size."""
@@ -45,7 +47,7 @@ _OPTIONS = "[-m <mechanism>] [-t <hash>] [-aad <file>] [-tag_size <bytes>] [-noh
 
 
 def _mechanism(args: Arguments) -> Wrapping:
-    number = args.number("-m", 4)
+    number = args.number("-m", default=4)
     if number not in _MECHANISMS:
         raise CommandError(f"There is no mechanism {number}; there are {', '.join(map(str, _MECHANISMS))}.")
     return WRAPPINGS[_MECHANISMS[number]]
@@ -53,20 +55,28 @@ def _mechanism(args: Arguments) -> Wrapping:
 
 def _parameter(args: Arguments, wrapping: Wrapping, iv: bytes = b"") -> Parameter | None:
     if wrapping in (WRAPPINGS["aes-gcm"], WRAPPINGS["cloudhsm-aes-gcm"]):
-        aad = args.read("-aad").hex() if "-aad" in args else None
-        return wrapping.parameter(aad, 8 * args.number("-tag_size", 16), iv.hex())
+        aad = None
+        if "-aad" in args:
+            aad = args.read("-aad").hex()
+        tag_bits = 8 * args.number("-tag_size", default=16)
+        return wrapping.parameter(aad, tag_bits, iv.hex())
+
     if wrapping in (WRAPPINGS["rsa-aes"], WRAPPINGS["rsa-oaep"]):
-        number = args.number("-t", 3)
+        number = args.number("-t", default=3)
         if number not in _HASHES:
             raise CommandError(f"There is no hash {number}; there are {', '.join(map(str, _HASHES))}.")
         return wrapping.parameter(_HASHES[number], f"mgf1-{_HASHES[number]}")
+
     return wrapping.parameter()
 
 
 def _wrap(tool: KeyTool, args: Arguments) -> str:
     wrapping = _mechanism(args)
     handle = args.number("-k")
-    wrapped = tool.session.wrap(args.number("-w"), wrapping.mechanism, handle, _parameter(args, wrapping))
+    wrapping_key = args.number("-w")
+    parameter = _parameter(args, wrapping)
+    wrapped = tool.session.wrap(wrapping_key, wrapping.mechanism, handle, parameter)
+
     if "-noheader" in args:
         if "-iv_file" in args:
             args.write("-iv_file", wrapped[: wrapping.iv_bytes])
@@ -75,6 +85,7 @@ def _wrap(tool: KeyTool, args: Arguments) -> str:
         known = tool.session.attributes(handle)
         header = value_encoding.attributes_to_wire((name, known[name]) for name in _HEADER_ATTRIBUTES if name in known)
         content = _MARK + msgpack.packb((header, wrapped))
+
     args.write("-out", content, private=True)
     return f'\n\tKey Wrapped.\n\n\tWrapped Key written to file "{args["-out"]}" length {len(content)}\n'
 
@@ -82,37 +93,50 @@ def _wrap(tool: KeyTool, args: Arguments) -> str:
 def _unwrap(tool: KeyTool, args: Arguments) -> str:
     wrapping = _mechanism(args)
     content = args.read("-f")
+
     if "-noheader" in args:
-        iv = args.read("-iv_file") if "-iv_file" in args else b""
+        iv = b""
+        if "-iv_file" in args:
+            iv = args.read("-iv_file")
         attributes = _attributes_from_options(tool, args)
         wrapped = content
     else:
         attributes, whole = _parse_header(args["-f"], content)
         iv = whole[: wrapping.iv_bytes]
         wrapped = whole[wrapping.iv_bytes :]
-    changed = {Attribute.TOKEN: "-sess" not in args}
+
+    template = {**attributes, Attribute.TOKEN: "-sess" not in args}
     if "-nex" in args:
-        changed[Attribute.EXTRACTABLE] = False
-    by = args.number("-w")
-    new = {**attributes, **changed}
+        template[Attribute.EXTRACTABLE] = False
+
+    wrapping_key = args.number("-w")
     parameter = _parameter(args, wrapping, iv)
-    handle = tool.session.unwrap(by, wrapping.mechanism, wrapped, new, parameter, shared_with=shared_users(tool, args))
-    return f"\n\tKey Unwrapped.  Key Handle: {tool.report_for(handle)}\n"
+    users = shared_users(tool, args)
+    handle = tool.session.unwrap(wrapping_key, wrapping.mechanism, wrapped, template, parameter, shared_with=users)
+
+    tool.report_for(handle)
+    return f"\n\tKey Unwrapped.  Key Handle: {handle}\n"
 
 
 def _attributes_from_options(tool: KeyTool, args: Arguments) -> Attributes:
     if missing := [option for option in ("-l", "-kc", "-kt") if option not in args]:
         raise CommandError(f"A key without a header needs {missing[0]}.")
-    kind = args.number("-kc"), args.number("-kt")
-    if kind not in KEY_USAGE:
-        raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, f"No key has the class {kind[0]} and the type {kind[1]}.")
-    object_class = ObjectClass(kind[0])
-    key_type = KeyType(kind[1])
+
+    class_number = args.number("-kc")
+    type_number = args.number("-kt")
+    if (class_number, type_number) not in KEY_USAGE:
+        raise HsmError(
+            ReturnCode.TEMPLATE_INCONSISTENT, f"No key has the class {class_number} and the type {type_number}."
+        )
+
+    object_class = ObjectClass(class_number)
+    key_type = KeyType(type_number)
     facts: Attributes = {Attribute.CLASS: object_class, Attribute.KEY_TYPE: key_type}
     return key_template(tool, args, object_class, key_type, facts)
 
 
 def _parse_header(path: str, content: bytes) -> tuple[Attributes, bytes]:
+    """Return the attributes and the wrapped key of a file that ``wrapKey`` wrote."""
     try:
         if not content.startswith(_MARK):
             raise ValueError
@@ -125,8 +149,12 @@ def _parse_header(path: str, content: bytes) -> tuple[Attributes, bytes]:
     return parse(attributes), wrapped
 
 
-_UNWRAP = with_status("Cfm3UnWrapKey", _unwrap)
-_UNWRAP_BARE = with_status("Cfm2UnWrapWithTemplate3", _unwrap, before=("Cfm3CreateUnwrapTemplate2",))
+def _unwrap_with_status(tool: KeyTool, args: Arguments) -> None:
+    if "-noheader" in args:
+        run = with_status("Cfm2UnWrapWithTemplate3", _unwrap, before=("Cfm3CreateUnwrapTemplate2",))
+    else:
+        run = with_status("Cfm3UnWrapKey", _unwrap)
+    run(tool, args)
 
 
 COMMANDS: Mapping[str, Command[KeyTool]] = {
@@ -136,7 +164,7 @@ COMMANDS: Mapping[str, Command[KeyTool]] = {
         f"-k <key-handle> -w <wrapping-key> -out <file> {_OPTIONS}",
     ),
     "unWrapKey": Command(
-        lambda tool, args: (_UNWRAP_BARE if "-noheader" in args else _UNWRAP)(tool, args),
+        _unwrap_with_status,
         "Import a key that was encrypted with another.",
         f"-f <file> -w <wrapping-key> {_OPTIONS} [-nex] [-u <user-ids>] [-l <label>] [-kc <class>] [-kt <key-type>] "
         f"{STORAGE_OPTIONS}",
