@@ -9,10 +9,7 @@ import java.util.List;
 import java.util.Properties;
 import java.util.zip.ZipFile;
 
-/**
- * The table {@code bridge/locate/rules.properties}, which the build packs into
- * the jar.
- */
+/** The table {@code bridge/locate/rules.properties}, which the build packs into the jar. */
 final class Rules {
 
   private static final String PATH = "io/hsmbridge/locate/rules.properties";
