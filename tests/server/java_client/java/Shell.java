@@ -169,9 +169,9 @@ public final class Shell {
     return context;
   }
 
-  private static TimeoutsAndOptions options(Map<String, Object> options) {
-    TimeoutsAndOptions usual = new TimeoutsAndOptions(true, null, Map.of());
-    return new TimeoutsAndOptions(
+  private static ClientOptions options(Map<String, Object> options) {
+    ClientOptions usual = new ClientOptions(true, null, Map.of());
+    return new ClientOptions(
         options.get("connect") instanceof Long millis ? Duration.ofMillis(millis) : usual.connectTimeout(),
         options.get("request") instanceof Long millis ? Duration.ofMillis(millis) : usual.requestTimeout(),
         (Boolean) options.getOrDefault("retry", true),

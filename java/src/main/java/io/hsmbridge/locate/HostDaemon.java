@@ -1,7 +1,7 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.Endpoint;
-import io.hsmbridge.socket.TimeoutsAndOptions;
 import io.hsmbridge.socket.TlsEndpoint;
 import io.hsmbridge.socket.UnixEndpoint;
 import java.io.IOException;
@@ -29,9 +29,9 @@ public record HostDaemon(Endpoint endpoint, Map<String, Object> rules) {
     instance = new HostDaemon(endpoint, rules);
   }
 
-  TimeoutsAndOptions options(ClusterConfig config) {
+  ClientOptions options(ClusterConfig config) {
     Map<String, Object> all = new HashMap<>(config.rules());
     all.putAll(rules);
-    return new TimeoutsAndOptions(config.retries(), config.identifier(), all);
+    return new ClientOptions(config.retries(), config.identifier(), all);
   }
 }

@@ -5,8 +5,8 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.hosted.InProcess;
+import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.SocketEngine;
-import io.hsmbridge.socket.TimeoutsAndOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -82,8 +82,7 @@ public final class Locator {
           new TlsRemedy(config.servers().get(0), !wanted.servers().isEmpty(), file, home);
       route = Route.toServers(home, config, remedy);
     }
-    TimeoutsAndOptions options =
-        new TimeoutsAndOptions(config.retries(), identifier, config.rules());
+    ClientOptions options = new ClientOptions(config.retries(), identifier, config.rules());
     try {
       Engine engine = SocketEngine.open(route.endpoint(), options);
       if (log != null) {

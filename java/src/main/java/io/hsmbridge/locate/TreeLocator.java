@@ -4,9 +4,9 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
+import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.SocketEngine;
-import io.hsmbridge.socket.TimeoutsAndOptions;
 import io.hsmbridge.socket.TlsEndpoint;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
@@ -140,7 +140,7 @@ final class TreeLocator {
     rules.put("component", Tree.COMPONENT);
     config.switches().forEach(name -> rules.put(name, true));
     // The daemon gets no identifier: only the addresses decide.
-    TimeoutsAndOptions options = new TimeoutsAndOptions(config.retries(), null, rules);
+    ClientOptions options = new ClientOptions(config.retries(), null, rules);
     try {
       Engine engine = SocketEngine.open(endpoint, options);
       Log.LOGGER.log(Level.INFO, "Connected to {0}.", endpoint);

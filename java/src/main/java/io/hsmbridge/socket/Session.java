@@ -26,7 +26,7 @@ final class Session {
   }
 
   /** Opens a session with the first request of a link. */
-  static void open(Link link, TimeoutsAndOptions options, long deadline) throws IOException {
+  static void open(Link link, ClientOptions options, long deadline) throws IOException {
     Map<String, Object> request = new HashMap<>(options.rules());
     request.put("program", Engine.PROGRAM);
     if (options.cluster() != null) {

@@ -17,11 +17,11 @@ final class SessionKeeper {
 
   final Relogin login;
   private final Endpoint endpoint;
-  private final TimeoutsAndOptions options;
+  private final ClientOptions options;
   private final long timeout;
   private volatile Session current;
 
-  SessionKeeper(Endpoint endpoint, TimeoutsAndOptions options) {
+  SessionKeeper(Endpoint endpoint, ClientOptions options) {
     this.endpoint = endpoint;
     this.options = options;
     this.timeout = options.connectTimeout().toNanos();

@@ -41,7 +41,7 @@ public final class SocketEngine extends Engine {
   private final LinkPool pool;
   private volatile String closeReason;
 
-  private SocketEngine(Endpoint endpoint, TimeoutsAndOptions options) {
+  private SocketEngine(Endpoint endpoint, ClientOptions options) {
     this.endpoint = endpoint;
     this.timeout = options.requestTimeout().toNanos();
     this.retries = options.retry();
@@ -56,7 +56,7 @@ public final class SocketEngine extends Engine {
    * Opens a session without a login. If no daemon answers, throws {@code DEVICE_REMOVED} with an
    * {@link IOException} as its cause.
    */
-  public static SocketEngine open(Endpoint endpoint, TimeoutsAndOptions options) {
+  public static SocketEngine open(Endpoint endpoint, ClientOptions options) {
     SocketEngine engine = new SocketEngine(endpoint, options);
     // Connecting and hello each have a connect timeout; an endpoint that first starts the daemon
     // takes longer.

@@ -76,7 +76,7 @@ class LinkPoolTest {
     }
     HelloWire wire = new HelloWire();
     Link link = new Link(wire);
-    Session.open(link, new TimeoutsAndOptions(true, null, Map.of()), deadline);
+    Session.open(link, new ClientOptions(true, null, Map.of()), deadline);
     wires.put(link, wire);
     return link;
   }

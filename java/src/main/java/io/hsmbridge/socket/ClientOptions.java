@@ -14,7 +14,7 @@ import java.util.Map;
  * @param rules options of {@code hello} about the session, such as {@code clear_extraction} and
  *     {@code min_hsms}
  */
-public record TimeoutsAndOptions(
+public record ClientOptions(
     Duration connectTimeout,
     Duration requestTimeout,
     boolean retry,
@@ -22,12 +22,12 @@ public record TimeoutsAndOptions(
     String cluster,
     Map<String, Object> rules) {
 
-  public TimeoutsAndOptions {
+  public ClientOptions {
     rules = Map.copyOf(rules);
   }
 
   /** Uses the default time-outs and number of connections. */
-  public TimeoutsAndOptions(boolean retry, String cluster, Map<String, Object> rules) {
+  public ClientOptions(boolean retry, String cluster, Map<String, Object> rules) {
     this(Duration.ofSeconds(10), Duration.ofSeconds(60), retry, 32, cluster, rules);
   }
 }
