@@ -3,10 +3,19 @@ package io.hsmbridge.spi;
 import io.hsmbridge.connection.Connection;
 import java.security.Provider;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The table of all services; to add an algorithm, add a row. */
 public final class Services {
+
+  private static final ServiceRow RANDOM =
+      new ServiceRow(
+          "SecureRandom",
+          "AES-CTR-DRBG",
+          HsmSecureRandom::new,
+          List.of(),
+          Map.of("ThreadSafe", "true"));
 
   private static final List<ServiceRow> TABLE =
       Stream.of(
@@ -14,7 +23,9 @@ public final class Services {
               KeyServices.AGREEMENTS,
               CipherServices.ROWS,
               SignatureServices.ROWS,
-              MacAndDigestServices.ROWS,
+              MacServices.ROWS,
+              DigestServices.ROWS,
+              List.of(RANDOM),
               ParameterServices.ROWS)
           .flatMap(List::stream)
           .toList();
