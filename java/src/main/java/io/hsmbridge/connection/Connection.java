@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
@@ -107,6 +108,7 @@ public final class Connection {
       lent.justLoggedIn = false;
       return lent;
     }
+
     Connection connection = open();
     try {
       // This also checks the password if another provider is logged in already.
@@ -119,6 +121,7 @@ public final class Connection {
       LENT.compareAndSet(null, lent);
       throw e;
     }
+
     connection.release();
     return lent;
   }
@@ -231,10 +234,11 @@ public final class Connection {
     if (!isNewAddition(name, detail)) {
       return false;
     }
+
     try {
       engine().useAddition(name, detail, place.get());
     } catch (HsmException e) {
-      if (e.getMessage().contains("(" + name)) {
+      if (RefusalTexts.isByStrictMode(e, name)) {
         throw exception.apply(e);
       }
       // An older daemon lacks the method or the row. Other failures are left to the operation that
@@ -243,6 +247,7 @@ public final class Connection {
         return false;
       }
     }
+
     // A detail may be a label, and those have no end.
     if (reportedAdditions.size() >= MAX_REPORTED) {
       reportedAdditions.clear();
@@ -297,6 +302,7 @@ public final class Connection {
     if (found.isEmpty()) {
       return;
     }
+
     // If the program creates the provider itself, each attempt goes to the HSM.
     boolean reuseRefusal = JdkProviderLoader.isLoading();
     try (Credentials credentials = found.get()) {
@@ -319,6 +325,7 @@ public final class Connection {
     if (reuseRefusal && last != null && !last.allows(login)) {
       throw new HsmException(last.refusal().code(), last.refusal().getMessage());
     }
+
     try {
       engine().login(user, password);
     } catch (HsmException e) {

@@ -18,8 +18,18 @@ import java.util.stream.Collectors;
 /** Tries the servers of a cluster in turn, beginning with the one that answered last. */
 final class Failover implements Endpoint {
 
+  /** No server can be used, and one of them closed the connection without a reason. */
+  static final class ClosedEarlyException extends IOException {
+
+    private static final long serialVersionUID = 1L;
+
+    ClosedEarlyException(String reasons, IOException lastFailure) {
+      super(reasons, lastFailure);
+    }
+  }
+
   /** A server that refuses a certificate may close the connection before its reason is read. */
-  static final String CERTIFICATE_HINT =
+  private static final String CERTIFICATE_HINT =
       " (it may not accept the client's certificate, or require one)";
 
   private final List<Endpoint> endpoints;
@@ -46,6 +56,8 @@ final class Failover implements Endpoint {
     int first = lastGood;
     IOException failure = null;
     StringJoiner reasons = new StringJoiner("; ");
+    boolean anyClosedEarly = false;
+
     for (int i = 0; i < endpoints.size(); i++) {
       int index = (first + i) % endpoints.size();
       Endpoint endpoint = endpoints.get(index);
@@ -57,13 +69,22 @@ final class Failover implements Endpoint {
         }
         return result;
       } catch (IOException e) {
-        reasons.add(
-            endpoint + ": " + endpoint.reason(e) + (isClosedEarly(e) ? CERTIFICATE_HINT : ""));
+        String reason = endpoint + ": " + endpoint.reason(e);
+        if (isClosedEarly(e)) {
+          anyClosedEarly = true;
+          reason += CERTIFICATE_HINT;
+        }
+        reasons.add(reason);
+
         if (failure != null) {
           e.addSuppressed(failure);
         }
         failure = e;
       }
+    }
+
+    if (anyClosedEarly) {
+      throw new ClosedEarlyException(reasons.toString(), failure);
     }
     throw new IOException(reasons.toString(), failure);
   }

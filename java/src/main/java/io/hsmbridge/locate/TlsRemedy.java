@@ -30,8 +30,7 @@ record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
       if (hasCause(failure, CertificateException.class)) {
         return OTHER_HOST;
       }
-      boolean isClosedEarly =
-          String.valueOf(failure.getMessage()).contains(Failover.CERTIFICATE_HINT);
+      boolean isClosedEarly = hasCause(failure, Failover.ClosedEarlyException.class);
       return isClosedEarly || hasCause(failure, SSLException.class) ? CLIENT_REFUSED : NO_ANSWER;
     }
   }

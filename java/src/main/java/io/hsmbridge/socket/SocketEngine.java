@@ -8,6 +8,7 @@ import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.MessageReader;
 import io.hsmbridge.engine.MessageReader.Result;
 import io.hsmbridge.engine.Method;
+import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
@@ -141,6 +142,7 @@ public final class SocketEngine extends Engine {
   private <T> T callWithRetries(Method method, Result<T> result, Object... arguments) {
     long deadline = System.nanoTime() + timeout;
     RetryBackoff backoff = null;
+
     while (true) {
       Link link = null;
       HsmException failure;
@@ -174,10 +176,10 @@ public final class SocketEngine extends Engine {
         }
         throw e;
       }
-      backoff =
-          backoff == null
-              ? new RetryBackoff(deadline, failure.code() == ReturnCodes.DEVICE_BUSY)
-              : backoff;
+
+      if (backoff == null) {
+        backoff = new RetryBackoff(deadline, failure.code() == ReturnCodes.DEVICE_BUSY);
+      }
       if (!retries || pool.isClosed() || !backoff.awaitNextTry()) {
         throw failure;
       }
@@ -192,6 +194,7 @@ public final class SocketEngine extends Engine {
     if (!method.changesLogin()) {
       return link.exchange(method, result, loggedIn, deadlineOfTry(method, deadline), arguments);
     }
+
     // No other thread may open a new session meanwhile: it would log in as the previous user.
     sessions.lock.lock();
     try {
@@ -236,6 +239,7 @@ public final class SocketEngine extends Engine {
     if (pool.isClosed()) {
       return LinkPool.closedError();
     }
+
     String outcome =
         outcomeUnknown
             ? " It may have been carried out: check that before you do it again."
@@ -259,14 +263,16 @@ public final class SocketEngine extends Engine {
     try {
       return super.deriveValue(baseKey, mechanism, parameter, template);
     } catch (HsmException e) {
-      if (!e.getMessage().startsWith("There is no method ")) {
+      if (!RefusalTexts.lacksMethod(e)) {
         throw e;
       }
     }
+
     // An older daemon does not have the method, but can export a derived key.
     Map<String, Object> sessionTemplate = new HashMap<>(template);
     sessionTemplate.remove(Attributes.LABEL);
     sessionTemplate.put(Attributes.TOKEN, false);
+
     long secret = derive(baseKey, mechanism, parameter, sessionTemplate);
     try {
       return export(secret);

@@ -60,6 +60,7 @@ final class JdkPkcs12 {
               + ". Name another file; `hsmbridge import FILE` moves the keys of a JKS, JCEKS, PKCS#12 or PEM file into"
               + " the HSM.");
     }
+
     try {
       return load(jdk(), content, password);
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
@@ -70,19 +71,20 @@ final class JdkPkcs12 {
                 + "). Take it from a backup, or begin a new one: the keys are in the HSM, only certificates are lost.",
             e);
       }
-      // The JDK also blames the password for a certificate that it has decrypted and cannot read.
-      if (Quoting.reason(cause).contains("java.security.cert.")) {
+
+      if (isAboutCertificate(cause)) {
         String reason = cause.getMessage().replaceFirst(".*Exception: ", "");
         throw new IOException(
             "Java cannot read all certificates of the keystore file (" + reason + ").");
       }
+
       for (Provider other : Security.getProviders("KeyStore.PKCS12")) {
         try {
           if (!other.getName().matches("SUN|SunJSSE")) {
             return load(other, content, password);
           }
         } catch (GeneralSecurityException | IOException | RuntimeException again) {
-          if (!hasPbes2() && !Quoting.reason(again).contains("password")) {
+          if (!hasPbes2() && !isAboutPassword(again)) {
             throw new IOException(
                 "The provider "
                     + other.getName()
@@ -93,11 +95,25 @@ final class JdkPkcs12 {
           }
         }
       }
+
       throw new IOException(
           "keystore password was incorrect; it is the password that the keystore file was stored with, not the HSM"
               + " user's",
           cause);
     }
+  }
+
+  /**
+   * The JDK also blames the password for a certificate that it has decrypted and cannot read. Only
+   * its text has the real cause.
+   */
+  private static boolean isAboutCertificate(UnrecoverableKeyException failure) {
+    return Quoting.reason(failure).contains("java.security.cert.");
+  }
+
+  /** BouncyCastle tells a wrong password from other failures only in its text. */
+  private static boolean isAboutPassword(Exception failure) {
+    return Quoting.reason(failure).contains("password");
   }
 
   /** Returns the JDK's provider of the keystore or, in a JVM without it, the first. */

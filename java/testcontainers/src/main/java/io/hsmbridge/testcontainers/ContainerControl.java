@@ -37,8 +37,7 @@ final class ContainerControl {
     if (failure == null) {
       return control;
     }
-    // An older command says only this about a verb that it lacks.
-    if (String.valueOf(failure.getMessage()).contains("No such command")) {
+    if (lacksVerb(failure)) {
       throw new IllegalStateException(TOO_OLD, failure);
     }
     throw new IllegalStateException(
@@ -46,6 +45,13 @@ final class ContainerControl {
             + " not start: "
             + failure.getMessage(),
         failure);
+  }
+
+  /**
+   * A command before version 0.5.0 says only this, in click's words, about a verb that it lacks.
+   */
+  private static boolean lacksVerb(Exception failure) {
+    return String.valueOf(failure.getMessage()).contains("No such command");
   }
 
   void close() throws IOException {

@@ -1,0 +1,31 @@
+package io.hsmbridge.engine;
+
+/**
+ * Recognizes the refusals that only their words tell apart. No other class decides by a daemon's
+ * words.
+ *
+ * <p>In protocol 1 a refusal has a code and a message, and released clients accept no further
+ * field. So the words that are matched here are part of the protocol, and must not change.
+ */
+public final class RefusalTexts {
+
+  private RefusalTexts() {}
+
+  /**
+   * Returns whether the daemon is too old to have the method. Its code for that is {@code
+   * ARGUMENTS_BAD}, as for a wrong argument.
+   */
+  public static boolean lacksMethod(HsmException refusal) {
+    return refusal.getMessage().startsWith("There is no method ");
+  }
+
+  /**
+   * Returns whether the strict mode has refused an addition. It uses the code that AWS would, so
+   * {@code DEVICE_BUSY}, for example, may also come from a daemon that is busy.
+   *
+   * @param addition a row of docs/additions.md
+   */
+  public static boolean isByStrictMode(HsmException refusal, String addition) {
+    return refusal.getMessage().contains("(" + addition);
+  }
+}
