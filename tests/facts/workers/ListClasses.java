@@ -54,7 +54,13 @@ public class ListClasses {
   /** Includes inherited members, wherever they are declared, but not those that a supertype of the JDK has too. */
   private static Set<String> members(Class<?> type) {
     Set<String> members = new TreeSet<>();
-    members.add(type.isInterface() ? "is an interface" : type.isEnum() ? "is an enum" : "is a class");
+    if (type.isInterface()) {
+      members.add("is an interface");
+    } else if (type.isEnum()) {
+      members.add("is an enum");
+    } else {
+      members.add("is a class");
+    }
 
     Set<String> ofJdk = new HashSet<>();
     for (Class<?> supertype : supertypes(type)) {

@@ -18,6 +18,7 @@ final class RunFacts {
     Security.addProvider(new CloudHsmProvider());
     PrintStream out = System.out;
     out.println("ready");
+
     for (int each = 1; each < arguments.length && !out.checkError(); each++) {
       String name = arguments[each];
       ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -29,6 +30,7 @@ final class RunFacts {
       } catch (ReflectiveOperationException ended) {
         print(ended.getCause());
       }
+
       try {
         removeKeys(arguments[0] + name);
       } catch (Exception notRemoved) {

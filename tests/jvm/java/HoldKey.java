@@ -12,6 +12,7 @@ public class HoldKey {
   public static void main(String[] args) throws Exception {
     KeyStore store = KeyStore.getInstance("CloudHSM");
     store.load(null, null);
+
     List<PrivateKey> keys = new ArrayList<>();
     List<Signature> signatures = new ArrayList<>();
     for (int i = 0; i < args.length; i += 3) {
@@ -20,6 +21,7 @@ public class HoldKey {
       signatures.get(i / 3).initSign(keys.get(i / 3));
       KNOWN.add(Base64.getDecoder().decode(args[i + 2]));
     }
+
     for (long count = 0; ; count++) {
       for (Signature signature : signatures) {
         signature.update((byte) 1);

@@ -25,6 +25,7 @@ public final class Hosted {
         .withOptions(OptionalParameters.KEY_AVAILABILITY_CHECK, unchecked).build();
     CloudHsmProvider provider =
         new CloudHsmProvider(CloudHsmProviderConfig.builder().withCluster(cluster).build());
+
     KeyAttributesMap kept = new KeyAttributesMap();
     kept.put(KeyAttribute.TOKEN, true);
     kept.put(KeyAttribute.LABEL, "kept");
@@ -36,6 +37,7 @@ public final class Hosted {
     } catch (RuntimeException e) {
       System.out.println(e.getMessage());
     }
+
     KeyStore keys = KeyStore.getInstance("CloudHSM", provider);
     keys.load(null, null);
     try {

@@ -117,7 +117,10 @@ public final class Probe {
       case "default" -> sign(new CloudHsmProvider());
       case "configured" -> sign(new CloudHsmProvider(config(words)));
       case "tokenKey" -> createTokenKey(words.isEmpty() ? new CloudHsmProvider() : new CloudHsmProvider(config(words)));
-      case "hold" -> (held = new CloudHsmProvider()).getName();
+      case "hold" -> {
+        held = new CloudHsmProvider();
+        yield held.getName();
+      }
       case "held" -> sign(held);
       case "login" -> login(words.get(0));
       case "threads" -> threads(Integer.parseInt(words.get(0)));

@@ -69,6 +69,7 @@ public final class Windows extends FileSystemProvider {
           if (method.isDefault()) {
             return InvocationHandler.invokeDefault(self, method, given);
           }
+
           Object[] arguments = given == null ? new Object[0] : given.clone();
           for (int i = 0; i < arguments.length; i++) {
             arguments[i] = arguments[i] instanceof Wrapped path ? path.inner() : arguments[i];

@@ -38,6 +38,7 @@ public final class Choice {
     Provider hsm = Security.getProvider(Jca.HSM);
     KeyPair rsa = Jca.readRsa(Base64.getDecoder().decode(args[0]));
     Map<String, Object> keys = new HashMap<>();
+
     for (int position : List.of(99, 1)) {
       Security.removeProvider(Jca.HSM);
       Security.insertProviderAt(hsm, position);
@@ -52,6 +53,7 @@ public final class Choice {
         System.out.println();
       }
     }
+
     try {
       Mac.getInstance("HmacMD5", hsm);
     } catch (NoSuchAlgorithmException e) {

@@ -49,6 +49,7 @@ final class KeyStock {
     for (int length : new int[] {1, 16, 24, 32, 64, 100}) {
       generic.add(importSecret("GenericSecret", length));
     }
+
     for (byte[] encoded : rsaKeys) {
       rsa.add(importPair("RSA", Jca.readRsa(encoded)));
     }
@@ -57,6 +58,7 @@ final class KeyStock {
       generator.initialize(bits);
       ec.add(importPair("EC", generator.generateKeyPair()));
     }
+
     edwards = importPair("Ed25519", KeyPairGenerator.getInstance("Ed25519", "SunEC").generateKeyPair());
     for (MldsaAlgorithm set : MldsaAlgorithm.values()) {
       mldsa.add(register(Jca.generatePair("ML-DSA", Jca.map(KeyAttribute.MLDSA_ALGORITHM, set), null)));

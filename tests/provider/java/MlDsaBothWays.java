@@ -24,11 +24,13 @@ public final class MlDsaBothWays {
       PublicKey outside =
           KeyFactory.getInstance("ML-DSA", "SUN").generatePublic(new X509EncodedKeySpec(hsm.getPublic().getEncoded()));
       int right = bothWays(hsm.getPrivate(), "CloudHSM", outside, "SUN");
+
       KeyPair software = KeyPairGenerator.getInstance(set, "SUN").generateKeyPair();
       PublicKey inside =
           KeyFactory.getInstance("ML-DSA", "CloudHSM")
               .generatePublic(new X509EncodedKeySpec(software.getPublic().getEncoded()));
       right += bothWays(software.getPrivate(), "SUN", inside, "CloudHSM");
+
       Method getParams = Class.forName("java.security.AsymmetricKey").getMethod("getParams");
       for (Key key : List.of(hsm.getPublic(), hsm.getPrivate())) {
         System.out.print(((NamedParameterSpec) getParams.invoke(key)).getName() + " ");

@@ -61,12 +61,14 @@ public final class Load {
       threads.add(new Thread(workers.get(i), "load-" + i));
       threads.get(i).setDaemon(true);
     }
+
     chapters.add(chapter);
     threads.forEach(Thread::start);
     System.out.println("ready");
     Thread observer = new Thread(() -> observe(workers, threads), "observer");
     observer.setDaemon(true);
     observer.start();
+
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = commands.readLine(); line != null; line = commands.readLine()) {
       if (line.isEmpty()) {
@@ -83,6 +85,7 @@ public final class Load {
       }
       System.out.println("done");
     }
+
     stopped = true;
     for (Thread thread : threads) {
       thread.join(STUCK_NANOS / 1_000_000);

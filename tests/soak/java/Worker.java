@@ -83,6 +83,7 @@ final class Worker implements Runnable {
         last = chapter;
         sessionKey = null;
       }
+
       Map.Entry<String, Action> action = actions.get(random.nextInt(actions.size()));
       load.resting.readLock().lock();
       long start = System.nanoTime();
@@ -96,6 +97,7 @@ final class Worker implements Runnable {
         since = 0;
         load.resting.readLock().unlock();
       }
+
       LockSupport.parkNanos(Load.PAUSE_NANOS);
     }
   }

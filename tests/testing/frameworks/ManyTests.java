@@ -40,12 +40,14 @@ public final class ManyTests {
       var result = JUnitCore.runClasses(tests);
       return result.getRunCount() - result.getFailureCount();
     }
+
     if (tests.getName().contains("Junit5")) {
       var listener = new SummaryGeneratingListener();
       var request = LauncherDiscoveryRequestBuilder.request().selectors(DiscoverySelectors.selectClass(tests));
       LauncherFactory.create().execute(request.build(), listener);
       return listener.getSummary().getTestsSucceededCount();
     }
+
     TestListenerAdapter listener = new TestListenerAdapter();
     TestNG testng = new TestNG(false);
     testng.setVerbose(0);

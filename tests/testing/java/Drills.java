@@ -21,6 +21,7 @@ public final class Drills {
       }
       show(hsm, Drill.REFUSE_LOGIN, CloudHsmProvider::new);
       show(hsm, Drill.LOSE_HSM, () -> Integer.parseInt("zwölf\n"));
+
       AtomicInteger calls = new AtomicInteger();
       Drill.Program failing =
           () -> {
@@ -29,6 +30,7 @@ public final class Drills {
             }
           };
       show(hsm, Drill.LOSE_HSM, failing);
+
       for (String options : new String[] {
           "--busy", "--full", "--unreachable", "--fail sign --times 1", "--fail singing", "--clear"}) {
         try {

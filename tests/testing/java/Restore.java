@@ -27,6 +27,7 @@ public final class Restore {
     Provider other = new Other();
     Security.insertProviderAt(other, 2);
     System.setProperty("HSM_USER", "carol");
+
     for (int turn = 0; turn < 2; turn++) {
       try (TemporaryHsm hsm = new TemporaryHsm()) {
         require(Security.getProvider("CloudHSM") == hsm.provider());
@@ -36,12 +37,14 @@ public final class Restore {
         require(keys.size() == 0);
         Provider payments = new CloudHsmProvider(PAYMENTS);
         KeyStore.getInstance("CloudHSM", payments).load(null, null);
+
         try {
           new TemporaryHsm().close();
         } catch (IllegalStateException e) {
           System.out.println(e.getMessage());
         }
       }
+
       require(Security.getProviders()[1] == other);
       require(System.getProperty("HSM_USER").equals("carol"));
       require(System.getProperty("HSM_PASSWORD") == null);

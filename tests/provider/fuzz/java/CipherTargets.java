@@ -26,12 +26,14 @@ final class CipherTargets extends Targets {
       addBlockCipher(name);
     }
     addGcm();
+
     addRsa("RSA/ECB/NoPadding", 255, Kind.PLAIN);
     addRsa("RSA/ECB/PKCS1Padding", 60, Kind.PLAIN);
     for (String padding : Jca.OAEP_HASHES.keySet()) {
       addRsa("RSA" + padding, 60, Kind.AUTHENTICATED);
     }
     addOaepLabel();
+
     for (String name : List.of("AES/CTR/NoPadding", Jca.GCM, "DESede/ECB/PKCS5Padding")) {
       IvParameterSpec iv = name.contains("CTR") ? new IvParameterSpec(new byte[16]) : null;
       add("secret key given to " + name, bytes(24), KEY,

@@ -145,6 +145,7 @@ final class EngineTargets extends Targets {
         Attributes.KEY_TYPE, Attributes.TYPE_EC, Attributes.PUBLIC_KEY_INFO, peer);
     List<byte[]> ofSecret = List.of(new byte[16], EcParams.EC_CURVE_PRIME256);
     List<byte[]> ofPublic = List.of(peer, EcParams.EC_CURVE_PRIME256);
+
     for (String name : List.of(Attributes.ID, Attributes.EC_PARAMS, Attributes.EC_POINT, Attributes.MODULUS,
         Attributes.PUBLIC_EXPONENT, Attributes.VALUE, Attributes.PRIVATE_KEY_INFO, Attributes.PUBLIC_KEY_INFO,
         Attributes.LABEL, Attributes.TOKEN, Attributes.KEY_TYPE, Attributes.CLASS, Attributes.VALUE_LEN)) {
@@ -158,6 +159,7 @@ final class EngineTargets extends Targets {
         return null;
       });
     }
+
     add("name of an attribute", List.of("LABEL".getBytes(), "VALUE_LEN".getBytes()),
         input -> engine.find(Map.of(new String(input, StandardCharsets.ISO_8859_1), "text")));
   }
@@ -167,6 +169,7 @@ final class EngineTargets extends Targets {
     byte[] ecdh = Parameters.ecdh(Mechanisms.KDF_SHA256, EMPTY, peer);
     byte[] hkdf = Parameters.hkdf(Mechanisms.SHA256, EMPTY, EMPTY);
     byte[] counter = Parameters.counterKdf(8, EMPTY, EMPTY);
+
     for (String name : List.of(Attributes.VALUE_LEN, Attributes.KEY_TYPE, Attributes.CLASS, Attributes.MODULUS_BITS,
         Attributes.PARAMETER_SET, Attributes.TOKEN, Attributes.LABEL, Attributes.CREATED)) {
       add("key to generate with number " + name, valid,
@@ -182,6 +185,7 @@ final class EngineTargets extends Targets {
           input -> engine.importKey(with(SECRET_VALUE, name, toLong(input))));
       add("search by number " + name, valid, input -> engine.find(Map.of(name, toLong(input))));
     }
+
     add("count of random bytes", List.of(longBytes(1), longBytes(1 << 20)),
         input -> engine.random((int) toLong(input)));
     add("handle of a key", valid, input -> engine.attributes(toLong(input)));

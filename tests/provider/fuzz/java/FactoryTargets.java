@@ -78,6 +78,7 @@ final class FactoryTargets extends Targets {
     RSAPrivateCrtKey key = (RSAPrivateCrtKey) rsa.software().getPrivate();
     KeyAttributesMap parts = Jca.rsaParts(key);
     KeyAttributesMap publicParts = new KeyAttributesMap();
+
     for (KeyAttribute part : Jca.RSA_PARTS) {
       byte[] valid = (byte[]) parts.get(part);
       add(part + " of an RSA private key", valid, SPEC, input -> factory.generatePrivate(Jca.with(parts, part, input)));
@@ -89,6 +90,7 @@ final class FactoryTargets extends Targets {
             input -> factory.generatePublic(Jca.with(publicParts, part, input)));
       }
     }
+
     add("modulus in an RSAPublicKeySpec", key.getModulus().toByteArray(), SPEC,
         input -> factory.generatePublic(new RSAPublicKeySpec(number(input), key.getPublicExponent())));
     KeyAttributesMap size = Jca.map(KeyAttribute.MODULUS_BITS, 2048);
@@ -109,6 +111,7 @@ final class FactoryTargets extends Targets {
     Function<byte[], ECPoint> withX = input -> new ECPoint(number(input), point.getAffineY());
     KeyAttributesMap curve = Jca.map(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256);
     List<byte[]> curves = List.of(EcParams.EC_CURVE_PRIME256, EcParams.EC_CURVE_PRIME521, EcParams.EC_CURVE_ED25519);
+
     add("VALUE of an EC private key", scalar, SPEC,
         input -> factory.generatePrivate(Jca.with(curve, KeyAttribute.VALUE, input)));
     add("EC_PARAMS of an EC private key", curves, SPEC,
@@ -124,6 +127,7 @@ final class FactoryTargets extends Targets {
         input -> factory.generatePublic(new ECPublicKeySpec(withX.apply(input), key.getParams())));
     add("scalar in an ECPrivateKeySpec", scalar, SPEC,
         input -> factory.generatePrivate(new ECPrivateKeySpec(number(input), key.getParams())));
+
     add("EC_POINT of an Ed25519 public key", stock.edwards.own().getPublic().getEncoded(), SPEC,
         input -> Jca.factory("Ed25519").generatePublic(Jca.map(KeyAttribute.EC_POINT, input)));
     add("EC_PARAMS to generate an EC pair with", curves, GENERATION,

@@ -40,21 +40,25 @@ public final class Fuzz {
       KeyStock stock = new KeyStock(seed, new byte[][] {rsa});
       Engine engine = Locator.find(null, null).engine();
       engine.login(System.getenv("HSM_USER"), System.getenv("HSM_PASSWORD").getBytes(StandardCharsets.UTF_8));
+
       List<Targets.Target> targets =
           Stream.of(new UnwrapTargets(stock, mldsa), new FactoryTargets(stock, mldsa), new CipherTargets(stock),
                   new SignatureTargets(stock), new KeyStoreTargets(stock, certificate, files),
                   new EngineTargets(stock, engine))
               .flatMap(group -> group.all.stream())
               .toList();
+
       for (Targets.Target target : targets) {
         worker.begin(target.name());
         target.valid().forEach(valid -> checkValid(target, valid));
       }
+
       for (; cases < count; cases++) {
         Targets.Target target = targets.get((int) (cases % targets.size()));
         worker.begin(target.name() + " " + cases / targets.size());
         runCase(target, cases / targets.size());
       }
+
       engine.close();
       stock.destroy();
     }).await(() -> {});

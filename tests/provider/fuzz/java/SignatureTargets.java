@@ -25,12 +25,14 @@ final class SignatureTargets extends Targets {
         addSignature(hash + "withRSAandMGF1", rsa.own(), null);
       }
     }
+
     addSignature("RSASSA-PSS", rsa.own(), Jca.pss("SHA-256"));
     addSignature("Ed25519", stock.edwards.own(), null);
     addSignature("Ed25519ph", stock.edwards.own(), null);
     addSignature("ML-DSA", mldsa, null);
     addSignature("ML-DSA-EXTERNAL-MU", mldsa, null);
     addPssParameters();
+
     for (String name : Stream.concat(Jca.HMACS.stream(), Stream.of("AESCMAC")).toList()) {
       add("data of " + name, List.of(bytes(16_224), bytes(20)), Set.of(ProviderException.class),
           input -> Jca.mac(Jca.HSM, name, name.equals("AESCMAC") ? aes : generic).doFinal(input));

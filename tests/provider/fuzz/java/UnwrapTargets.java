@@ -24,6 +24,7 @@ final class UnwrapTargets extends Targets {
       addWrapped("RSA" + padding, Kind.AUTHENTICATED);
       addWrapped("RSAAESWrap" + padding, Kind.AUTHENTICATED);
     }
+
     addValue("AES", bytes(32));
     addValue("DESede", bytes(24));
     addValue("GenericSecret", bytes(50));

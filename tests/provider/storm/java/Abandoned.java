@@ -33,6 +33,7 @@ final class Abandoned {
       cipher.updateAAD(DATA);
       cipher.update(DATA);
     });
+
     table.put("abandoned signature", task -> {
       KeyPair pair = task.pick(task.stock().ec).software();
       Jca.signature(Jca.HSM, "SHA256withECDSA", task.oneIn(2) ? pair.getPublic() : pair.getPrivate(), null)
@@ -43,6 +44,7 @@ final class Abandoned {
         task.stock().ec.get(0).own().getPrivate(), Jca.size(256), task.stock().ec.get(1).software().getPublic()));
     table.put("abandoned unwrapping", task -> Jca.cipher(
         "RSA/ECB/OAEPPadding", Cipher.UNWRAP_MODE, task.pick(task.stock().rsa).software().getPrivate(), null));
+
     table.put("abandoned after a refusal", task -> {
       Cipher gcm = Jca.cipher(Jca.GCM, Cipher.DECRYPT_MODE, softwareAes(task), new GCMParameterSpec(128, new byte[12]));
       Task.refused(AEADBadTagException.class, "tag", () -> gcm.doFinal(DATA));

@@ -95,6 +95,7 @@ final class CipherActions {
       }
       position += length;
     }
+
     int rest = data.length - position;
     if (task.oneIn(3)) {
       byte[] output = Arrays.copyOfRange(data, position, position + rest + Math.max(512, cipher.getOutputSize(rest)));

@@ -42,6 +42,7 @@ final class KeyActions {
       table.put("KeyGenerator." + name, task -> generate(name, 8 + 8 * task.random().nextInt(800)));
       table.put("SecretKeyFactory." + name, task -> importSecret(task, name, task.stock().generic));
     }
+
     table.put("KeyPairGenerator.EC", task -> checkPair(
         "SHA256withECDSA", Jca.generatePair("EC", Jca.map(KeyAttribute.EC_PARAMS, task.pick(CURVES)), null)));
     table.put("KeyPairGenerator.Ed25519", task -> checkPair("Ed25519", newPair("Ed25519")));
@@ -59,6 +60,7 @@ final class KeyActions {
         Jca.destroy(key);
       });
     }
+
     table.put("KeyFactory.RSA", task -> importPair(task, "RSA", "SHA256withRSA", task.pick(task.stock().rsa)));
     table.put("KeyFactory.EC", task -> importPair(task, "EC", "SHA256withECDSA", task.pick(task.stock().ec)));
     table.put("KeyFactory.Ed25519", task -> importPair(task, "Ed25519", "Ed25519", task.stock().edwards));

@@ -30,6 +30,7 @@ final class SignatureActions {
         table.put("Signature." + prefix + "RSAandMGF1", task -> pss(task, prefix + "RSAandMGF1", hash));
       }
     }
+
     table.put("Signature.RSASSA-PSS", task -> pss(task, "RSASSA-PSS", task.pick(Jca.HASHES)));
     table.put("Signature.Ed25519", task -> edwards(task, "Ed25519", null));
     table.put("Signature.Ed25519ph", task -> edwards(task, "Ed25519ph", new EdDSAParameterSpec(true)));

@@ -52,17 +52,20 @@ public final class Storm {
     Doomed doomed = new Doomed();
     actions.set(0);
     abandoned.set(0);
+
     long end = System.nanoTime() + (long) (seconds * 1e9);
     List<Worker> workers = new ArrayList<>();
     for (int i = 0; i < threads; i++) {
       Task task = new Task(stock, doomed, new Random(seed * 1_000_003 + i));
       workers.add(new Worker(problems, worker -> work(worker, task, end, minActions)));
     }
+
     for (Worker worker : workers) {
       if (!worker.await(System::gc)) {
         return;
       }
     }
+
     stock.destroy();
     doomed.destroyAll();
   }

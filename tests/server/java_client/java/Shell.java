@@ -200,6 +200,7 @@ public final class Shell {
         .filter(each -> each.getName().equals(name))
         .min(Comparator.comparing(each -> each.getParameterCount()))
         .orElseThrow();
+
     List<Object> arguments = new ArrayList<>();
     for (Class<?> type : method.getParameterTypes()) {
       Object argument = switch (type.getSimpleName()) {
@@ -213,6 +214,7 @@ public final class Shell {
       boolean isNoParameter = arguments.size() == 2 && argument instanceof byte[] bytes && bytes.length == 0;
       arguments.add(isNoParameter ? null : argument);
     }
+
     return boxed(method.invoke(engine, arguments.toArray()));
   }
 

@@ -57,6 +57,7 @@ public final class Approvals {
     if (lock.isHeldByCurrentThread()) {
       throw refusal;
     }
+
     ApprovalHandler configured = handler;
     Path file;
     try {
@@ -64,6 +65,7 @@ public final class Approvals {
     } catch (IOException e) {
       throw quorumFailure(e.getMessage(), e);
     }
+
     if (configured == null && file == null) {
       throw new HsmException(
           refusal.code(),
@@ -79,6 +81,7 @@ public final class Approvals {
     String label = Values.text(engine.attributes(key), Attributes.LABEL);
     byte[] approvalData = engine.generateToken(KEY_USAGE, key);
     Map<String, Object> token = engine.tokenInfo(KEY_USAGE, key);
+
     ApprovalRequest request =
         new ApprovalRequest(
             KEY_USAGE,
@@ -87,6 +90,7 @@ public final class Approvals {
             approvalData,
             (int) Values.number(token, "REQUIRED"),
             Duration.ofSeconds(Values.number(token, "EXPIRES_IN")));
+
     Approval approval;
     try {
       approval = approver.approve(request);

@@ -184,6 +184,7 @@ final class CallSite {
     boolean isUnderRunner = false;
     boolean isInSingleTest = false;
     StackFrame called = null;
+
     for (StackFrame frame : frames) {
       if (startsWithAny(frame.getClassName(), TEST_RUNNERS)) {
         isUnderRunner = true;
@@ -196,6 +197,7 @@ final class CallSite {
         called = frame;
       }
     }
+
     boolean mayBeOfOtherTests = isUnderRunner && !isInSingleTest && !Connections.knowsTests();
     return mayBeOfOtherTests ? 0 : hash >>> 1 | 1;
   }

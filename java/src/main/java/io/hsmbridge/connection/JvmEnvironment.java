@@ -40,6 +40,7 @@ public final class JvmEnvironment {
       return;
     }
     reported = true;
+
     if (configuration != null) {
       use.accept(configuration, "");
     }
@@ -49,6 +50,7 @@ public final class JvmEnvironment {
     if (asService || getClass().getModule().isNamed() && !Locator.isHosted()) {
       use.accept("found-as-service", "");
     }
+
     if (!Set.of(17, 21, 25).contains(Runtime.version().feature())) {
       use.accept("other-jdk", "JDK " + Runtime.version().feature());
     }

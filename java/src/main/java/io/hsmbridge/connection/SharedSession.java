@@ -53,13 +53,16 @@ final class SharedSession {
         other = user == null ? findOther(name, ended) : null;
         if (other == null) {
           // If there was a user, the HSM had ended that login, and this is a new one.
-          logins = user == null ? 1 : logins;
+          if (user == null) {
+            logins = 1;
+          }
           user = name;
           LOGGED_IN.add(this);
           return this;
         }
         other.logins++;
       }
+
       if (other.isLoggedIn()) {
         engine.close();
         return other;

@@ -148,12 +148,14 @@ public final class ExceptionMapping {
   public static RuntimeException unchecked(HsmException e) {
     long code = e.code();
     String message = e.getMessage();
+
     if (code == ReturnCodes.USER_NOT_LOGGED_IN) {
       return new AuthenticationException(
           "Log in first: set HSM_USER and HSM_PASSWORD, or call login() on the provider.",
           AuthenticationExceptionCause.UNAUTHENTICATED,
           e);
     }
+
     if (code == ReturnCodes.KEY_FUNCTION_NOT_PERMITTED) {
       return new KeyUsageException(
           "An attempt has been made to use a key for a cryptographic purpose that the key's attributes are not set to"
@@ -167,6 +169,7 @@ public final class ExceptionMapping {
         || code == ReturnCodes.QUORUM_FAILED) {
       return new KeyUsageException(message, e);
     }
+
     if (code == ReturnCodes.TEMPLATE_INCOMPLETE) {
       return new AttributeException(
           "Attributes being specified are incomplete: Incomplete template. " + message, e);
@@ -175,11 +178,13 @@ public final class ExceptionMapping {
         || code >= ReturnCodes.ATTRIBUTE_READ_ONLY && code <= ReturnCodes.ATTRIBUTE_VALUE_INVALID) {
       return new AttributeException(message, e);
     }
+
     if (e.isMissingKey()) {
       // Another thread or program has destroyed the key. Programs drop a cached key on this class
       // and these words.
       return new KeyUsageException("Key not found. " + message, e);
     }
+
     if (code == ReturnCodes.PIN_INCORRECT || code == ReturnCodes.PIN_LOCKED) {
       // The daemon lost the session, and logging in to a new one failed.
       return new AuthenticationException(
@@ -189,6 +194,7 @@ public final class ExceptionMapping {
               : AuthenticationExceptionCause.INCORRECT_CREDENTIALS,
           e);
     }
+
     if (code == ReturnCodes.DEVICE_REMOVED) {
       return new ProviderException(withAwsPrefix(e), e);
     }

@@ -127,6 +127,7 @@ public final class MessageReader {
     if (type >= 0xA0 && type < 0xC0) {
       return text(type & 0x1F);
     }
+
     return switch (type) {
       case 0xC2, 0xC3 -> type == 0xC3;
       case 0xC4, 0xC5, 0xC6 -> bytes(unsigned(1 << type - 0xC4));

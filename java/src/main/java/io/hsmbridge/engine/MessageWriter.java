@@ -84,6 +84,7 @@ public final class MessageWriter {
    */
   private void write(Object value) {
     reserve(1 + Long.BYTES);
+
     if (value == null) {
       buffer.put((byte) 0xC0);
     } else if (value instanceof Boolean flag) {

@@ -168,6 +168,7 @@ public final class InProcess {
         answer.array();
         answer.number();
         long code = answer.number();
+
         if (code != 0) {
           throw new HsmException(code, answer.text());
         }
@@ -202,6 +203,7 @@ public final class InProcess {
       Engine.requireLength(options.length);
       Engine.requireLength(data.remaining());
       Engine.requireLength(signatureBytes.length);
+
       countCall();
       free.acquireUninterruptibly();
       Channel channel = idle.removeFirst();
@@ -213,6 +215,7 @@ public final class InProcess {
             .putInt(24, METHODS.indexOf(method))
             .putInt(28, parameter == null ? -1 : options.length);
         channel.memory.putInt(32, data.remaining()).putInt(36, signatureBytes.length);
+
         channel.work.run();
         return channel.read(output);
       } finally {

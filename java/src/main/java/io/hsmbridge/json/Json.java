@@ -54,6 +54,7 @@ public final class Json {
     if (depth == MAX_DEPTH && "{[".indexOf(peek()) >= 0) {
       throw error("more than " + MAX_DEPTH + " objects and lists are nested");
     }
+
     return new JsonNode(
         source,
         line,
@@ -74,6 +75,7 @@ public final class Json {
     if (accept('}')) {
       return members;
     }
+
     do {
       skipBlanks();
       if (peek() != '"') {

@@ -124,6 +124,7 @@ public abstract class HsmKey implements Key, Destroyable {
     if (destroyed || ProviderSelectionGuard.blocksCaller(this)) {
       return null;
     }
+
     try {
       noteRead();
       return connection.engine().export(handle);

@@ -69,6 +69,7 @@ public final class KeyObjects {
     if (SECRET_ALGORITHMS.containsKey(type)) {
       return new HsmSecretKey(SECRET_ALGORITHMS.get(type), connection, handle, attributes);
     }
+
     boolean isPrivate = Values.number(attributes, Attributes.CLASS) == Attributes.CLASS_PRIVATE_KEY;
     if (type == Attributes.TYPE_RSA) {
       return isPrivate
@@ -90,6 +91,7 @@ public final class KeyObjects {
           ? classesOfAws.mldsaPrivate().create(connection, handle, attributes)
           : classesOfAws.mldsaPublic().create(connection, handle, attributes);
     }
+
     throw new InternalException(
         String.format("The provider does not know the key type 0x%x.", type), null);
   }

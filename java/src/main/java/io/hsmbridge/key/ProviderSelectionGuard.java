@@ -65,11 +65,13 @@ public final class ProviderSelectionGuard {
     if (!blocks(key, stack)) {
       return;
     }
+
     // AWS documents TLS with EC keys, where nobody can name a provider.
     if (key instanceof HsmEcPrivateKey
         && stack.stream().noneMatch(at -> at.getClassName().startsWith(JSSE))) {
       key.connection.useAddition("provider-by-key-ec", "");
     }
+
     ProviderSelectionGuard.<RuntimeException>throwUndeclared(
         new InvalidKeyException(
             "The "
@@ -108,6 +110,7 @@ public final class ProviderSelectionGuard {
     if (ALLOWED.get() == null) {
       return false;
     }
+
     List<List<String>> reads = ALLOWED.get().getValue();
     List<StackFrame> inside =
         stack.stream().takeWhile(at -> !JCA.matcher(at.getClassName()).matches()).toList();
@@ -117,6 +120,7 @@ public final class ProviderSelectionGuard {
             List.of(entry.getClassName() + entry.getMethodName() + entry.getDescriptor()));
     inside.forEach(at -> read.add(at.getMethodName() + at.getByteCodeIndex()));
     String type = stack.get(inside.size()).getClassName().replaceAll(".*[.]|[$].*", "");
+
     if (!ALLOWED.get().getKey().equals(type + key.handle())
         || entry.getMethodName().equals("supportsParameter")
         || reads.contains(read)

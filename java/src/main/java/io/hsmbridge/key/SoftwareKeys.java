@@ -67,6 +67,7 @@ public final class SoftwareKeys {
     if (!template.containsKey(Attributes.KEY_TYPE)) {
       template.put(Attributes.KEY_TYPE, type(key));
     }
+
     if (key instanceof PublicKey) {
       template.put(Attributes.CLASS, Attributes.CLASS_PUBLIC_KEY);
       template.put(Attributes.PUBLIC_KEY_INFO, publicInfo(key, template.get(Attributes.KEY_TYPE)));
@@ -104,9 +105,13 @@ public final class SoftwareKeys {
   }
 
   static String kind(Key key) {
-    String half =
-        key instanceof PublicKey ? "public " : key instanceof PrivateKey ? "private " : "secret ";
-    return half + key.getAlgorithm() + " key";
+    if (key instanceof PublicKey) {
+      return "public " + key.getAlgorithm() + " key";
+    }
+    if (key instanceof PrivateKey) {
+      return "private " + key.getAlgorithm() + " key";
+    }
+    return "secret " + key.getAlgorithm() + " key";
   }
 
   /**

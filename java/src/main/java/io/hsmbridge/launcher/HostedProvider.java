@@ -36,12 +36,14 @@ public final class HostedProvider {
       }
       return present;
     }
+
     Connection connection = Connection.open();
     if (systemLogin) {
       connection.useSystemLogin();
     } else {
       connection.useOwnLogin();
     }
+
     Connection.lendToNextProvider(connection);
     Provider provider = new CloudHsmProvider();
     int position = first ? Security.insertProviderAt(provider, 1) : Security.addProvider(provider);
@@ -50,6 +52,7 @@ public final class HostedProvider {
           "Another provider named " + provider.getName() + " is registered in this JVM; remove it.",
           null);
     }
+
     Connection.lendToNextProvider(connection);
     if (replaceable) {
       ReplaceableProvider.offer(provider);

@@ -40,6 +40,7 @@ final class CommandFinder {
     if (chosen != null) {
       return findChosen(chosen);
     }
+
     PackedRuntime runtime;
     try {
       runtime = PackedRuntime.find();
@@ -51,6 +52,7 @@ final class CommandFinder {
       Log.LOGGER.warning("Using " + installed + ", because " + unfit.getMessage() + ".");
       return installed;
     }
+
     return runtime == null
         ? findInstalled(home)
         : runtime.command(Variables.CACHE.path(), Home.userFolder());
@@ -119,6 +121,7 @@ final class CommandFinder {
     if (location == null || !location.getProtocol().equals("file")) {
       return null;
     }
+
     Path jar = Path.of(location.toURI());
     // The owner of the jar decides anyway what this JVM runs.
     UserPrincipal owner = Files.getOwner(jar);

@@ -30,8 +30,10 @@ public final class CommandLauncher {
     if (program == null) {
       throw CommandFinder.notFound(null);
     }
+
     ProcessBuilder builder = new ProcessBuilder(program.toString());
     builder.command().addAll(List.of(arguments));
+
     Map<String, String> environment = builder.environment();
     // The command may outlive the program, and other programs can read its variables.
     environment
@@ -46,6 +48,7 @@ public final class CommandLauncher {
             .map(Path::toString)
             .collect(Collectors.joining(File.pathSeparator)));
     environment.put("HSMBRIDGE_HOME", home.folder().toString());
+
     builder.redirectInput(input).redirectOutput(output).redirectError(error);
     // Older JDKs wait for the process in a new thread, which must not keep the application's class
     // loader alive.

@@ -37,6 +37,7 @@ record ConfigFile(
   static ConfigFile find(Home home) throws IOException {
     Path named = Variables.CONFIG.path();
     Path path = named != null ? named : home.file("java_config");
+
     try {
       return read(
           path, " Name a readable one in HSMBRIDGE_CONFIG, or another home in HSMBRIDGE_HOME.");
@@ -81,10 +82,12 @@ record ConfigFile(
               + remedy,
           e);
     }
+
     if (content.length > MAX_BYTES) {
       throw new IOException(
           "The configuration file " + path + " is longer than " + MAX_BYTES + " bytes.");
     }
+
     JsonNode root = Json.parse(path, content);
     checkObject(root, "the file", "ROOT");
     return of(path, root);
@@ -142,6 +145,7 @@ record ConfigFile(
       require(node != null, entry, "no_cluster");
       ClusterConfig cluster = readCluster(node);
       String name = cluster.identifier();
+
       boolean isNew =
           clusters.stream().noneMatch(other -> Objects.equals(other.identifier(), name));
       require(isNew, node, name == null ? "unnamed_clusters" : "same_cluster", name);
@@ -150,6 +154,7 @@ record ConfigFile(
         disabled.add(cluster);
       }
     }
+
     JsonNode log = root.member("logging");
     return new ConfigFile(
         path,
@@ -176,6 +181,7 @@ record ConfigFile(
         key = files[1];
       }
     }
+
     List<Server> servers = new ArrayList<>();
     for (JsonNode server : node.elements("servers")) {
       require(server.text("hostname") != null, server, "host", "");
@@ -186,6 +192,7 @@ record ConfigFile(
                 server.text("hostname"), port == null ? Server.DEFAULT_PORT : port.intValue()));
       }
     }
+
     JsonNode options =
         Objects.requireNonNullElse(
             node.member("options"), new JsonNode(node.source(), 0, Map.of()));
@@ -198,6 +205,7 @@ record ConfigFile(
         switches.add(names[1]);
       }
     }
+
     return new ClusterConfig(
         node.text("cluster_id"),
         path(node, "hsm_ca_file"),
@@ -252,6 +260,7 @@ record ConfigFile(
               + ". Correct the identifier, or add the cluster with `hsmbridge configure add-cluster`.",
           null);
     }
+
     if (disabled.contains(cluster)) {
       throw new IOException(
           "In the configuration file "

@@ -79,6 +79,7 @@ record Home(Path folder) {
       return "Start hsmbridge's container, and set HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA as `hsmbridge aws"
           + " login` prints them there.";
     }
+
     Path socket = file("socket");
     if (new UnixEndpoint(socket).refusal() != null) {
       return "Move the home to a folder with a shorter path, and name that in HSMBRIDGE_HOME.";
@@ -88,6 +89,7 @@ record Home(Path folder) {
           + folder
           + " run `hsmbridge serve --listen 127.0.0.1:2223` and give you a client certificate.";
     }
+
     if (!isEmpty()) {
       return "Run " + command("serve") + ": no daemon serves the HSM in " + folder + ".";
     }

@@ -24,6 +24,7 @@ record HsmChoice(Home home, String identifier) {
         || !isLocal && (clusters.isEmpty() || System.getenv("HSMBRIDGE_CLUSTERS") != null)) {
       return named; // the daemon resolves the identifier
     }
+
     Map<String, HsmChoice> candidates = new HashMap<>();
     candidates.put("configured_cluster", isLocal ? named : null);
     candidates.put("own_hsm", home.isEmpty() ? null : new HsmChoice(home, null));
@@ -31,6 +32,7 @@ record HsmChoice(Home home, String identifier) {
       clusters.forEach(
           (name, folder) -> candidates.put("only_cluster", new HsmChoice(folder, name)));
     }
+
     return Rules.list("default_hsm").stream()
         .map(candidates::get)
         .filter(choice -> choice != null)

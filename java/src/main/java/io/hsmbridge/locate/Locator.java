@@ -51,26 +51,33 @@ public final class Locator {
     if (isHosted()) {
       return openHosted(wanted);
     }
+
     // A test that has chosen its HSM in this JVM, as the fixtures do, gets it with every jar.
     Tree tree = Variables.CONFIG.isProperty() ? null : Tree.ofThisJar();
     if (tree != null) {
       return new TreeLocator(tree).open(wanted, logging);
     }
+
     Home home = Home.find();
     Server server = wanted.servers().isEmpty() ? Server.ofSettings() : null;
     ConfigFile file = server == null ? ConfigFile.find(home) : null;
+
     LogConfig log = logging != null || file == null ? logging : file.logging();
     if (log != null) {
       LogSetup.configure(log, home.folder().resolve("cloudhsm-jce.log"));
     }
-    ClusterConfig entry =
-        server != null
-            ? ClusterConfig.of(server)
-            : file == null ? null : file.cluster(wanted.identifier());
+
+    ClusterConfig entry = null;
+    if (server != null) {
+      entry = ClusterConfig.of(server);
+    } else if (file != null) {
+      entry = file.cluster(wanted.identifier());
+    }
     ClusterConfig config = entry == null ? wanted : wanted.orElse(entry);
     if (file != null && wanted.servers().isEmpty()) {
       file.requireRoute(wanted.identifier());
     }
+
     String identifier = config.identifier();
     Route route;
     if (config.servers().isEmpty()) {
@@ -82,6 +89,7 @@ public final class Locator {
           new TlsRemedy(config.servers().get(0), !wanted.servers().isEmpty(), file, home);
       route = Route.toServers(home, config, remedy);
     }
+
     ClientOptions options = new ClientOptions(config.retries(), identifier, config.rules());
     try {
       Engine engine = SocketEngine.open(route.endpoint(), options);
@@ -112,10 +120,14 @@ public final class Locator {
     ClusterConfig wanted = requested.orDisabledBy(entry);
     Map<String, Object> rules = wanted.rules();
     rules.put("repeats", wanted.retries());
-    String addition =
-        !wanted.servers().isEmpty()
-            ? "wrong-address"
-            : entry.servers().isEmpty() ? "no-configuration" : null;
+
+    String addition = null;
+    if (!wanted.servers().isEmpty()) {
+      addition = "wrong-address";
+    } else if (entry.servers().isEmpty()) {
+      addition = "no-configuration";
+    }
+
     try {
       Engine engine =
           host != null

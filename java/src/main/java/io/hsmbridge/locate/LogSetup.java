@@ -56,6 +56,7 @@ final class LogSetup {
     Path file = config.file() == null ? defaultFile : config.file().toAbsolutePath();
     String destination = terminal ? "term" : file.toString();
     Level level = LEVELS.get(config.level() == null ? "info" : config.level());
+
     Handler handler = HANDLERS.get(destination);
     if (handler == null) {
       String interval = config.interval() == null ? "daily" : config.interval();
@@ -66,6 +67,7 @@ final class LogSetup {
       HANDLERS.put(destination, handler);
       Log.LOGGER.addHandler(handler);
     }
+
     // Providers that share a destination get the lowest level that one of them requests.
     handler.setLevel(lower(level, handler.getLevel()));
     Log.LOGGER.setLevel(

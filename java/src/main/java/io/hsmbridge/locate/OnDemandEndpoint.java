@@ -45,6 +45,7 @@ final class OnDemandEndpoint implements Endpoint {
     } catch (IOException e) {
       rethrowUnlessStopped(e);
     }
+
     lock.lock();
     try {
       if (failure != null && System.nanoTime() - failureTime < PAUSE_AFTER_FAILURE.toNanos()) {
@@ -60,6 +61,7 @@ final class OnDemandEndpoint implements Endpoint {
     } finally {
       lock.unlock();
     }
+
     Log.LOGGER.log(Level.INFO, "Started {0} for {1}.", new Object[] {commandLine(), endpoint});
     return endpoint.connect(timeout);
   }
@@ -116,6 +118,7 @@ final class OnDemandEndpoint implements Endpoint {
               Redirect.to(errors.toFile()),
               "serve",
               "--on-demand");
+
       // Wait even if this thread is interrupted: other threads may be waiting for the daemon too.
       long end = System.nanoTime() + START_TIMEOUT.toNanos();
       Interrupts interrupts = new Interrupts();
@@ -123,6 +126,7 @@ final class OnDemandEndpoint implements Endpoint {
         interrupts.sleep(Duration.ofMillis(5).toNanos());
       }
       interrupts.restore();
+
       if (process.isAlive()) {
         process.destroyForcibly();
         throw new IOException(

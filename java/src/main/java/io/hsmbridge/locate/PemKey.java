@@ -49,10 +49,20 @@ final class PemKey {
     return Arrays.copyOfRange(der, curve + 2, curve + 2 + der[curve + 1]);
   }
 
+  /** Returns DER's tag and length, for less than 64 KiB. */
+  private static byte[] header(int tag, int length) {
+    if (length < 0x80) {
+      return hex("%02x%02x".formatted(tag, length));
+    }
+    if (length < 0x100) {
+      return hex("%02x81%02x".formatted(tag, length));
+    }
+    return hex("%02x82%04x".formatted(tag, length));
+  }
+
   private static byte[] element(int tag, byte[]... parts) {
     int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
-    String size = length < 0x80 ? "%02x%02x" : length < 0x100 ? "%02x81%02x" : "%02x82%04x";
-    byte[] header = hex(String.format(size, tag, length));
+    byte[] header = header(tag, length);
     ByteBuffer whole = ByteBuffer.allocate(header.length + length).put(header);
     Arrays.stream(parts).forEach(whole::put);
     return whole.array();

@@ -34,21 +34,27 @@ record Route(Endpoint endpoint, List<String> skipped, Function<IOException, Stri
   /** Returns the route to the socket of a home; the configuration file may be null. */
   static Route toSocket(Home home, ConfigFile file, String identifier) throws IOException {
     List<String> skipped = new ArrayList<>(List.of(NOT_HOSTED));
-    skipped.add(
-        "the configuration file "
-            + (file == null
-                ? home.file("java_config") + ": there is none"
-                : file.path()
-                    + ": it names no server"
-                    + (identifier == null ? "" : " of the cluster " + identifier)));
+    skipped.add("the configuration file " + whySkipped(home, file, identifier));
+
     UnixEndpoint socket = new UnixEndpoint(home.file("socket"));
     boolean isUsable = socket.refusal() == null;
     boolean autostart = isUsable && Variables.AUTOSTART.flag(true);
     if (isUsable && !autostart) {
       skipped.add("to start a daemon: " + Variables.AUTOSTART + " forbids it");
     }
+
     return new Route(
         autostart ? new OnDemandEndpoint(socket, home) : socket, skipped, failure -> home.remedy());
+  }
+
+  private static String whySkipped(Home home, ConfigFile file, String identifier) {
+    if (file == null) {
+      return home.file("java_config") + ": there is none";
+    }
+    if (identifier == null) {
+      return file.path() + ": it names no server";
+    }
+    return file.path() + ": it names no server of the cluster " + identifier;
   }
 
   /** Returns the remedy for a failure, followed by all that was tried. */
@@ -57,6 +63,7 @@ record Route(Endpoint endpoint, List<String> skipped, Function<IOException, Stri
     List<String> attempts = new ArrayList<>(skipped);
     // With several servers, the reason names them already.
     attempts.add((reason.contains(endpoint.toString()) ? "" : endpoint + ": ") + reason);
+
     StringBuilder message =
         new StringBuilder(remedy.apply(failure)).append("\nNo HSM can be reached. Tried:");
     for (int i = 0; i < attempts.size(); i++) {

@@ -82,11 +82,13 @@ final class TlsCertificates {
       for (X509Certificate authority : authorities) {
         store.setCertificateEntry("ca-" + store.size(), authority);
       }
+
       TrustManagerFactory factory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init(store);
       // The JDK's factory creates one trust manager, of this class.
       HsmTrust trust = new HsmTrust((X509ExtendedTrustManager) factory.getTrustManagers()[0]);
+
       SSLContext context = SSLContext.getInstance("TLSv1.3");
       context.init(keyManagers(certificate, key), new TrustManager[] {trust}, null);
       return context;
@@ -119,6 +121,7 @@ final class TlsCertificates {
     if (certificateFile == null) {
       return new KeyManager[0];
     }
+
     List<X509Certificate> chain = certificates("client_cert_path", certificateFile);
     PrivateKey key = privateKey(keyFile);
     if (!isPair(key, chain.get(0).getPublicKey())) {
@@ -129,6 +132,7 @@ final class TlsCertificates {
               + certificateFile
               + ". Name the two files that were made together.");
     }
+
     char[] password = {};
     KeyStore identity = KeyStore.getInstance("JKS");
     identity.load(null, password);
@@ -163,6 +167,7 @@ final class TlsCertificates {
                     "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n"
                         .formatted(block.group(1), block.group(2)))
             .collect(Collectors.joining());
+
     InputStream in =
         new ByteArrayInputStream(pem.isEmpty() ? content : pem.getBytes(StandardCharsets.US_ASCII));
     Collection<? extends Certificate> found =
@@ -189,6 +194,7 @@ final class TlsCertificates {
     if (!found.find()) {
       throw error("client_key_path", file, "it holds no PRIVATE KEY in PEM", null);
     }
+
     byte[] der;
     try {
       der = PemKey.pkcs8(found.group(1), found.group(2));
@@ -204,6 +210,7 @@ final class TlsCertificates {
               + "`",
           e);
     }
+
     PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(der);
     Arrays.fill(der, (byte) 0);
     GeneralSecurityException failure = null;
@@ -223,12 +230,14 @@ final class TlsCertificates {
     if (!key.getAlgorithm().equals(publicKey.getAlgorithm())) {
       return false;
     }
+
     Signature signature = Signature.getInstance(SIGNATURES.get(key.getAlgorithm()));
     // JDK 17 does not verify its own EdDSA signature of empty data.
     byte[] data = {1};
     signature.initSign(key);
     signature.update(data);
     byte[] signed = signature.sign();
+
     signature.initVerify(publicKey);
     signature.update(data);
     try {

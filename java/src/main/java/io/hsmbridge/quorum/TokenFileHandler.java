@@ -67,6 +67,7 @@ public final class TokenFileHandler implements ApprovalHandler {
     long deadline = System.nanoTime() + request.timeout().toNanos();
     write(request.tokenFile());
     System.err.println(Quoting.printable(instructions(request)));
+
     String problem = "";
     int failures = 0;
     while (System.nanoTime() - deadline < 0) {
@@ -79,6 +80,7 @@ public final class TokenFileHandler implements ApprovalHandler {
                   + file
                   + " holds another token now: give each program that waits a file of its own.");
         }
+
         long approvers =
             approval.signatures().stream().map(ApprovalSignature::username).distinct().count();
         if (approvers >= request.requiredApprovals()) {
@@ -104,6 +106,7 @@ public final class TokenFileHandler implements ApprovalHandler {
       }
       pause();
     }
+
     throw new IOException(
         "Too few signatures came within the "
             + request.timeout().toSeconds()
@@ -139,6 +142,7 @@ public final class TokenFileHandler implements ApprovalHandler {
           "The token cannot be written to the folder " + folder + ": " + Quoting.reason(e) + ".",
           e);
     }
+
     try {
       Files.writeString(temporary, json);
       if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

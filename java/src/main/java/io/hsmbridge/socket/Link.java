@@ -81,6 +81,7 @@ final class Link {
       if (failure instanceof SocketTimeoutException) {
         throw failure;
       }
+
       // A daemon that closes the connection may have sent the reason.
       try {
         return receive(deadline);
@@ -89,6 +90,7 @@ final class Link {
         throw failure;
       }
     }
+
     sent = true;
     return receive(deadline);
   }
@@ -99,15 +101,18 @@ final class Link {
     while (buffer.position() < MessageWriter.HEADER) {
       wire.read(buffer, deadline);
     }
+
     int length = buffer.getInt(0);
     if (length < 1 || length > MessageWriter.MAX_FRAME) {
       throw new ProtocolException("the daemon's answer is not a frame of this protocol");
     }
+
     int end = MessageWriter.HEADER + length;
     buffer = writer.ensureRoomFor(length);
     while (buffer.position() < end) {
       wire.read(buffer, deadline);
     }
+
     // More bytes than the answer mean that the daemon closes the connection.
     closing = buffer.position() > end;
     return buffer.limit(end).position(MessageWriter.HEADER);
@@ -118,12 +123,14 @@ final class Link {
     if (answer.array() != 3) {
       throw new ProtocolException("the daemon's answer does not have three elements");
     }
+
     long answerNumber = answer.number();
     long code = answer.number();
     boolean toNoRequest = answerNumber == NO_REQUEST && code != 0;
     if (answerNumber != number && !toNoRequest) {
       throw new ProtocolException("the daemon's answer has another request's number");
     }
+
     if (code != 0) {
       String message = answer.text();
       answer.end();
@@ -133,6 +140,7 @@ final class Link {
       // Before hello, a refusal of no request means that the daemon accepts no connection.
       throw new HsmException(code, message);
     }
+
     T value = result.read(answer);
     answer.end();
     return value;

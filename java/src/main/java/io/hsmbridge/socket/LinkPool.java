@@ -92,11 +92,15 @@ final class LinkPool {
         // Nothing signals that the daemon may have room again.
         interrupts.await(change, Math.min(left, FULL_PAUSE));
       }
+
       if (closed) {
         throw closedError();
       }
+
       Link link = idle.pollLast();
-      opening += link == null ? 1 : 0;
+      if (link == null) {
+        opening++;
+      }
       return link;
     } finally {
       lock.unlock();

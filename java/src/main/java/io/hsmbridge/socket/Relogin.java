@@ -47,6 +47,7 @@ final class Relogin {
     if (again == null) {
       return;
     }
+
     try {
       link.exchange(
           Method.LOGIN, MessageReader::nil, false, deadline, again.user(), again.password());
@@ -62,6 +63,7 @@ final class Relogin {
       }
       throw e;
     }
+
     remember(again);
     Log.LOGGER.log(
         Level.INFO,

@@ -49,10 +49,12 @@ final class Session {
     Map<String, Object> answer =
         link.exchange(
             Method.HELLO, MessageReader::template, false, deadline, List.of(VERSION), request);
+
     if (!Long.valueOf(VERSION).equals(answer.get("protocol"))) {
       throw new ProtocolException(
           "the daemon speaks version " + answer.get("protocol") + " of the protocol");
     }
+
     if (request.get("as_aws") instanceof String mode
         && !mode.matches(NOT_STRICT)
         && !answer.containsKey("as_aws")) {
@@ -65,6 +67,7 @@ final class Session {
           ReturnCodes.ACTION_PROHIBITED,
           "The daemon is of an older release, which ignores the settings of this client: update it.");
     }
+
     if (!(answer.get("session") instanceof byte[] token) || token.length != TOKEN_BYTES) {
       throw new ProtocolException("the daemon returned no session");
     }

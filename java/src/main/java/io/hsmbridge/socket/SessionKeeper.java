@@ -51,6 +51,7 @@ final class SessionKeeper {
           ReturnCodes.DEVICE_REMOVED,
           "This thread is making a connection with " + endpoint + ", and cannot use it yet.");
     }
+
     Interrupts interrupts = new Interrupts();
     // An interrupt would close the files that are read to start a daemon.
     interrupts.defer();

@@ -83,6 +83,7 @@ final class SocketWire implements Wire {
 
   private void await(int operation, long deadline) throws IOException {
     Interrupts interrupts = new Interrupts();
+
     try {
       key.interestOps(operation);
       long left = deadline - System.nanoTime();

@@ -59,8 +59,8 @@ record SocksProxy(InetSocketAddress address, Wire wire, long deadline) {
             ? withLength(server.getHostString())
             : server.getAddress().getAddress();
     byte[] port = ByteBuffer.allocate(Short.BYTES).putShort((short) server.getPort()).array();
-    int kind =
-        server.isUnresolved() ? NAME : server.getAddress() instanceof Inet4Address ? IPV4 : IPV6;
+    int kind = kindOf(server);
+
     if (Integer.getInteger("socksProxyVersion", VERSION) == 4) {
       require(kind == IPV4, "of version 4 accepts only IPv4 addresses");
       byte[] user = System.getProperty("user.name").getBytes(StandardCharsets.ISO_8859_1);
@@ -69,14 +69,28 @@ record SocksProxy(InetSocketAddress address, Wire wire, long deadline) {
           "does not reach " + server);
       return;
     }
+
     logIn();
     // The answer ends with the address and the port that the proxy connects from.
     byte[] answer = exchange(4, VERSION, CONNECT, 0, kind, host, port);
     if (answer[0] != VERSION || answer[1] != 0) {
       throw new NoRouteToHostException("the SOCKS proxy does not reach " + server);
     }
-    exchange(
-        (answer[3] == NAME ? exchange(1)[0] & 0xff : answer[3] == IPV6 ? 16 : 4) + port.length);
+
+    int addressLength =
+        switch (answer[3]) {
+          case NAME -> exchange(1)[0] & 0xff;
+          case IPV6 -> 16;
+          default -> 4;
+        };
+    exchange(addressLength + port.length);
+  }
+
+  private static int kindOf(InetSocketAddress server) {
+    if (server.isUnresolved()) {
+      return NAME;
+    }
+    return server.getAddress() instanceof Inet4Address ? IPV4 : IPV6;
   }
 
   /**
@@ -88,6 +102,7 @@ record SocksProxy(InetSocketAddress address, Wire wire, long deadline) {
     require(
         chosen[0] == VERSION && (chosen[1] == NO_LOGIN || chosen[1] == PASSWORD),
         "requires another kind of login");
+
     if (chosen[1] == PASSWORD) {
       PasswordAuthentication login =
           Authenticator.requestPasswordAuthentication(
@@ -97,6 +112,7 @@ record SocksProxy(InetSocketAddress address, Wire wire, long deadline) {
               "SOCKS5",
               "SOCKS authentication",
               null);
+
       byte[] user =
           withLength(login == null ? System.getProperty("user.name") : login.getUserName());
       byte[] password = withLength(login == null ? "" : new String(login.getPassword()));

@@ -46,6 +46,7 @@ public record TlsEndpoint(String host, int port, SSLContext context) implements 
     if (next.isUnresolved()) {
       throw new IOException("the name " + next.getHostString() + " is not known");
     }
+
     SocketChannel channel = SocketChannel.open();
     SocketWire plain = SocketWire.connect(channel, next, deadline);
     try {
@@ -54,6 +55,7 @@ public record TlsEndpoint(String host, int port, SSLContext context) implements 
       if (proxy != null) {
         new SocksProxy(proxy, plain, deadline).forward(address);
       }
+
       TlsWire wire = new TlsWire(plain, context.createSSLEngine(host, port));
       wire.handshake(deadline);
       return wire;

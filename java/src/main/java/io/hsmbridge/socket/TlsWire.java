@@ -109,10 +109,12 @@ final class TlsWire implements Wire {
             return null;
           });
     }
+
     int end = decrypted.limit();
     decrypted.limit(Math.min(end, decrypted.position() + buffer.remaining()));
     buffer.put(decrypted);
     decrypted.limit(end);
+
     if (!decrypted.hasRemaining()) {
       Arrays.fill(decrypted.array(), 0, end, (byte) 0);
     }

@@ -23,6 +23,7 @@ public record UnixEndpoint(Path socket) implements Endpoint {
     if (SystemText.isWindows()) {
       return "its daemon does not run on Windows";
     }
+
     // The JDK accepts two bytes less than sun_path has, in the encoding of file names.
     int maxLength = SystemText.isMac() ? 102 : 106;
     int length =
@@ -30,6 +31,7 @@ public record UnixEndpoint(Path socket) implements Endpoint {
             .toString()
             .getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8")))
             .length;
+
     return length <= maxLength
         ? null
         : "its path has "
@@ -45,6 +47,7 @@ public record UnixEndpoint(Path socket) implements Endpoint {
       throw new IOException(refusal());
     }
     DaemonOwner.check(socket);
+
     long deadline = System.nanoTime() + timeout.toNanos();
     Interrupts interrupts = new Interrupts();
     try {

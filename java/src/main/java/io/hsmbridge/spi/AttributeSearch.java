@@ -39,12 +39,14 @@ public final class AttributeSearch {
         throw ExceptionMapping.unchecked(e);
       }
     }
+
     if (!(spec instanceof KeyAttributesMap attributes)) {
       throw new InvalidKeySpecException(
           "Keys are found by a KeyAttributesMap or a KeyReferenceSpec, not by "
               + Quoting.type(spec)
               + ".");
     }
+
     List<Key> found = getKeys(attributes);
     if (found.size() > 1) {
       throw new UnrecoverableKeyException(

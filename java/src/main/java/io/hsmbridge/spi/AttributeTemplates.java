@@ -137,6 +137,7 @@ final class AttributeTemplates {
       throw new InvalidKeyException(
           "The HSM unwraps secret and private keys. A public key needs no wrapping: import it with a KeyFactory.");
     }
+
     boolean secret = kind == Cipher.SECRET_KEY;
     Optional<Long> type =
         secret
@@ -156,6 +157,7 @@ final class AttributeTemplates {
               + String.join(", ", SoftwareKeys.PAIR_TYPES.keySet())
               + " as private keys.");
     }
+
     Map<String, Object> template = new HashMap<>(attributes);
     try {
       putExpected(
@@ -202,6 +204,7 @@ final class AttributeTemplates {
                 + " as LABEL, KEY_TYPE or MODULUS.");
       }
     }
+
     try {
       Map<String, Object> template = of(map);
       if (map != null && map.get(KeyAttribute.MODULUS) != null) {

@@ -86,6 +86,7 @@ final class BlockInput implements CipherInput {
       }
       return;
     }
+
     byte[] all = afterPending(data, offset, length);
     try {
       if (mode == BlockMode.CTR) {
@@ -95,6 +96,7 @@ final class BlockInput implements CipherInput {
         pending = new byte[all.length % blockSize];
         return;
       }
+
       if (size > 0) {
         byte[] result = run(all, size, false);
         output.put(result);
@@ -112,6 +114,7 @@ final class BlockInput implements CipherInput {
     byte[] ivBefore = iv;
     byte[] all = afterPending(data, offset, length);
     int sent = mode == BlockMode.CTR ? pending.length : 0;
+
     try {
       // With padding, even empty data is encrypted to a block. An empty ciphertext gives no data,
       // as in SunJCE.
@@ -119,6 +122,7 @@ final class BlockInput implements CipherInput {
         byte[] result = run(all, all.length, pads);
         return sent == 0 ? result : Arrays.copyOfRange(result, sent, result.length);
       }
+
       // Empty data gives an empty result, but the engine must check once that the key is allowed to
       // do this.
       return engineCalled ? NOTHING : run(NOTHING, 0, false);

@@ -24,11 +24,13 @@ enum BlockMode {
     if (this == ECB || ciphertext.remaining() < iv.length) {
       return iv;
     }
+
     byte[] next = iv.clone();
     if (this == CBC) {
       ciphertext.get(ciphertext.limit() - next.length, next);
       return next;
     }
+
     // The IV is the counter, which a partial block does not change.
     long carry = ciphertext.remaining() / iv.length;
     for (int i = next.length - 1; i >= 0 && carry != 0; i--) {

@@ -125,6 +125,7 @@ abstract class DataCipher extends CipherSpi {
   private byte[] finish(byte[] data, int offset, int length)
       throws IllegalBlockSizeException, BadPaddingException {
     ownThread.finishes();
+
     try {
       return input.finish(data, offset, length);
     } catch (HsmException e) {

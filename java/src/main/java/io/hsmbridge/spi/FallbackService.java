@@ -48,6 +48,7 @@ final class FallbackService extends Provider.Service {
                                 at ->
                                     at.getClassName()
                                         .startsWith("sun.security.jca.ProviderList$")));
+
     return offered
         ? Software.service(type, algorithm).map(FallbackService::new).orElse(null)
         : null;

@@ -50,6 +50,7 @@ final class GcmCipher extends HsmCipher {
     hasOtherIv = spec != null;
     hasGeneratedIv = false;
     withdrawal = null;
+
     if (spec == null) {
       if (!isEncrypting()) {
         throw new InvalidAlgorithmParameterException(
@@ -57,6 +58,7 @@ final class GcmCipher extends HsmCipher {
       }
       return;
     }
+
     if (!(spec instanceof GCMParameterSpec gcm)) {
       throw new InvalidAlgorithmParameterException(
           "Wrong parameter type: GCM takes a GCMParameterSpec, not " + Quoting.type(spec) + ".");
@@ -65,6 +67,7 @@ final class GcmCipher extends HsmCipher {
       throw new InvalidAlgorithmParameterException(
           "The HSM's GCM tags have " + TAG_BITS + " bits, not " + gcm.getTLen() + ".");
     }
+
     if (!isEncrypting()) {
       iv = gcm.getIV();
       if (iv.length == 0) {

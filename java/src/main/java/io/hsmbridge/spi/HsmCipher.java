@@ -191,12 +191,14 @@ abstract class HsmCipher extends DataCipher {
     restart();
     input = null;
     key = KeyInUse.release(key);
+
     if (withoutPadding != null) {
       throw new InvalidKeyException("The transformation names no padding. " + availablePaddings());
     }
     transformation.requireMode(opmode);
     mode = opmode;
     requireKind(newKey);
+
     AlgorithmParameterSpec own = spec;
     KeyAttributesMap attributes = null;
     if (spec instanceof KeyAttributesMap map) {
@@ -210,12 +212,14 @@ abstract class HsmCipher extends DataCipher {
       throw new InvalidAlgorithmParameterException(
           "Attributes of a key can be given in UNWRAP_MODE only.");
     }
+
     unwrapTemplate = AttributeTemplates.of(attributes);
     start(own);
     callersKey = newKey;
     key = new KeyInUse(connection, newKey, Map.of());
     boolean forData = mode == Cipher.ENCRYPT_MODE || mode == Cipher.DECRYPT_MODE;
     input = forData ? newInput() : null;
+
     onInit.run();
     if (spec instanceof UnwrapParameterSpec && !isKnownToAws(spec)) {
       connection.useAddition("unwrap-spec", transformation.name());
@@ -240,9 +244,10 @@ abstract class HsmCipher extends DataCipher {
     Class<? extends Key> half = isEncrypting() ? PublicKey.class : PrivateKey.class;
     Class<? extends Key> kind =
         transformation.keyAlgorithm().equals("RSA") ? half : SecretKey.class;
+
     if (!kind.isInstance(candidate) || !transformation.hasKeysFor(candidate.getAlgorithm())) {
-      String wanted =
-          kind == SecretKey.class ? "a secret " : isEncrypting() ? "a public " : "a private ";
+      String wantedHalf = isEncrypting() ? "a public " : "a private ";
+      String wanted = kind == SecretKey.class ? "a secret " : wantedHalf;
       throw new InvalidKeyException(
           transformation.name()
               + " needs "
@@ -267,6 +272,7 @@ abstract class HsmCipher extends DataCipher {
       throw new InvalidKeyException(
           "The " + payload + " was made through another provider instance; use that one.");
     }
+
     try {
       return stripIv(
           key.finish(
@@ -286,6 +292,7 @@ abstract class HsmCipher extends DataCipher {
     if (wrapped == null) {
       throw new InvalidKeyException("The wrapped key is null.");
     }
+
     try {
       long handle =
           key.finish(

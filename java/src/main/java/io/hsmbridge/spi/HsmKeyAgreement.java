@@ -149,6 +149,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
               + ".");
     }
     requirePeer();
+
     try {
       SecretKey secret;
       if (known.isEmpty()) {
@@ -167,6 +168,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
             derive(base -> engine.derive(base, Mechanisms.ECDH1_DERIVE, parameter(), template));
         secret = KeyObjects.ofSecret(connection, derived, known.get().standardName);
       }
+
       peer = null;
       return secret;
     } catch (HsmException e) {
@@ -207,6 +209,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
               + curve.get()
               + ".");
     }
+
     if (!(otherKey instanceof HsmKey)) {
       KeyInUse.release(new KeyInUse(connection, otherKey, Map.of()));
     }

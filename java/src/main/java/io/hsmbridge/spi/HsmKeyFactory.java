@@ -66,6 +66,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     } else {
       encoded = keyEncoder.publicKey(requireNot(spec, PKCS8EncodedKeySpec.class));
     }
+
     Key key =
         importKey(
             spec,
@@ -90,6 +91,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     } else {
       encoded = keyEncoder.privateKey(requireNot(spec, X509EncodedKeySpec.class));
     }
+
     return (PrivateKey)
         importKey(
             spec,
@@ -117,6 +119,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
               + SoftwareKeys.describe(key)
               + ".");
     }
+
     byte[] encoded = key.getEncoded();
     if (encoded == null) {
       throw ExceptionMapping.notExtractable();
@@ -124,6 +127,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     if (!(key instanceof PublicKey)) {
       connection.useAddition("more-key-specs", "getKeySpec");
     }
+
     try {
       return toSpec(key, encoded, kind);
     } finally {
@@ -144,6 +148,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     if (key instanceof HsmKey own && own.belongsTo(connection)) {
       return key;
     }
+
     try {
       return KeyObjects.of(connection, SoftwareKeys.importKey(connection.engine(), key, Map.of()));
     } catch (HsmException e) {

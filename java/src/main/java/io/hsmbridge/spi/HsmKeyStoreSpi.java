@@ -187,6 +187,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
       throws KeyStoreException, UnrecoverableKeyException {
     Key key = engineIsCertificateEntry(alias) ? null : engineGetKey(alias, null);
     Certificate[] chain = engineGetCertificateChain(alias);
+
     if (key instanceof PublicKey publicKey) {
       return new PublicKeyEntry(publicKey);
     }
@@ -203,6 +204,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     if (key != null) {
       return privateKeyEntry(alias, (PrivateKey) key, chain);
     }
+
     Certificate certificate = engineGetCertificate(alias);
     return certificate == null ? null : new KeyStore.TrustedCertificateEntry(certificate);
   }
@@ -301,6 +303,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     List<Certificate> inFile = certificates.chain(alias);
     boolean certificateOfNoKey =
         !inFile.isEmpty() && found.stream().noneMatch(key -> key.isCertifiedBy(inFile));
+
     if (!found.isEmpty() && !certificateOfNoKey) {
       KeyStoreEntry key = found.get(0);
       // A command does not see the session keys of a program.
@@ -313,6 +316,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
               + command
               + "Destroyable.destroy() of the key object.");
     }
+
     certificates.put(alias, false, List.of());
   }
 

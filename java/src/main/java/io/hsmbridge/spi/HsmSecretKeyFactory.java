@@ -42,6 +42,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     if (spec instanceof KeyAttributesMap map) {
       return importKey(map, KeyEncoder.bytes(map, KeyAttribute.VALUE));
     }
+
     if (spec instanceof SecretKeySpec key) {
       if (!accepts(key.getAlgorithm())) {
         throw new InvalidKeySpecException(
@@ -53,16 +54,19 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
       }
       return importKey(null, key.getEncoded());
     }
+
     if (spec instanceof DESedeKeySpec && algorithm == SecretAlgorithm.DESEDE) {
       connection.useAddition("more-key-specs", "DESedeKeySpec");
       return importKey(null, ((DESedeKeySpec) spec).getKey());
     }
+
     if (spec instanceof DerivationSpec derivation) {
       if (spec instanceof HkdfParameterSpec || spec instanceof HmacKdfParameterSpec) {
         connection.useAddition(spec instanceof HkdfParameterSpec ? "hkdf" : "hmac-kdf", "");
       }
       return deriveKey(derivation);
     }
+
     throw new InvalidKeySpecException(
         "A key for "
             + algorithm.standardName
@@ -78,6 +82,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     if (encoded == null) {
       throw ExceptionMapping.notExtractable();
     }
+
     connection.useAddition("more-key-specs", "getKeySpec");
     try {
       if (kind != null && kind.isAssignableFrom(SecretKeySpec.class)) {
@@ -91,6 +96,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     } finally {
       Arrays.fill(encoded, (byte) 0);
     }
+
     throw new InvalidKeySpecException(
         "A key for "
             + algorithm.standardName
@@ -110,6 +116,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
               + SoftwareKeys.describe(key)
               + ".");
     }
+
     try {
       if (own) {
         boolean same = key.getAlgorithm().equals(algorithm.standardName);
@@ -117,6 +124,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
             ? key
             : KeyObjects.ofSecret(connection, ((HsmKey) key).handle(), algorithm.standardName);
       }
+
       Map<String, Object> type = Map.of(Attributes.KEY_TYPE, algorithm.keyType);
       long handle = SoftwareKeys.importKey(connection.engine(), key, type);
       return KeyObjects.ofSecret(connection, handle, algorithm.standardName);

@@ -51,6 +51,7 @@ final class HsmSecureRandom extends SecureRandomSpi {
       Software.nextBytes(bytes);
       return;
     }
+
     try {
       for (int filled = 0; filled < bytes.length; ) {
         byte[] some = connection.engine().random(Math.min(MAX_REQUEST, bytes.length - filled));

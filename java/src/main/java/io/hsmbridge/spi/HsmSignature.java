@@ -104,6 +104,7 @@ class HsmSignature extends SignatureSpi {
     }
     started = false;
     key = KeyInUse.release(key);
+
     requireKey(candidate);
     KeyInUse next = new KeyInUse(connection, candidate, Map.of());
     try {
@@ -114,6 +115,7 @@ class HsmSignature extends SignatureSpi {
         KeyInUse.release(next);
       }
     }
+
     onInit.run();
   }
 
@@ -157,6 +159,7 @@ class HsmSignature extends SignatureSpi {
     if (decoded == null) {
       return false;
     }
+
     try {
       return key.finish(
           handle -> {

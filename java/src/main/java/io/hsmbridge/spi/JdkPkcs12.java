@@ -146,6 +146,7 @@ final class JdkPkcs12 {
   private static String foreignFormat(byte[] content) {
     String start =
         new String(content, 0, Math.min(content.length, 64), StandardCharsets.ISO_8859_1);
+
     if (start.isEmpty()) {
       return "an empty file";
     }

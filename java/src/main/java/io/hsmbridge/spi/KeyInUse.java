@@ -60,6 +60,7 @@ final class KeyInUse {
       throws InvalidKeyException {
     this.connection = connection;
     openReference = connection.hasLimits() ? countAsOpen() : null;
+
     if (key instanceof HsmKey hsmKey
         && (hsmKey.belongsTo(connection) || !(key instanceof PublicKey))) {
       if (!hsmKey.belongsTo(connection)) {
@@ -74,6 +75,7 @@ final class KeyInUse {
       cleanup = null;
       return;
     }
+
     own = null;
     Engine engine = connection.engine();
     try {

@@ -54,6 +54,7 @@ final class KeyStoreAliasLookup {
   private static Set<String> read(Engine engine, boolean ofPublicKeys) {
     Function<String, String[]> pageAfter = ofPublicKeys ? engine::publicLabels : engine::labels;
     Set<String> names = new TreeSet<>();
+
     try {
       String[] next = pageAfter.apply("");
       while (next.length > 0) {
@@ -69,6 +70,7 @@ final class KeyStoreAliasLookup {
           .forEach(key -> names.add(key.label()));
       names.remove("");
     }
+
     return Collections.unmodifiableSet(names);
   }
 

@@ -48,6 +48,7 @@ final class KeyStoreEntrySetter {
       throw new KeyStoreException("A key needs an alias, which becomes its label in the HSM.");
     }
     reportEcInTool(key, KeyStoreEntrySetter::toKeyStoreException);
+
     try {
       if (!(key instanceof HsmKey own)) {
         importKey(alias, key, chain);
@@ -62,6 +63,7 @@ final class KeyStoreEntrySetter {
     } catch (HsmException e) {
       throw ExceptionMapping.keyStore(e);
     }
+
     if (chain != null && chain.length > 0) {
       certificates.put(alias, key instanceof PrivateKey, List.of(chain));
     }
@@ -114,6 +116,7 @@ final class KeyStoreEntrySetter {
     KeyStoreEntry entry =
         new KeyStoreEntry(key.handle(), connection.engine().attributes(key.handle()));
     requireCertificate(entry, "the " + key, chain);
+
     String label = entry.label();
     if (label.isEmpty()) {
       requireFree(alias);
@@ -148,6 +151,7 @@ final class KeyStoreEntrySetter {
             "entry-twice", Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
       }
     }
+
     if (!entry.isPersistent()) {
       toPersist.add(entry.handle());
     }
@@ -174,6 +178,7 @@ final class KeyStoreEntrySetter {
   private void importKey(String alias, Key key, Certificate[] chain) throws KeyStoreException {
     requireFree(alias);
     reportTypeInKeytool(key);
+
     Engine engine = connection.engine();
     long handle;
     try {
@@ -181,6 +186,7 @@ final class KeyStoreEntrySetter {
     } catch (InvalidKeyException e) {
       throw new KeyStoreException(e.getMessage(), e);
     }
+
     try {
       requireCertificate(
           new KeyStoreEntry(handle, engine.attributes(handle)), "the software key", chain);
@@ -188,6 +194,7 @@ final class KeyStoreEntrySetter {
       engine.destroy(handle);
       throw e;
     }
+
     toPersist.add(handle);
     System.err.println(
         "Warning: the key \""

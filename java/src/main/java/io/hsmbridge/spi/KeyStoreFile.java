@@ -101,6 +101,7 @@ public final class KeyStoreFile {
     if (raw.contains(KEY_BAG)) {
       throw holdsKeys("ALIAS");
     }
+
     Map<String, List<Certificate>> found = new LinkedHashMap<>();
     Set<String> keyAliases = new HashSet<>();
     try {
@@ -120,6 +121,7 @@ public final class KeyStoreFile {
     } catch (KeyStoreException e) {
       throw new IOException("The certificates cannot be read: " + e.getMessage(), e);
     }
+
     if (file.getProvider() != JdkPkcs12.jdk()) {
       // The JDK names the issuers in a key's chain by their subjects, and BouncyCastle reads those
       // as aliases.
@@ -129,6 +131,7 @@ public final class KeyStoreFile {
               issuer ->
                   found.remove(((X509Certificate) issuer).getSubjectX500Principal().getName()));
     }
+
     chains.reset(found, keyAliases);
     foreignKeys.addAll(keyAliases);
     MARKED.matcher(raw).results().forEach(mark -> foreignKeys.remove(decode(mark.group(1))));
@@ -219,11 +222,13 @@ public final class KeyStoreFile {
         ownKeys.add(alias);
       }
     }
+
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     file.store(content, password);
     last = file;
     lastHadPbes2 = JdkPkcs12.hasPbes2();
     chains.changed.clear();
+
     // Readers rebuild a key's chain from all certificates, by name. If that changes it, store
     // trusted certificates.
     KeyStore reread = ownKeys.isEmpty() ? null : JdkPkcs12.open(content.toByteArray(), password);
@@ -257,6 +262,7 @@ public final class KeyStoreFile {
       }
       return file;
     }
+
     Set<String> kept = new HashSet<>();
     for (String alias : chains.aliases()) {
       if (!chains.changed.contains(alias)
@@ -272,6 +278,7 @@ public final class KeyStoreFile {
     if (kept.isEmpty()) {
       return JdkPkcs12.empty();
     }
+
     for (String name : Collections.list(last.aliases())) {
       if (!last.isKeyEntry(name) || !kept.contains(decode(name))) {
         // Emptied first: the JDK counts a shared issuer once, subtracts it for each chain, and at
@@ -303,6 +310,7 @@ public final class KeyStoreFile {
                     + Quoting.reason(e));
       }
     }
+
     for (int i = 0; i < chain.length; i++) {
       file.setCertificateEntry(name(alias) + (i == 0 ? "" : "." + i), chain[i]);
     }

@@ -28,6 +28,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       throw new InvalidAlgorithmParameterException(
           "Wrong parameter type: OAEP takes an OAEPParameterSpec, not " + Quoting.type(spec) + ".");
     }
+
     Hash requested = Hash.require(other.getDigestAlgorithm());
     if (!anyHash && requested != hash) {
       throw new InvalidAlgorithmParameterException(
@@ -37,6 +38,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
               + requested.standardName
               + "; name the same hash in both.");
     }
+
     if (!"MGF1".equalsIgnoreCase(other.getMGFAlgorithm())
         || !(other.getMGFParameters() instanceof MGF1ParameterSpec mgf)) {
       throw new InvalidAlgorithmParameterException(
@@ -48,6 +50,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       throw new InvalidAlgorithmParameterException(
           "The source of OAEP's label is a PSource.PSpecified.");
     }
+
     Hash mask = Hash.require(mgf.getDigestAlgorithm());
     return new Oaep(requested, mask, ofCaller);
   }

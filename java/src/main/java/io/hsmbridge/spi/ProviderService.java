@@ -98,6 +98,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     if (WITHOUT_KEY.contains(row.type()) && isForTheJdk()) {
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
+
     connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
     if (addition != null && isUndecided() && isNeeded()) {
@@ -184,11 +185,13 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
         return !hasFallback
             && (named || !JdkProviderLoader.isLoading() && !Software.has(row.type(), requested));
       }
+
       named |=
           frame.getMethodName().equals("chooseProvider")
               || frame.getMethodName().equals("getInstance")
                   && WITH_PROVIDER.matcher(frame.getDescriptor()).matches();
     }
+
     return named || !Software.has(row.type(), requested);
   }
 

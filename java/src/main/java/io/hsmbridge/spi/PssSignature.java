@@ -79,6 +79,7 @@ final class PssSignature extends HsmSignature {
       throw new InvalidAlgorithmParameterException(
           "RSA PSS takes a PSSParameterSpec, not " + Quoting.type(parameters) + ".");
     }
+
     Hash requested = Hash.require(pss.getDigestAlgorithm());
     if (fixed != null && requested != fixed) {
       throw new InvalidAlgorithmParameterException(
@@ -88,6 +89,7 @@ final class PssSignature extends HsmSignature {
               + pss.getDigestAlgorithm()
               + "; RSASSA-PSS takes any hash.");
     }
+
     if (!"MGF1".equalsIgnoreCase(pss.getMGFAlgorithm())
         || !(pss.getMGFParameters() instanceof MGF1ParameterSpec mgf)) {
       throw new InvalidAlgorithmParameterException(
@@ -103,6 +105,7 @@ final class PssSignature extends HsmSignature {
       throw new InvalidAlgorithmParameterException(
           "The salt is too long: " + describeMinimumSize(requested, pss.getSaltLength()));
     }
+
     use(requested, Hash.require(mgf.getDigestAlgorithm()), pss.getSaltLength());
   }
 
@@ -111,6 +114,7 @@ final class PssSignature extends HsmSignature {
     if (hash == null) {
       return null;
     }
+
     try {
       AlgorithmParameters parameters = Software.parameters("RSASSA-PSS");
       parameters.init(

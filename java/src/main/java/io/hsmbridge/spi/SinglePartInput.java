@@ -67,12 +67,14 @@ final class SinglePartInput implements CipherInput {
     if (count == 0 && length > 0 && length == data.length && length <= CAPACITY) {
       return operation.apply(data);
     }
+
     int taken = Math.min(length, CAPACITY - count);
     byte[] all = Arrays.copyOf(buffer, count + taken);
     try {
       if (taken > 0) {
         System.arraycopy(data, offset, all, count, taken);
       }
+
       byte[] result = operation.apply(all);
       if (overflowed || taken < length) {
         Arrays.fill(result, (byte) 0);

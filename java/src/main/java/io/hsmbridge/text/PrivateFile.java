@@ -40,6 +40,7 @@ public final class PrivateFile {
         Files.setPosixFilePermissions(file, MODE);
       }
     }
+
     AclFileAttributeView access =
         hasModes ? null : Files.getFileAttributeView(file, AclFileAttributeView.class);
     if (access != null) {

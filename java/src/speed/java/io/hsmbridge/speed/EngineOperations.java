@@ -36,6 +36,7 @@ final class EngineOperations {
           System.getenv("HSM_PASSWORD").getBytes(StandardCharsets.UTF_8));
       engine = opened;
     }
+
     return switch (operation) {
       case "p256-sign" ->
           sign(

@@ -90,6 +90,7 @@ final class ClientMounts {
       throw new IllegalStateException(
           "mountClientIn cannot use the network mode " + network + ": use a Network.");
     }
+
     if (addressIn(network).isEmpty()) {
       docker()
           .connectToNetworkCmd()
@@ -97,6 +98,7 @@ final class ClientMounts {
           .withContainerId(hsm.getContainerId())
           .exec();
     }
+
     return addressIn(network)
         .orElseThrow(
             () ->

@@ -34,9 +34,11 @@ final class ConfigValues {
         cluster.getServers().stream()
             .map(server -> new Server(server.getHostIP(), server.getPort()))
             .toList();
+
     // The option switches the check off, as `disable_key_availability_check` does in the
     // configuration file.
     Boolean availabilityOff = cluster.getOptions().get(OptionalParameters.KEY_AVAILABILITY_CHECK);
+
     return new ClusterConfig(
         cluster.getClusterUniqueIdentifier(),
         path(cluster.getHsmCAFilePath()),

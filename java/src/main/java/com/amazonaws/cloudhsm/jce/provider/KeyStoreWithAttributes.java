@@ -72,6 +72,7 @@ public class KeyStoreWithAttributes extends KeyStore {
     if (provider == null) {
       throw new IllegalArgumentException("missing provider");
     }
+
     Provider.Service service = provider.getService("KeyStore", type);
     if (!(provider instanceof CloudHsmProvider) || service == null) {
       throw new KeyStoreException(
@@ -84,6 +85,7 @@ public class KeyStoreWithAttributes extends KeyStore {
               + CloudHsmProvider.CLOUDHSM_KEYSTORE_TYPE
               + ".");
     }
+
     try {
       return new KeyStoreWithAttributes((KeyStoreSpi) service.newInstance(null), provider, type);
     } catch (NoSuchAlgorithmException e) {
