@@ -28,6 +28,7 @@ public final class Approval {
    *
    * @param approvalData the bytes of {@link ApprovalRequest#approvalData}; they are copied
    * @return an approval to which {@link #signedBy} adds the signatures
+   * @throws NullPointerException if the data is null
    */
   public static Approval of(byte[] approvalData) {
     return new Approval(approvalData, List.of());

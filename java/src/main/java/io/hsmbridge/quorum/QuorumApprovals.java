@@ -27,6 +27,7 @@ public final class QuorumApprovals {
    * @param provider a {@code CloudHsmProvider}, registered or not
    * @param handler the handler, which runs in the thread of the operation; null removes it
    * @throws IllegalArgumentException if the provider is not a {@code CloudHsmProvider}
+   * @throws NullPointerException if the provider is null
    */
   public static void setHandler(Provider provider, ApprovalHandler handler) {
     if (!(provider.getService("KeyStore", "CloudHSM") instanceof AsksForApprovals service)) {

@@ -46,6 +46,7 @@ public final class TokenFileHandler implements ApprovalHandler {
    *
    * @param file the token file, in a folder that exists; each program that waits needs a file of
    *     its own
+   * @throws NullPointerException if the file is null
    */
   public TokenFileHandler(Path file) {
     this.file = file.toAbsolutePath();

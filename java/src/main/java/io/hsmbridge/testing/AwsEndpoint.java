@@ -47,12 +47,17 @@ public final class AwsEndpoint implements AutoCloseable {
    * aws add-role}.
    *
    * @return an absolute path
+   * @throws UncheckedIOException if the endpoint's process does not answer
    */
   public Path home() {
     return Path.of(pipe.send("home", UncheckedIOException::new).get("home"));
   }
 
-  /** Deletes all resources. The address and the access keys stay valid. */
+  /**
+   * Deletes all resources. The address and the access keys stay valid.
+   *
+   * @throws UncheckedIOException if the endpoint's process fails to delete them, or does not answer
+   */
   public void reset() {
     String uses =
         pipe.send("reset " + CommandPipe.quoteOptions(), UncheckedIOException::new).get("uses");
@@ -65,6 +70,7 @@ public final class AwsEndpoint implements AutoCloseable {
    * Creates an active cluster with a crypto user.
    *
    * @return the cluster, which lasts until the next reset
+   * @throws UncheckedIOException if the cluster cannot be created
    */
   public ActiveCluster activeCluster() {
     return activeCluster(new String[0]);
@@ -88,7 +94,11 @@ public final class AwsEndpoint implements AutoCloseable {
         Path.of(info.get("ca")));
   }
 
-  /** Ends the process, and removes all clusters. */
+  /**
+   * Ends the process, and removes all clusters.
+   *
+   * @throws UncheckedIOException if the process does not answer
+   */
   @Override
   public void close() {
     if (CommandPipe.ENDPOINTS.remove(this)) {

@@ -98,21 +98,41 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
     return hsm.password();
   }
 
+  /**
+   * {@inheritDoc}
+   *
+   * @throws IllegalStateException {@inheritDoc}
+   */
   @Override
   public void reset() {
     hsm.control().reset();
   }
 
+  /**
+   * {@inheritDoc}
+   *
+   * @throws IllegalArgumentException {@inheritDoc}
+   */
   @Override
   public void fault(String... options) {
     hsm.control().fault(options);
   }
 
+  /**
+   * {@inheritDoc}
+   *
+   * @throws AssertionError {@inheritDoc}
+   */
   @Override
   public Outcome drill(Drill drill, Drill.Program program) {
     return hsm.control().drill(drill, program::call, Outcome::new);
   }
 
+  /**
+   * {@inheritDoc}
+   *
+   * @throws IllegalStateException {@inheritDoc}
+   */
   @Override
   public String report() {
     return hsm.control().report();

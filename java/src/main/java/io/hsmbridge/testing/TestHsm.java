@@ -60,6 +60,7 @@ public interface TestHsm {
    * Returns the report for this HSM: whether its programs would work in production.
    *
    * @return the output of {@code hsmbridge report}
+   * @throws IllegalStateException if the HSM is closed
    */
   String report();
 }

@@ -128,6 +128,8 @@ public class KeyStoreWithAttributes extends KeyStore {
    * @throws KeyStoreException if the keystore is not loaded
    * @throws NoSuchAlgorithmException never; declared like {@link KeyStore#getKey}
    * @throws com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException if nobody is logged in
+   * @throws com.amazonaws.cloudhsm.jce.jni.exception.ProviderException if the connection with the
+   *     HSM is lost
    */
   public Key getKey(KeySpec spec)
       throws InvalidKeySpecException,
@@ -150,6 +152,8 @@ public class KeyStoreWithAttributes extends KeyStore {
    * @throws KeyStoreException if the keystore is not loaded
    * @throws NoSuchAlgorithmException never; declared like {@link KeyStore#getKey}
    * @throws com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException if nobody is logged in
+   * @throws com.amazonaws.cloudhsm.jce.jni.exception.ProviderException if the connection with the
+   *     HSM is lost
    */
   public Key getKey(KeyAttributesMap attributes)
       throws InvalidKeySpecException,
@@ -168,6 +172,8 @@ public class KeyStoreWithAttributes extends KeyStore {
    * @throws InvalidKeySpecException if an attribute is secret or not valid
    * @throws KeyStoreException if the keystore is not loaded
    * @throws com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException if nobody is logged in
+   * @throws com.amazonaws.cloudhsm.jce.jni.exception.ProviderException if the connection with the
+   *     HSM is lost
    */
   public List<Key> getKeys(KeyAttributesMap attributes)
       throws InvalidKeySpecException, KeyStoreException {
