@@ -71,13 +71,18 @@ class Channel:
         memory = self._memory
         number, key, mechanism, operation, options, length, signature = _REQUEST.unpack_from(memory)
         session = self._sessions[number].session
+
         end = _HEADER + length
         parameter = None
-        if options >= 0:
+        if options >= 0:  # the parameter's length; -1 stands for none
             parameter = parameter_of(mechanism, bytes(memory[end : end + options]))
             end += options
+
         data = memory[_HEADER : _HEADER + length]
-        payload: Any = data if operation >= _ENCRYPT and mechanism in _IN_PLACE else data.tobytes()
+        payload: Any = data
+        if operation < _ENCRYPT or mechanism not in _IN_PLACE:
+            payload = data.tobytes()
+
         result: bytes | memoryview = b""
         if operation == _SIGN:
             result = session.sign(key, mechanism, payload, parameter)
@@ -87,6 +92,7 @@ class Channel:
             result = session.encrypt(key, mechanism, payload, parameter)
         else:
             result = session.decrypt(key, mechanism, payload, parameter)
+
         if result is not data:
             memory[_HEADER : _HEADER + len(result)] = result
         _RESULT_LENGTH.pack_into(memory, _REQUEST.size, len(result))
@@ -112,15 +118,16 @@ class JPypeHost:
     @java_method
     def open(self, cluster: Any, requested: Any) -> int:
         """Open a session and return its number."""
-        found = self._clusters.find(None if cluster is None else str(cluster))
+        identifier = None if cluster is None else str(cluster)
+        found = self._clusters.find(identifier)
         options = {name: kind(requested[name]) for name, kind in RULES.items() if name in requested}
+
         # Java sees the variables as they were when the JVM started, perhaps for another test.
-        options["as_aws"] = str(
-            jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws") or strictness_from_env()
-        )
-        rules = session_rules(
-            {**options, **self._rules}, repeats="repeats" not in requested or bool(requested["repeats"])
-        )
+        by_property = jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws")
+        options["as_aws"] = str(by_property or strictness_from_env())
+        repeats = "repeats" not in requested or bool(requested["repeats"])
+        rules = session_rules({**options, **self._rules}, repeats=repeats)
+
         session = found.open_session(rules)
         if rules.program is None:
             session.use_addition("older-client", "hsmbridge-jce")
@@ -134,7 +141,9 @@ class JPypeHost:
         """Answer a request as the daemon does."""
         served = self._sessions[int(session)]
         # A copy, because Java overwrites the frame.
-        number, method, arguments = decode_request(bytes(memoryview(request)[LENGTH_BYTES : request.limit()]))
+        body = bytes(memoryview(request)[LENGTH_BYTES : request.limit()])
+        number, method, arguments = decode_request(body)
+
         answer, failed = execute(number, method, served, arguments)
         if method == "close" and not failed:
             del self._sessions[int(session)]

@@ -26,7 +26,11 @@ Address = tuple[str] | tuple[str, int]
 
 
 def jar_path() -> Path:
-    """Return the path of the provider's jar; raises ``FUNCTION_FAILED`` if it was not built."""
+    """Return the path of the provider's jar.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if it was not built.
+    """
     if not _JAR.is_file():
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
@@ -64,23 +68,30 @@ def start(
         NoJdk: if there is no JDK.
     """
     refuse_lost_jvm()
-    folder = Path(home) if home else default_hsm().home
-    if (
-        jpype.isJVMStarted()
-        and (provider := jpype.JClass("java.security.Security").getProvider("CloudHSM")) is not None
-    ):
-        _require_same(folder, user, clusters)
-        return provider
-    homes = clusters if clusters is not None else clusters_from_environment()
-    hsms = Clusters(Cluster(folder), homes, beside=None if home else default_home())
+    named_home = Path(home) if home else None
+    folder = named_home or default_hsm().home
+    if jpype.isJVMStarted():
+        provider = jpype.JClass("java.security.Security").getProvider("CloudHSM")
+        if provider is not None:
+            _require_same(folder, user, clusters)
+            return provider
+
+    homes = clusters
+    if homes is None:
+        homes = clusters_from_environment()
+    main_cluster = Cluster(folder)
+    beside = None if named_home else default_home()
+    hsms = Clusters(main_cluster, homes, beside=beside)
+
     ensure_jvm(jvm_options, [str(entry) for entry in classpath])
-    provider = register(hsms, {}, first=False, system_login=user is None, home=folder if home else None)
+    provider = register(hsms, {}, first=False, system_login=user is None, home=named_home)
     if user is not None:
         try:
             _login(provider, user, password or "")
         except HsmError:
             jpype.JClass("java.security.Security").removeProvider(provider.getName())
             raise
+
     jpype.JException.__reduce__ = _pickle_exception
     atexit.unregister(_stop_cleaner)
     atexit.register(_stop_cleaner)
@@ -106,7 +117,13 @@ def _stop_cleaner() -> None:
 
 
 def ensure_jvm(options: Sequence[str] = (), classpath: Sequence[str] = ()) -> None:
-    """Start a JVM in this process unless one runs; raises as :func:`start_jvm`, and after a fork."""
+    """Start a JVM in this process unless one runs.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` after a fork or the JVM's end; ``FUNCTION_FAILED`` without the jar.
+        NoJdk: if there is no JDK.
+        RuntimeError: if the JVM refuses an option.
+    """
     refuse_lost_jvm()
     if not jpype.isJVMStarted():
         start_jvm(options, classpath, interrupt=False)
@@ -117,17 +134,24 @@ def ensure_jvm(options: Sequence[str] = (), classpath: Sequence[str] = ()) -> No
 def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bool) -> None:
     """Start the JVM with the provider's jar in front of the class path.
 
-    With ``interrupt``, signals end the process as they end ``java``; otherwise Python handles them. Raises NoJdk,
-    ``FUNCTION_FAILED`` without the jar, and RuntimeError if the JVM refuses an option (and prints why).
+    With ``interrupt``, signals end the process as they end ``java``; otherwise Python handles them.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` without the jar.
+        NoJdk: if there is no JDK.
+        RuntimeError: if the JVM refuses an option. It prints why.
     """
     jdk = find_jdk()
-    # Newer JVMs would warn about JPype's native code.
-    own = ["--enable-native-access=ALL-UNNAMED"] if release(jdk) >= 22 else []
+    own = []
+    if release(jdk) >= 22:  # these would warn about JPype's native code
+        own.append("--enable-native-access=ALL-UNNAMED")
     if not interrupt:
         own.append("-Xrs")
+
     # As much stack as Python expects: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
     arguments = ["-Xss8m", *options, *own]
     entries = [str(jar_path()), *classpath]
+
     # Only while the JVM starts: programs in it see the user's own values.
     before = {name: os.environ[name] for name in readable_locale()}
     os.environ.update(readable_locale())
@@ -145,10 +169,12 @@ def _create_jvm(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> N
     """
     support = Path(jpype.__file__).resolve().parent.with_name("org.jpype.jar")
     path = os.pathsep.join([*expand_class_path(os.pathsep.join(classpath)), str(support)])
+
     # Without `interrupt`, JPype crashes: it calls Python in a thread that is not registered with Python.
     if path.isascii() or max(path) > "\uffff":
         jpype.startJVM(*options, jvmpath=jvm, classpath=classpath, interrupt=True)
         return
+
     python_locale = locale.setlocale(locale.LC_ALL)
     encoded = tuple(map(os.fsencode, [*options, f"-Djava.class.path={path}"]))
     jpype._jpype.startup(os.fsencode(jvm), encoded, False, False, True, None)
@@ -195,6 +221,10 @@ def register(
 
     ``rules`` apply to all sessions. The configuration file of ``home`` can switch the availability check off.
     ``HostedProvider.register`` describes the flags.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if the JVM lacks the jar; the HSM's own code if it refuses the session or the
+            login; ``GENERAL_ERROR`` if the provider fails otherwise.
     """
     try:
         hosted = jpype.JClass("io.hsmbridge.launcher.HostedProvider")
@@ -204,6 +234,7 @@ def register(
             "A JVM was started in this process without the provider: call bridge.jvm.start() before any other "
             f"code starts one, or start it with {jar_path()} on its class path.",
         ) from None
+
     # Imported here, because a module that names Java classes loads only while a JVM runs.
     from bridge.jvm.engine import JPypeHost
 

@@ -37,24 +37,60 @@ class Command:
 
 
 _SYNONYMS = {
-    "-cp": "--class-path", "-classpath": "--class-path", "-m": "--module", "-p": "--module-path",
-    "--show-module-resolution": "-Djdk.module.showModuleResolution=true", "-Xdiag": "-Dsun.java.launcher.diag=true",
-    "-debug": "-Xdebug", "-noclassgc": "-Xnoclassgc", "-noverify": "-Xverify:none", "-verbosegc": "-verbose:gc",
-    "-verify": "-Xverify:all", "-verifyremote": "-Xverify:remote", "-Xfuture": "-Xverify:all",
-}  # fmt: skip
+    "-cp": "--class-path",
+    "-classpath": "--class-path",
+    "-m": "--module",
+    "-p": "--module-path",
+    "--show-module-resolution": "-Djdk.module.showModuleResolution=true",
+    "-Xdiag": "-Dsun.java.launcher.diag=true",
+    "-debug": "-Xdebug",
+    "-noclassgc": "-Xnoclassgc",
+    "-noverify": "-Xverify:none",
+    "-verbosegc": "-verbose:gc",
+    "-verify": "-Xverify:all",
+    "-verifyremote": "-Xverify:remote",
+    "-Xfuture": "-Xverify:all",
+}
 _WITH_VALUE = {
-    "--add-exports", "--add-modules", "--add-opens", "--add-reads", "--enable-native-access", "--limit-modules",
-    "--class-path", "--module", "--module-path", "--patch-module", "--source", "--upgrade-module-path",
-}  # fmt: skip
+    "--add-exports",
+    "--add-modules",
+    "--add-opens",
+    "--add-reads",
+    "--enable-native-access",
+    "--limit-modules",
+    "--class-path",
+    "--module",
+    "--module-path",
+    "--patch-module",
+    "--source",
+    "--upgrade-module-path",
+}
 _INFORMATIONAL = {
-    "-?", "-h", "-help", "--help", "-X", "--help-extra", "-version", "--version", "-fullversion", "--full-version",
-    "--list-modules", "-d", "--describe-module", "--validate-modules",
-}  # fmt: skip
+    "-?",
+    "-h",
+    "-help",
+    "--help",
+    "-X",
+    "--help-extra",
+    "-version",
+    "--version",
+    "-fullversion",
+    "--full-version",
+    "--list-modules",
+    "-d",
+    "--describe-module",
+    "--validate-modules",
+}
 _IGNORED = {"-server", "-client", "-jre-restrict-search", "-no-jre-restrict-search", "--disable-@files"}
 
 
 def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
-    """Parse arguments, ``@files``, ``JDK_JAVA_OPTIONS`` and ``CLASSPATH``; raises ValueError or OSError."""
+    """Parse arguments, ``@files``, ``JDK_JAVA_OPTIONS`` and ``CLASSPATH``.
+
+    Raises:
+        OSError: if an argument file cannot be read.
+        ValueError: if an option lacks its value.
+    """
     command = Command()
     preset = [_IN_VARIABLE.sub(r"\2", word) for word in _VARIABLE.findall(environment.get("JDK_JAVA_OPTIONS", ""))]
     words = _expand_files([*preset, *arguments], command)
@@ -65,6 +101,7 @@ def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
             _parse_option(command, word, words)
         else:
             command.program = word
+
     if command.mode is Mode.CLASS and command.program.endswith(".java") and Path(command.program).is_file():
         command.mode = Mode.SOURCE
     if command.mode is Mode.JAR:
@@ -82,18 +119,25 @@ def _expand_files(arguments: Sequence[str], command: Command) -> Iterator[str]:
         elif argument.startswith("--source "):  # the first line of a script is one argument
             yield from argument.split()
         elif re.match("@[^@]", argument):
-            content = file_bytes(Path(argument[1:]))
-            try:
-                text = decode_text(content)
-            except ValueError:
-                text = os.fsdecode(content)
-            yield from _split(text)
+            yield from _split(_file_text(Path(argument[1:])))
         else:
             yield argument.removeprefix("@")
 
 
+def _file_text(file: Path) -> str:
+    content = file_bytes(file)
+    try:
+        return decode_text(content)
+    except ValueError:
+        return os.fsdecode(content)
+
+
 def parse_jvm_options(arguments: Sequence[str]) -> Command:
-    """Parse the ``-J`` options of a tool such as keytool, without the ``-J``."""
+    """Parse the ``-J`` options of a tool such as keytool, without the ``-J``.
+
+    Raises:
+        ValueError: if an option lacks its value.
+    """
     command = Command()
     words = iter(arguments)
     for word in words:
@@ -114,11 +158,13 @@ def expand_class_path(path: str) -> list[str]:
 
 
 def _parse_option(command: Command, argument: str, words: Iterator[str]) -> None:
-    argument = re.sub(r"^-(?=(?:ms|mx|ss)\d)", "-X", _SYNONYMS.get(argument, argument))
+    argument = _SYNONYMS.get(argument, argument)
+    argument = re.sub(r"^-(?=(?:ms|mx|ss)\d)", "-X", argument)  # -mx1g is the old form of -Xmx1g
     if argument in _WITH_VALUE:
         if (following := next(words, None)) is None:
             raise ValueError(f"{argument} needs a value")
         argument = f"{argument}={following}"
+
     name, _, value = argument.partition("=")
     if name in ("--class-path", "-Djava.class.path"):
         command.classpath = expand_class_path(value)

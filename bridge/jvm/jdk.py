@@ -33,11 +33,18 @@ class NoJdk(Exception):
 
 
 def find_jdk() -> Path:
-    """Return the folder of a JDK, with ``bin/keytool`` in it; raises NoJdk if none has release 17 or newer."""
+    """Return the folder of a JDK, with ``bin/keytool`` in it.
+
+    Raises:
+        NoJdk: if none has release 17 or newer.
+    """
     for home in _homes():
         if release(home) >= OLDEST:
             return home
-    raise NoJdk(_IN_THE_CONTAINER if os.environ.get("HSMBRIDGE_CONTAINER") else MISSING)
+
+    if os.environ.get("HSMBRIDGE_CONTAINER"):
+        raise NoJdk(_IN_THE_CONTAINER)
+    raise NoJdk(MISSING)
 
 
 def readable_locale() -> dict[str, str]:
@@ -52,9 +59,11 @@ def release(home: Path) -> int:
     """Return the feature release of the JDK in a folder, such as 17; 0 if the folder is not a complete JDK."""
     if shutil.which("javac", path=str(home / "bin")) is None:
         return 0
+
     with suppress(OSError):
         if found := re.search(rb'^JAVA_VERSION="(\d+)', (home / "release").read_bytes(), re.MULTILINE):
             return int(found[1])
+
     with suppress(NoJdk, ValueError):
         library(home)
         return int(_property(home / "bin" / "java", "java.specification.version"))
@@ -62,7 +71,11 @@ def release(home: Path) -> int:
 
 
 def library(home: Path) -> Path:
-    """Return the JVM's shared library of a JDK; raises NoJdk if the folder has none."""
+    """Return the JVM's shared library of a JDK.
+
+    Raises:
+        NoJdk: if the folder has none.
+    """
     names = {"win32": "bin/server/jvm.dll", "darwin": "lib/server/libjvm.dylib"}
     path = home / names.get(sys.platform, "lib/server/libjvm.so")
     if not path.is_file():
@@ -75,11 +88,16 @@ def _homes() -> Iterator[Path]:
         yield Path(java_home)
     if on_path := shutil.which("javac"):
         yield Path(on_path).resolve().parent.parent
+
     # asdf, jenv and mise put shims on the PATH, which run the chosen JDK.
-    if (shim := shutil.which("java")) and (chosen := _property(Path(shim), "java.home")):
-        yield Path(chosen)
+    if shim := shutil.which("java"):
+        chosen = _property(Path(shim), "java.home")
+        if chosen:
+            yield Path(chosen)
+
     installed = {home.resolve() for home in Path("/usr/lib/jvm").glob("*")}
     yield from sorted(installed, key=release, reverse=True)
+
     chooser = Path("/usr/libexec/java_home")
     if chooser.exists():
         run = subprocess.run([str(chooser), "-v", f"{OLDEST}+"], capture_output=True, text=True, check=False)

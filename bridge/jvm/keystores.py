@@ -16,7 +16,12 @@ class WrongPassword(Exception):
 
 
 def load_keystore(kind: str, content: bytes, password: str) -> Any:
-    """Load a ``java.security.KeyStore``; raises WrongPassword, or ValueError with the reason as a clause."""
+    """Load a ``java.security.KeyStore``.
+
+    Raises:
+        ValueError: if Java cannot read the content. The message is the reason, as a clause.
+        WrongPassword: if the password does not open it.
+    """
     ensure_jvm()
     store = jpype.JClass("java.security.KeyStore").getInstance(kind)
     with _translate_errors(_reason):
@@ -57,10 +62,15 @@ def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
 
 
 class KeyStoreFile:
-    """A CloudHSM keystore file in the provider's format. Raises WrongPassword, or ValueError with a sentence."""
+    """A CloudHSM keystore file in the provider's format."""
 
     def __init__(self, content: bytes | None, password: str) -> None:
-        """Read a file's content; None begins a new one."""
+        """Read a file's content; None begins a new one.
+
+        Raises:
+            ValueError: if it is no such file. The message is a sentence.
+            WrongPassword: if the password does not open it.
+        """
         ensure_jvm()
         self._password = password
         self._file = jpype.JClass("io.hsmbridge.spi.KeyStoreFile")()
@@ -77,13 +87,21 @@ class KeyStoreFile:
         return [bytes(found.getEncoded()) for found in self._file.chains().chain(alias)]
 
     def put(self, alias: str, chain: Iterable[bytes], *, of_key: bool) -> None:
-        """Set the chain of a key, or a trusted certificate; an empty chain removes the entry."""
-        self._file.chains().put(
-            alias, of_key, jpype.JClass("java.util.ArrayList")([_certificate(der) for der in chain])
-        )
+        """Set the chain of a key, or a trusted certificate; an empty chain removes the entry.
+
+        Raises:
+            ValueError: if Java cannot read a certificate.
+        """
+        certificates = jpype.JClass("java.util.ArrayList")([_certificate(der) for der in chain])
+        self._file.chains().put(alias, of_key, certificates)
 
     def content(self) -> bytes:
-        """Return the file's content."""
+        """Return the file's content.
+
+        Raises:
+            ValueError: if Java cannot write the entries. The message is a sentence.
+            WrongPassword: if the password does not open a key entry that must be written anew.
+        """
         with _translate_errors():
             return bytes(self._file.write(_characters(self._password)))
 

@@ -18,8 +18,20 @@ from bridge.store.disk.private_files import OWNER_ONLY, draft_of, is_device, rep
 
 _KEYSTORE_OPTIONS = ("-keystore", "-destkeystore")
 _KEYSTORE_COMMANDS = (
-    *("-genkeypair", "-genkey", "-genseckey", "-importcert", "-import", "-importpass", "-importpassword"),
-    *("-importkeystore", "-changealias", "-delete", "-storepasswd", "-keypasswd", "-keyclone", "-selfcert"),
+    "-genkeypair",
+    "-genkey",
+    "-genseckey",
+    "-importcert",
+    "-import",
+    "-importpass",
+    "-importpassword",
+    "-importkeystore",
+    "-changealias",
+    "-delete",
+    "-storepasswd",
+    "-keypasswd",
+    "-keyclone",
+    "-selfcert",
 )
 _OUTPUTS = {
     **dict.fromkeys(_KEYSTORE_COMMANDS, _KEYSTORE_OPTIONS),
@@ -41,25 +53,28 @@ class KeytoolOutput:
     """Redirects keytool's output to a draft, which then replaces the file."""
 
     def __init__(self, arguments: Sequence[str]) -> None:
-        """Find the file among the arguments; the JVM must run. Raises ``FUNCTION_FAILED`` if a draft does not fit."""
+        """Find the file among the arguments; the JVM must run.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if a draft does not fit on the disk.
+        """
         self.arguments = list(arguments)
         self._target: Path | None = None
+
         lower = [argument.lower() for argument in arguments]
         command = next((at for at, word in enumerate(lower) if word in _OUTPUTS), None)
         if command is None:
             return
+
         options = _OUTPUTS[lower[command]]
         at = max((at for at, word in enumerate(lower[:-1], 1) if word in options), default=None)
         if at is None:
-            words = _expand_conf(arguments, lower, lower[command])
-            values = [value for word, value in itertools.pairwise(words) if word.lower() in options]
-            if not values and (
-                options is not _KEYSTORE_OPTIONS or _SYSTEM_KEYSTORES.intersection(map(str.lower, words))
-            ):
+            implied = _implied_file(_expand_conf(arguments, lower, lower[command]), options)
+            if implied is None:
                 return
+            self.arguments[command + 1 : command + 1] = [options[0], implied]
             at = command + 2
-            default = f"{jpype.JClass('java.lang.System').getProperty('user.home')}/.keystore"
-            self.arguments[command + 1 : command + 1] = [options[0], values[-1] if values else default]
+
         name = self.arguments[at]
         sources = [source for word, source in zip(lower, arguments[1:], strict=False) if word == "-srckeystore"]
         # If a keystore is converted in place, keytool keeps a copy itself.
@@ -69,10 +84,13 @@ class KeytoolOutput:
 
     def _create_draft(self, name: str, *, copy: bool) -> None:
         # Resolved only for links: the JVM may be unable to read names of folders that the user has not given.
-        self._target = Path(os.path.realpath(name) if os.path.islink(name) else name)
+        self._target = Path(name)
+        if os.path.islink(name):
+            self._target = Path(os.path.realpath(name))
         self._draft = draft_of(self._target)
         self._name = name
         jpype.JClass("java.io.File")(str(self._draft)).deleteOnExit()
+
         if copy and os.path.exists(self._target):
             try:
                 self._draft.touch(OWNER_ONLY)
@@ -80,10 +98,15 @@ class KeytoolOutput:
             except OSError as error:
                 raise _write_error(name, error) from None
             os.utime(self._draft, (0, 0))  # changes when keytool writes
+
         jpype.JClass("io.hsmbridge.launcher.FileNameReplacer").install(str(self._draft), name)
 
     def publish(self) -> None:
-        """Replace the file with the draft, if keytool has written it."""
+        """Replace the file with the draft, if keytool has written it.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the file cannot be written. It is then unchanged.
+        """
         if self._target is not None and self._draft.exists() and self._draft.stat().st_mtime:
             content = self._draft.read_bytes()
             self._draft.unlink()
@@ -93,10 +116,23 @@ class KeytoolOutput:
                 raise _write_error(self._name, error) from None
 
 
+def _implied_file(words: Sequence[str], options: Sequence[str]) -> str | None:
+    """Return the file that ``-conf`` names, or else the default keystore; None if the command writes no file."""
+    values = [value for word, value in itertools.pairwise(words) if word.lower() in options]
+    if values:
+        return values[-1]
+
+    if options is not _KEYSTORE_OPTIONS or _SYSTEM_KEYSTORES.intersection(map(str.lower, words)):
+        return None
+    user_home = jpype.JClass("java.lang.System").getProperty("user.home")
+    return f"{user_home}/.keystore"
+
+
 def _expand_conf(arguments: Sequence[str], lower: Sequence[str], command: str) -> list[str]:
     """Prepend the command's arguments from a ``-conf`` file."""
     if "-conf" not in lower[:-1]:
         return list(arguments)
+
     file = arguments[lower.index("-conf") + 1]
     name = _ALIASES.get(command, command)
     other = next((other for other, first in _ALIASES.items() if first == name), None)

@@ -10,6 +10,8 @@ import jpype
 from bridge.jvm.java_options import Command
 from bridge.jvm.signals import private_value
 
+_UNIT_BYTES = {"k": 1024, "m": 1024**2, "g": 1024**3, "t": 1024**4}
+
 
 def show(command: Command) -> None:
     """Print the settings and the version, if the command asks for them."""
@@ -38,14 +40,14 @@ def call_main(command: Command) -> int:
 
 def _run(main_class: Any, arguments: Any) -> None:
     """Call ``main``; since JDK 21 it can be an instance method, and have no parameter (JEP 512)."""
-    if (feature := int(jpype.JClass("java.lang.Runtime").version().feature())) < 21:
-        method = main_class.getMethod("main", arguments.getClass())
-    else:
-        finder = jpype.JClass(f"jdk.internal.misc.{'MainMethodFinder' if feature == 21 else 'MethodFinder'}")
-        method = finder.findMainMethod(main_class)
-    parameters = [arguments] if method.getParameterCount() else []
+    method = _find_main(main_class, arguments.getClass())
+    parameters = []
+    if method.getParameterCount():
+        parameters.append(arguments)
+
     if not jpype.JClass("java.lang.reflect.Modifier").isStatic(method.getModifiers()):
-        parameters.insert(0, _call(main_class.getDeclaredConstructor()))
+        instance = _call(main_class.getDeclaredConstructor())
+        parameters.insert(0, instance)
     elif method.getDeclaringClass() != main_class:
         main_class.forName(main_class.getName(), True, main_class.getClassLoader())  # initialises it
     elif parameters and str(method).startswith("public ") and _is_complete(main_class):
@@ -54,10 +56,21 @@ def _run(main_class: Any, arguments: Any) -> None:
     _call(method, *parameters)
 
 
+def _find_main(main_class: Any, string_array: object) -> Any:
+    feature = int(jpype.JClass("java.lang.Runtime").version().feature())
+    if feature < 21:
+        return main_class.getMethod("main", string_array)
+    if feature == 21:
+        return jpype.JClass("jdk.internal.misc.MainMethodFinder").findMainMethod(main_class)
+    return jpype.JClass("jdk.internal.misc.MethodFinder").findMainMethod(main_class)
+
+
 def _is_complete(main_class: Any) -> bool:
     """Return whether all types that a class's members mention exist; JPype needs them, and ``java`` does not."""
     try:
-        main_class.getDeclaredFields(), main_class.getDeclaredMethods(), main_class.getDeclaredConstructors()
+        main_class.getDeclaredFields()
+        main_class.getDeclaredMethods()
+        main_class.getDeclaredConstructors()
     except jpype.JClass("java.lang.LinkageError"):
         return False
     return True
@@ -65,18 +78,26 @@ def _is_complete(main_class: Any) -> bool:
 
 def _call_static(owner: str, name: str, *arguments: object) -> None:
     methods = jpype.JClass("java.lang.Class").forName(owner).getDeclaredMethods()
-    _call(next(m for m in methods if m.getName() == name and m.getParameterCount() == len(arguments)), *arguments)
+    method = next(each for each in methods if each.getName() == name and each.getParameterCount() == len(arguments))
+    _call(method, *arguments)
 
 
 def _call(member: Any, *arguments: object) -> Any:
     """Call a method or a constructor, even a private one."""
     lookup = private_value("java.lang.invoke.MethodHandles$Lookup", "IMPL_LOOKUP")
-    is_method = isinstance(member, jpype.JClass("java.lang.reflect.Method"))
-    handle = lookup.unreflect(member) if is_method else lookup.unreflectConstructor(member)
+    if isinstance(member, jpype.JClass("java.lang.reflect.Method")):
+        handle = lookup.unreflect(member)
+    else:
+        handle = lookup.unreflectConstructor(member)
     return handle.asFixedArity().invokeWithArguments(jpype.JObject[:](arguments))
 
 
 def _size(option: str, options: Sequence[str]) -> int:
     """Return the bytes of a valid option such as ``-Xmx1g``; 0 if it is not given."""
-    sizes = [each.removeprefix(option).lower() for each in options if each.startswith(option)] or ["0"]
-    return int(sizes[-1].rstrip("kmgt"), 16 if "x" in sizes[-1] else 10) << 10 * ("kmgt".find(sizes[-1][-1]) + 1)
+    given = [each for each in options if each.startswith(option)]
+    if not given:
+        return 0
+
+    size = given[-1].removeprefix(option).lower()
+    base = 16 if "x" in size else 10
+    return int(size.rstrip("kmgt"), base) * _UNIT_BYTES.get(size[-1], 1)

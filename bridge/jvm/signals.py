@@ -37,9 +37,17 @@ _forked: list[bool] = []
 
 
 def refuse_lost_jvm() -> None:
-    """Refuse to continue in a fork of a process with a JVM, or after the JVM's end: ``ACTION_PROHIBITED``."""
-    if jpype._core._JVM_started and not jpype.isJVMStarted():
-        raise HsmError(ReturnCode.ACTION_PROHIBITED, _FORK_MESSAGE if _forked else _SHUTDOWN_MESSAGE)
+    """Refuse to continue in a process that has lost its JVM.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` in a fork of a process with a JVM, and after the JVM's end.
+    """
+    if not jpype._core._JVM_started or jpype.isJVMStarted():
+        return
+
+    if _forked:
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, _FORK_MESSAGE)
+    raise HsmError(ReturnCode.ACTION_PROHIBITED, _SHUTDOWN_MESSAGE)
 
 
 @functools.cache
@@ -62,7 +70,8 @@ def jpype_shutdown_hook() -> Any:
     It interrupts the program's threads and disconnects Python while they, and the program's own hooks, may still use
     keys. Plain ``java`` does nothing of the kind.
     """
-    return max(private_value("java.lang.ApplicationShutdownHooks", "hooks").keySet(), key=lambda thread: thread.getId())
+    hooks = private_value("java.lang.ApplicationShutdownHooks", "hooks").keySet()
+    return max(hooks, key=lambda thread: thread.getId())
 
 
 def private_value(owner: str, name: str) -> Any:
@@ -85,10 +94,23 @@ def handle_signals() -> None:
 def _is_python_exiting(frame: FrameType | None = None) -> bool:
     """Return whether only Python's clean-up is left; the frame is that of the main thread."""
     alive = {thread for thread in threading.enumerate() if not thread.daemon and thread.is_alive()}
-    calls = traceback.walk_stack(frame) if frame else ()
-    if any(call.f_globals is vars(threading) and call.f_code.co_name == "_shutdown" for call, _ in calls):
+    if frame and _is_in_threading_shutdown(frame):
         alive.discard(threading.main_thread())  # it is about to be marked as done
     return not alive
+
+
+def _is_in_threading_shutdown(frame: FrameType) -> bool:
+    calls = traceback.walk_stack(frame)
+    return any(call.f_globals is vars(threading) and call.f_code.co_name == "_shutdown" for call, _ in calls)
+
+
+def _exit_code(end: SystemExit) -> int:
+    """Return the code with which Python would exit."""
+    if end.code is None:
+        return 0
+    if isinstance(end.code, int):
+        return end.code
+    return 1
 
 
 class _Signals:
@@ -105,18 +127,22 @@ class _Signals:
         self._watcher_in_java = threading.Lock()
         self._interrupting = threading.RLock()  # a second signal can run the handler within the handler
         self._is_interrupted = False
+
         self._handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
         for number, handler in self._handlers.items():
             if callable(handler) or handler == signal.SIG_DFL:
                 signal.signal(number, self._handle)
+
         # Has a byte for each signal that was not handled yet.
         self._pending, self._wakeup = socket.socketpair()
         self._pending.setblocking(False)
         self._wakeup.setblocking(False)
         self._selector = selectors.DefaultSelector()
         self._selector.register(self._pending, selectors.EVENT_READ)
-        if (other := signal.set_wakeup_fd(self._wakeup.fileno(), warn_on_full_buffer=False)) != -1:
+        other = signal.set_wakeup_fd(self._wakeup.fileno(), warn_on_full_buffer=False)
+        if other != -1:
             signal.set_wakeup_fd(other)  # the program's event loop needs it
+
         self._watcher = threading.Thread(target=self._watch, name="hsmbridge-signals", daemon=True)
         self._watcher.start()
         atexit.register(self._end_python)
@@ -128,6 +154,7 @@ class _Signals:
         handler = self._handlers[signal.Signals(number)]
         if not callable(handler) and _is_python_exiting(frame):
             return  # an exception would only break off the clean-up; the watcher limits its time
+
         self._take_signals()
         try:
             if callable(handler):
@@ -136,7 +163,7 @@ class _Signals:
                 signal.signal(number, signal.SIG_IGN)  # a second one must not stop the clean-up
                 raise SystemExit(128 + number)
         except SystemExit as end:
-            self._code = end.code if isinstance(end.code, int) else int(end.code is not None)
+            self._code = _exit_code(end)
             raise
 
     def _take_signals(self) -> None:
@@ -159,6 +186,7 @@ class _Signals:
                         self._interrupt_java(128 + number, late=late)
                     elif late:
                         os._exit(128 + number)
+
                 if self._handlers[number] == signal.SIG_DFL and not _is_python_exiting():
                     # Python sleeps on if a signal came just before it began to wait, or came to another thread.
                     signal.pthread_kill(threading.main_thread().ident or 0, number)
@@ -168,6 +196,7 @@ class _Signals:
         """Interrupt the main thread in Java, or end the process without it."""
         if self._is_exiting or (late and (_is_python_exiting() or self._main.getStackTrace())):
             self._exit_java(code)
+
         with self._interrupting:
             is_waiting = str(self._main.getState()) in {"WAITING", "TIMED_WAITING"}
             # The main thread may have handled the signal meanwhile, and now be waiting in its clean-up.
@@ -182,6 +211,7 @@ class _Signals:
             numbers = self._pending.recv(4096, socket.MSG_PEEK)
         except BlockingIOError:
             return None
+
         for number in self._handlers:
             if number in numbers and signal.getsignal(number) == self._handle:
                 return number
@@ -197,12 +227,17 @@ class _Signals:
         if not jpype.isJVMStarted():  # as in a fork
             jpype.config.onexit = False  # JPype would shut it down again, with a warning
             return
-        code = 128 + signal.SIGINT if getattr(sys, "last_type", None) is KeyboardInterrupt else self._code
+
+        code = self._code
+        if getattr(sys, "last_type", None) is KeyboardInterrupt:
+            code = 128 + signal.SIGINT
+
         with self._watcher_in_java:  # or else the watcher could count as a thread of the program
             threads = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
             self._is_exiting = True
             # Unless it has threads to wait for, JPype now destroys the JVM, and a call into that would crash.
             self._is_jvm_exiting = all(thread.isDaemon() or thread == self._main for thread in threads)
+
         if code is not None and any(self._is_program_thread(thread) for thread in threads):
             self._exit_java(code)
 

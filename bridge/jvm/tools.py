@@ -76,41 +76,65 @@ def run(
             # The JDK's own program prints its information, usage or error.
             program = find_jdk() / "bin" / tool
             os.execv(program, [str(program), *arguments])  # noqa: S606 - no shell is what is wanted
+
         command = job.command
         if command.dry_run:
             _start(command)
             load_main(command)
             _exit(0)
-        hsms = daemon(job.rules) if daemon else _open_clusters(home or default_hsm().home, passphrase)
+
+        hsms: Clusters | Address
+        if daemon:
+            hsms = daemon(job.rules)
+        else:
+            hsms = _open_clusters(home or default_hsm().home, passphrase)
+
         # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
         credentials = login() if job.logs_in else None
         _start(command)
     except (HsmError, NoJdk) as error:
         _fail(f"hsmbridge: {error}")
+
     try:
         if credentials:
-            # As properties, because programs that this one starts would see its environment.
-            for name, value in zip(("HSM_USER", "HSM_PASSWORD"), credentials, strict=True):
-                jpype.JClass("java.lang.System").setProperty(name, value)
-        register(hsms, job.rules, first=job.prepare(), replaceable=tool == "java")
+            _set_credentials(*credentials)
+        is_first = job.prepare()
+        register(hsms, job.rules, first=is_first, replaceable=tool == "java")
+
         # The keys of a large home stay in memory; checking them for garbage would pause the program.
         gc.freeze()
-        if tool == "java":
-            code = call_main(command)
-        else:
-            output = KeytoolOutput(command.arguments)
-            command.arguments = output.arguments
-            code = call_main(command)
-            output.publish()
+        code = _call_tool(tool, command)
     except HsmError as error:
         _warn(str(error))
         code = 1
+
     # After a refusal too. If Python ended first, JPype would stop the JVM but, without its hook, think that it runs:
     # Python's last garbage collection would then call it, which aborts the process.
     _exit(code)
 
 
-run_keytool, run_jarsigner, run_java = (partial(run, tool) for tool in ("keytool", "jarsigner", "java"))
+run_keytool = partial(run, "keytool")
+run_jarsigner = partial(run, "jarsigner")
+run_java = partial(run, "java")
+
+
+def _set_credentials(user: str, password: str) -> None:
+    # As properties, because programs that this one starts would see its environment.
+    system = jpype.JClass("java.lang.System")
+    system.setProperty("HSM_USER", user)
+    system.setProperty("HSM_PASSWORD", password)
+
+
+def _call_tool(tool: str, command: Command) -> int:
+    """Call the main method, and return the default exit code."""
+    if tool == "java":
+        return call_main(command)
+
+    output = KeytoolOutput(command.arguments)
+    command.arguments = output.arguments
+    code = call_main(command)
+    output.publish()
+    return code
 
 
 def _open_clusters(home: Path, passphrase: Passphrase) -> Clusters:
@@ -122,6 +146,7 @@ def _parse_keytool(arguments: Sequence[str]) -> _Job | None:
     words = {argument.lower() for argument in own}
     if not own or own[0] in _HELP:
         return None
+
     generating = bool(_GENERATE_COMMANDS & words)
     rules = {}
     if generating:
@@ -170,9 +195,11 @@ def _parse_java(arguments: Sequence[str]) -> _Job | None:
         command = parse(arguments, os.environ)
     except (ValueError, OSError):
         return None
+
     unreadable = command.mode is Mode.JAR and not os.access(command.program, os.R_OK)
     if command.informational or unreadable or not command.program:
         return None
+
     if (preset := os.environ.get("JDK_JAVA_OPTIONS")) is not None:
         print(f"NOTE: Picked up JDK_JAVA_OPTIONS: {preset}", file=sys.stderr, flush=True)
     if command.mode is Mode.MODULE:
@@ -188,9 +215,14 @@ def _tool_command(program: str, jvm_options: Sequence[str], arguments: Sequence[
     # Tools end before optimising pays off, and have a small heap. The user's options take precedence, but a JVM
     # refuses to start with two collectors.
     chosen = " ".join([*jvm_options, os.environ.get("JAVA_TOOL_OPTIONS", ""), os.environ.get("_JAVA_OPTIONS", "")])
-    collector = [] if _COLLECTOR_OPTION.search(chosen) else ["-XX:+UseSerialGC"]
-    command = parse_jvm_options(["-XX:TieredStopAtLevel=1", *collector, *jvm_options])
-    command.mode, command.program, command.arguments = Mode.MODULE, program, list(arguments)
+    defaults = ["-XX:TieredStopAtLevel=1"]
+    if not _COLLECTOR_OPTION.search(chosen):
+        defaults.append("-XX:+UseSerialGC")
+
+    command = parse_jvm_options([*defaults, *jvm_options])
+    command.mode = Mode.MODULE
+    command.program = program
+    command.arguments = list(arguments)
     return command
 
 
@@ -209,27 +241,40 @@ def _start(command: Command) -> None:
         command.options.append("--add-modules=ALL-DEFAULT")
         command.arguments.insert(0, command.program)
         command.program = f"jdk.compiler/com.sun.tools.javac.launcher.{launcher}"
+
     # A Java string cannot hold undecodable bytes.
     command.arguments = [re.sub("[\udc80-\udcff]", "\ufffd", each) for each in command.arguments]
     program = " ".join([command.program, *command.arguments])
     # No --add-exports: JPype gets at internal classes without, and the JVM resolves its modules anew for each option.
     options = [*command.options, f"-Dsun.java.command={program}", "-Dsun.java.launcher=SUN_STANDARD"]
-    if any(each.startswith("--module-path=") for each in options):
-        # For programs whose module requires the provider's.
-        jar = f"{os.pathsep}{jar_path()}"
-        options = [f"{each}{jar}" if each.startswith("--module-path=") else each for each in options]
-        options.append(f"--add-modules={_MODULE}")
+    _add_provider_module(options)
+
     try:
         start_jvm(options, command.classpath or (), interrupt=True)
     except (RuntimeError, OSError, ValueError) as error:
-        # The JVM has printed which option it refuses; for any other error, JPype has a message.
-        why = "" if str(error) == "Unable to start JVM" else f"hsmbridge: {error}\n"
+        if not _is_refused_by_jvm(error):
+            print(f"hsmbridge: {error}", file=sys.stderr)
         _fail(
-            f"{why}Error: Could not create the Java Virtual Machine.\n"
+            "Error: Could not create the Java Virtual Machine.\n"
             "Error: A fatal exception has occurred. Program will exit."
         )
+
     _remove_jpype_hook()
     show(command)
+
+
+def _add_provider_module(options: list[str]) -> None:
+    """Add the jar to the module path, if there is one: the program's module may require the provider's."""
+    places = [place for place, option in enumerate(options) if option.startswith("--module-path=")]
+    for place in places:
+        options[place] += f"{os.pathsep}{jar_path()}"
+    if places:
+        options.append(f"--add-modules={_MODULE}")
+
+
+def _is_refused_by_jvm(error: Exception) -> bool:
+    """Return whether the JVM has printed which option it refuses. JPype tells this only by its text."""
+    return str(error) == "Unable to start JVM"
 
 
 def _exit(code: int) -> NoReturn:
@@ -244,8 +289,10 @@ def _exit(code: int) -> NoReturn:
 
 
 def _split_jvm_options(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
+    """Return the ``-J`` options without that prefix, and the tool's own arguments."""
+    jvm_options = [argument.removeprefix("-J") for argument in arguments if argument.startswith("-J")]
     own = [argument for argument in arguments if not argument.startswith("-J")]
-    return [argument[2:] for argument in arguments if argument.startswith("-J")], own
+    return jvm_options, own
 
 
 def _store_type(arguments: Sequence[str]) -> str:
@@ -258,7 +305,11 @@ def _store_type(arguments: Sequence[str]) -> str:
 
 def _named_types(arguments: Sequence[str], *options: str) -> list[str]:
     """Return the keystore types, in lower case, that some options name; by default all such options."""
-    words = [*(word for file in _values(arguments, "-conf") for word in _conf_words(Path(file))), *arguments]
+    words = []
+    for file in _values(arguments, "-conf"):
+        words += _conf_words(Path(file))
+    words += arguments
+
     return [value.lower() for option in options or _STORE_TYPES for value in _values(words, option)]
 
 
@@ -279,25 +330,46 @@ def _values(arguments: Sequence[str], option: str) -> list[str]:
     return [value for name, value in itertools.pairwise(arguments) if name.lower() == option]
 
 
+def _keystore_name(arguments: Sequence[str]) -> str | None:
+    """Return the value of the last ``-keystore``, if there is one."""
+    return next(reversed(_values(arguments, "-keystore")), None)
+
+
 def _refuse_unwritable(arguments: Sequence[str]) -> None:
     """Refuse a keystore file that cannot be written, before a key is made for it; the message is keytool's."""
-    for name in _values(arguments, "-keystore")[-1:]:
-        folder = os.path.dirname(os.path.abspath(name))
-        if name != "NONE" and not os.access(name if os.path.exists(name) else folder, os.W_OK):
-            reason = "Permission denied" if os.path.isdir(folder) else "No such file or directory"
-            print(f"keytool error: java.io.FileNotFoundException: {name} ({reason})")
-            raise SystemExit(1)
+    name = _keystore_name(arguments)
+    if name is None or name == "NONE":
+        return
+
+    folder = os.path.dirname(os.path.abspath(name))
+    written = name if os.path.exists(name) else folder
+    if os.access(written, os.W_OK):
+        return
+
+    reason = "No such file or directory"
+    if os.path.isdir(folder):
+        reason = "Permission denied"
+    print(f"keytool error: java.io.FileNotFoundException: {name} ({reason})")
+    raise SystemExit(1)
 
 
 def _refuse_stand_in(arguments: Sequence[str]) -> None:
     """Refuse to sign with a stand-in for an HSM key: the signature would be wrong."""
     mark = str(jpype.JClass("io.hsmbridge.spi.KeyStoreFile").MARK).encode() % rb"(\w+)"
-    for name in filter(os.path.isfile, _values(arguments, "-keystore")[-1:]):
-        with suppress(OSError):
-            for entry in re.findall(mark, file_bytes(Path(name), MAX_FILE_BYTES)):
-                if entry.decode() in map(str.lower, arguments):
-                    why = f"The entry {entry.decode()} only stands in for a key of the HSM. {_STORE_TYPE_ADVICE}"
-                    raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
+    name = _keystore_name(arguments)
+    if name is None or not os.path.isfile(name):
+        return
+    try:
+        content = file_bytes(Path(name), MAX_FILE_BYTES)
+    except OSError:
+        return
+
+    for entry in re.findall(mark, content):
+        alias = entry.decode()
+        if alias in map(str.lower, arguments):
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD, f"The entry {alias} only stands in for a key of the HSM. {_STORE_TYPE_ADVICE}"
+            )
 
 
 def _fail(message: str) -> NoReturn:
