@@ -18,16 +18,21 @@ PEERS = ("softhsm2", "jdk", "openssl", "cryptography")
 def running_contenders(
     hsm: MeasuredHsm, transports: Sequence[str], peers: Sequence[str], workers: int
 ) -> Iterator[dict[str, Contender]]:
-    """Start contenders and yield them by name. ``workers`` is the number of ``openssl speed`` processes."""
+    """Start contenders and yield them by name. ``workers`` is the number of ``openssl speed`` processes.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if a peer is not installed, or the daemon does not start.
+    """
     with ExitStack() as stack:
         yield {name: _start(name, hsm, workers, stack) for name in (*transports, *peers)}
 
 
 def _start(name: str, hsm: MeasuredHsm, workers: int, stack: ExitStack) -> Contender:
-    if name in ("openssl", "cryptography"):
-        if name == "openssl":
-            return OpenSsl(workers)
+    if name == "openssl":
+        return OpenSsl(workers)
+    if name == "cryptography":
         return Cryptography()
+
     if name == "in-process":
         jvm = start_in_process(hsm)
     elif name == "socket":
@@ -46,8 +51,11 @@ def compare(
 ) -> list[Result]:
     """Measure the cases. Each ``find-label`` case gets its own HSM, with the number of keys that it specifies."""
     others = [case for case in cases if case.operation != "find-label"]
-    groups = [(0, others)] if others else []
+    groups = []
+    if others:
+        groups.append((0, others))
     groups += [(case.size, [case]) for case in cases if case.operation == "find-label"]
+
     results = []
     for keys, group in groups:
         with measured_hsm(keys) as hsm, running_contenders(hsm, transports, peers, workers) as contenders:

@@ -37,7 +37,11 @@ class Contender(Protocol):
         """Return whether it can run the case."""
 
     def rate(self, case: Case, seconds: float) -> float:
-        """Repeat the operation for some time and return the operations per second."""
+        """Repeat the operation for some time and return the operations per second.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the contender's process fails.
+        """
 
 
 class Jvm(Contender):
@@ -69,6 +73,7 @@ class Jvm(Contender):
             # On a signal, do not wait for the end of the round.
             self._process.kill()
             raise
+
         count, _, nanoseconds = answer.partition(" ")
         if not count.isdigit():
             reason = answer.removeprefix("! ") or "its process ended; see standard error for the reason"
@@ -111,7 +116,8 @@ class Cryptography(Contender):
 
     @override
     def rate(self, case: Case, seconds: float) -> float:
-        if case not in self._operations and (make := OPERATIONS[case.operation].software):
+        make = OPERATIONS[case.operation].software
+        if make and case not in self._operations:
             self._operations[case] = make(case.size)
         return calls_per_second(self._operations[case], seconds)
 
@@ -121,9 +127,11 @@ def calls_per_second(work: Callable[[], object], seconds: float) -> float:
     began = time.perf_counter_ns()
     end = began + round(seconds * 1e9)
     done = 0
-    while (now := time.perf_counter_ns()) < end or not done:
+    now = time.perf_counter_ns()
+    while now < end or not done:
         work()
         done += 1
+        now = time.perf_counter_ns()
     return done / (now - began) * 1e9
 
 
@@ -148,21 +156,26 @@ class OpenSsl(Contender):
     @override
     def rate(self, case: Case, seconds: float) -> float:
         row = OPERATIONS[case.operation]
-        multi = ["-multi", str(self._workers)] if case.threads > 1 else []
-        # It rejects larger buffers, which would not be faster anyway.
-        size = min(case.size, 64 * 1024)
         duration = str(max(1, round(seconds)))
-        data_size = ["-bytes", str(size)] if _counts_bytes(row) else []
         # Without -elapsed a single process measures processor time instead of wall time.
-        command = [self._openssl, "speed", "-elapsed", "-mr", "-seconds", duration, *multi, *data_size, *row.openssl]
+        command = [self._openssl, "speed", "-elapsed", "-mr", "-seconds", duration]
+        if case.threads > 1:
+            command += ["-multi", str(self._workers)]
+        if _counts_bytes(row):
+            # It rejects larger buffers, which would not be faster anyway.
+            command += ["-bytes", str(min(case.size, 64 * 1024))]
+        command += row.openssl
+
         rate = parse_rate(_output(command), row.openssl_column)
         if rate is None:
             raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{' '.join(command)}` printed no rate in the expected format.")
-        return rate / case.size if data_size else rate
+        if _counts_bytes(row):
+            return rate / case.size
+        return rate
 
 
 def _output(command: Sequence[str]) -> str:
-    """Run a program and return its output. On an interrupt, kill its children too."""
+    """Run a program and return its output; empty if it fails. On an interrupt, kill its children too."""
     with subprocess.Popen(command, stdout=PIPE, stderr=DEVNULL, text=True, start_new_session=True) as process:
         try:
             output = None
@@ -172,7 +185,10 @@ def _output(command: Sequence[str]) -> str:
         except BaseException:
             os.killpg(process.pid, signal.SIGKILL)
             raise
-    return "" if process.returncode else output
+
+    if process.returncode:
+        return ""
+    return output
 
 
 def _counts_bytes(row: Operation) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import secrets
 import shutil
@@ -45,9 +46,11 @@ def measured_hsm(keys: int = 0) -> Iterator[MeasuredHsm]:
         user = "speed"
         password = secrets.token_hex(12)
         create_home(home, admin_password=secrets.token_hex(12).encode(), user=user, password=password.encode())
+
         others = {name: value for name, value in os.environ.items() if not name.startswith(_VARIABLE_PREFIXES)}
         ours = {"HSMBRIDGE_HOME": str(home), "HSM_USER": user, "HSM_PASSWORD": password}
         hsm = MeasuredHsm(home, {**others, "JAVA_HOME": str(find_jdk()), **ours})
+
         if keys:
             with logged_in(hsm) as session:
                 _add_keys(session, keys)
@@ -68,6 +71,7 @@ def _add_keys(session: Session, count: int) -> None:
     session.import_keys(
         {**aes, Attribute.VALUE: secrets.token_bytes(32), Attribute.LABEL: f"key-{number}"} for number in range(count)
     )
+
     signer: Attributes = {Attribute.LABEL: "signer", Attribute.TOKEN: True}
     session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256, **signer}, signer)
 
@@ -83,7 +87,11 @@ def daemon(hsm: MeasuredHsm) -> Iterator[None]:
 
 
 def run_program(command: Sequence[str], environment: Mapping[str, str]) -> str:
-    """Run a program and return its output."""
+    """Run a program and return its output.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if its exit code is not 0.
+    """
     run = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     if run.returncode:
         reason = (run.stderr or run.stdout).strip()
@@ -98,24 +106,35 @@ _PATTERNS = ("softhsm/libsofthsm2.so", "*/softhsm/libsofthsm2.so", "pkcs11/libso
 
 @contextmanager
 def softhsm2_token() -> Iterator[tuple[Path, Mapping[str, str]]]:
-    """Create a temporary SoftHSM2 token. Yield SunPKCS11's configuration file and the variables for the token."""
+    """Create a temporary SoftHSM2 token. Yield SunPKCS11's configuration file and the variables for the token.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if SoftHSM2 is not installed, or cannot create the token.
+    """
     library = _find_softhsm2()
     with tempfile.TemporaryDirectory(prefix="hsmbridge-softhsm2-") as name:
         folder = Path(name)
         (folder / "tokens").mkdir(mode=0o700)
         configuration = folder / "softhsm2.conf"
         configuration.write_text(f"directories.tokendir = {folder / 'tokens'}\nlog.level = ERROR\n", encoding="utf-8")
+
         environment = {"SOFTHSM2_CONF": str(configuration), "SOFTHSM2_PIN": _PIN}
         initialize = ["softhsm2-util", "--init-token", "--free", "--label", "speed", "--so-pin", _PIN, "--pin", _PIN]
         run_program(initialize, {**os.environ, **environment})
+
         provider = folder / "sunpkcs11.cfg"
         provider.write_text(f"name = SoftHSM2\nlibrary = {library}\nslotListIndex = 0\n", encoding="utf-8")
         yield provider, environment
 
 
 def _find_softhsm2() -> Path:
-    places = (path for folder in _FOLDERS for pattern in _PATTERNS for path in sorted(Path(folder).glob(pattern)))
-    if shutil.which("softhsm2-util") and (found := next(places, None)):
-        return found
-    remedy = "install it (the package is softhsm2 in Debian and Ubuntu, softhsm elsewhere)"
-    raise HsmError(ReturnCode.FUNCTION_FAILED, f"There is no SoftHSM2 to compare with: {remedy}.")
+    if shutil.which("softhsm2-util"):
+        for folder, pattern in itertools.product(_FOLDERS, _PATTERNS):
+            if found := sorted(Path(folder).glob(pattern)):
+                return found[0]
+
+    raise HsmError(
+        ReturnCode.FUNCTION_FAILED,
+        "There is no SoftHSM2 to compare with: "
+        "install it (the package is softhsm2 in Debian and Ubuntu, softhsm elsewhere).",
+    )

@@ -66,26 +66,42 @@ def measure(cases: Sequence[Case], contenders: Sequence[Contender], effort: Effo
         for contender in contenders:
             if contender.warms_up and contender.supports(case):
                 contender.rate(case, 0)
+
     results = []
     for number, case in enumerate(cases):
         capable = [contender for contender in contenders if contender.supports(case)]
         progress(str(case), number, len(cases))
-        for contender in capable:
-            if contender.warms_up:
-                warm_up(functools.partial(contender.rate, case, effort.seconds), case, effort)
-        rates: dict[str, list[float]] = {contender.name: [] for contender in capable}
-        for turn in range(effort.rounds if capable else 0):
-            first = turn % len(capable)
-            for contender in [*capable[first:], *capable[:first]]:
-                rates[contender.name].append(contender.rate(case, effort.seconds))
-        results.append(Result(case, rates, tuple(each.name for each in contenders if each not in capable)))
+        rates = _rates_in_turns(case, capable, effort)
+        unable = tuple(contender.name for contender in contenders if contender not in capable)
+        results.append(Result(case, rates, unable))
     return results
+
+
+def _rates_in_turns(case: Case, contenders: Sequence[Contender], effort: Effort) -> dict[str, list[float]]:
+    """Return the rate of each contender in each round. Each round begins with the next contender."""
+    if not contenders:
+        return {}
+
+    for contender in contenders:
+        if contender.warms_up:
+            warm_up(functools.partial(contender.rate, case, effort.seconds), case, effort)
+
+    rates: dict[str, list[float]] = {contender.name: [] for contender in contenders}
+    for turn in range(effort.rounds):
+        first = turn % len(contenders)
+        for contender in [*contenders[first:], *contenders[:first]]:
+            rate = contender.rate(case, effort.seconds)
+            rates[contender.name].append(rate)
+    return rates
 
 
 def warm_up(turn: Callable[[], float], case: Case, effort: Effort) -> None:
     """Run a case until the JVM has compiled it. ``turn`` runs one turn and returns its rate."""
-    streams = OPERATIONS[case.operation].sizes[0] >= MIB
-    pieces = max(1, case.size // BUFFER) if streams else 1
+    pieces = 1
+    is_stream = OPERATIONS[case.operation].sizes[0] >= MIB
+    if is_stream:
+        pieces = max(1, case.size // BUFFER)
+
     calls = 0.0
     for batch in range(_MAX_WARM_UP_FACTOR * effort.rounds):
         if batch >= _WARM_UP_BATCHES and calls >= _WARM_UP_CALLS:
@@ -101,16 +117,19 @@ def table(results: Sequence[Result]) -> str:
 def _format_result(result: Result) -> str:
     ours = [name for name in TRANSPORTS if name in result.rates]
     peers = [name for name in result.rates if name not in TRANSPORTS]
-    compared = ours if peers else []
-    lines = [f"{result.case}: {OPERATIONS[result.case.operation].title}"]
-    heads = "".join(f"{f'{each} / it':>17}" for each in compared)
-    lines.append(f"  {'':<14}{'time':>12}{'a second':>14}{'spread':>9}{heads}")
+
+    heading = f"  {'':<14}{'time':>12}{'a second':>14}{'spread':>9}"
+    if peers:
+        heading += "".join(f"{each} / it".rjust(17) for each in ours)
+    lines = [f"{result.case}: {OPERATIONS[result.case.operation].title}", heading]
+
     for name in [*ours, *peers]:
-        ratios = (f"{result.time_ratio(each, name).value:.2f}" if name in peers else "" for each in compared)
-        figures = (
-            f"{_time_text(result, name):>12}{_rate_text(result, name):>14}{f'±{spread(result.rates[name]) / 2:.0%}':>9}"
-        )
-        lines.append(f"  {name:<14}{figures}" + "".join(f"{ratio:>17}" for ratio in ratios))
+        deviation = f"±{spread(result.rates[name]) / 2:.0%}"
+        line = f"  {name:<14}{_time_text(result, name):>12}{_rate_text(result, name):>14}{deviation:>9}"
+        if name in peers:
+            line += "".join(f"{result.time_ratio(each, name).value:>17.2f}" for each in ours)
+        lines.append(line)
+
     lines += [f"  {name:<14}does not support this" for name in result.unable]
     return "\n".join(line.rstrip() for line in lines)
 
@@ -132,21 +151,26 @@ def _rate_text(result: Result, name: str) -> str:
 
 def as_json(results: Sequence[Result]) -> list[dict[str, Any]]:
     """Return results for ``--json``. Rates are operations per second, and ``time_ratios`` are ours to theirs."""
-    return [
-        {
-            "operation": result.case.operation,
-            "size": result.case.size,
-            "threads": result.case.threads,
-            "contenders": {
-                name: {"rate": result.rate(name), "spread": spread(rates), "rates": rates}
-                for name, rates in result.rates.items()
-            },
-            "unable": list(result.unable),
-            "time_ratios": {
-                ours: {name: result.time_ratio(ours, name).value for name in result.rates if name not in TRANSPORTS}
-                for ours in TRANSPORTS
-                if ours in result.rates
-            },
-        }
-        for result in results
-    ]
+    return [_result_as_json(result) for result in results]
+
+
+def _result_as_json(result: Result) -> dict[str, object]:
+    contenders = {
+        name: {"rate": result.rate(name), "spread": spread(rates), "rates": rates}
+        for name, rates in result.rates.items()
+    }
+
+    peers = [name for name in result.rates if name not in TRANSPORTS]
+    time_ratios = {}
+    for ours in TRANSPORTS:
+        if ours in result.rates:
+            time_ratios[ours] = {peer: result.time_ratio(ours, peer).value for peer in peers}
+
+    return {
+        "operation": result.case.operation,
+        "size": result.case.size,
+        "threads": result.case.threads,
+        "contenders": contenders,
+        "unable": list(result.unable),
+        "time_ratios": time_ratios,
+    }

@@ -20,6 +20,7 @@ def main() -> None:
     (key,) = session.find({Attribute.LABEL: "signer", Attribute.CLASS: ObjectClass.PRIVATE_KEY})
     session.sign(key, MechanismType.ECDSA, bytes(32))
     seconds = time.perf_counter() - began
+
     print(json.dumps({"seconds": seconds, "keys": len(session.find({})), "memory": _peak_memory_mib()}))
 
 
@@ -29,7 +30,11 @@ def _peak_memory_mib() -> float:
         with open("/proc/self/status", encoding="ascii") as status:
             (kib,) = [line.split()[1] for line in status if line.startswith("VmHWM:")]
         return int(kib) / 1024
-    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / (1024 * 1024 if sys.platform == "darwin" else 1024)
+
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    if sys.platform == "darwin":  # it counts bytes, and the others KiB
+        return peak / (1024 * 1024)
+    return peak / 1024
 
 
 if __name__ == "__main__":

@@ -29,8 +29,15 @@ def _new_key(algorithm: str, *, prehashed: bool = False) -> tuple[Any, tuple[obj
     """Return a private key, and the arguments that follow the data in ``sign`` and ``verify``."""
     digest = hashes.SHA256()
     if algorithm == "EC":
-        return ec.generate_private_key(ec.SECP256R1()), (ec.ECDSA(Prehashed(digest) if prehashed else digest),)
-    return rsa.generate_private_key(65537, 2048), (padding.PKCS1v15(), NoDigestInfo() if prehashed else digest)
+        ec_key = ec.generate_private_key(ec.SECP256R1())
+        if prehashed:
+            return ec_key, (ec.ECDSA(Prehashed(digest)),)
+        return ec_key, (ec.ECDSA(digest),)
+
+    rsa_key = rsa.generate_private_key(65537, 2048)
+    if prehashed:
+        return rsa_key, (padding.PKCS1v15(), NoDigestInfo())
+    return rsa_key, (padding.PKCS1v15(), digest)
 
 
 def sign(algorithm: str, size: int, *, prehashed: bool = False) -> Work:
@@ -41,7 +48,9 @@ def sign(algorithm: str, size: int, *, prehashed: bool = False) -> Work:
 
 def _verify(algorithm: str, size: int) -> Work:
     key, scheme = _new_key(algorithm)
-    return partial(key.public_key().verify, key.sign(bytes(size), *scheme), bytes(size), *scheme)
+    data = bytes(size)
+    signature = key.sign(data, *scheme)
+    return partial(key.public_key().verify, signature, data, *scheme)
 
 
 def _gcm(size: int) -> Work:
@@ -93,21 +102,63 @@ class Operation(NamedTuple):
     profiled: bool = False  # whether --profile supports it
 
 
-_cbc = partial(_stream, CBC)
-_ctr = partial(_stream, CTR)
-_STREAM = "a stream of 64 KiB buffers"
-
 OPERATIONS = {
-    "p256-sign": Operation("SHA256withECDSA, P-256", (32,), ("ecdsap256",), 0, partial(sign, "EC"), True),
-    "p256-verify": Operation("the same, verified", (32,), ("ecdsap256",), 1, partial(_verify, "EC")),
-    "rsa2048-sign": Operation("SHA256withRSA, 2048 bits", (32,), ("rsa2048",), 0, partial(sign, "RSA"), True),
-    "rsa2048-verify": Operation("the same, verified", (32,), ("rsa2048",), 1, partial(_verify, "RSA")),
-    "aes256-gcm": Operation(
-        "AES/GCM/NoPadding, one doFinal", (32, 1024, 16_000), ("-evp", "aes-256-gcm"), 0, _gcm, True
+    "p256-sign": Operation(
+        "SHA256withECDSA, P-256",
+        sizes=(32,),
+        openssl=("ecdsap256",),
+        software=partial(sign, "EC"),
+        profiled=True,
     ),
-    "aes256-cbc": Operation(f"AES/CBC/PKCS5Padding, {_STREAM}", (64 * MIB,), ("-evp", "aes-256-cbc"), 0, _cbc, True),
-    "aes256-ctr": Operation(f"AES/CTR/NoPadding, {_STREAM}", (64 * MIB,), ("-evp", "aes-256-ctr"), 0, _ctr, True),
-    "hmac-sha256": Operation("HmacSHA256, one doFinal", (1024,), ("-hmac", "sha256"), 0, _hmac, True),
+    "p256-verify": Operation(
+        "the same, verified",
+        sizes=(32,),
+        openssl=("ecdsap256",),
+        openssl_column=1,
+        software=partial(_verify, "EC"),
+    ),
+    "rsa2048-sign": Operation(
+        "SHA256withRSA, 2048 bits",
+        sizes=(32,),
+        openssl=("rsa2048",),
+        software=partial(sign, "RSA"),
+        profiled=True,
+    ),
+    "rsa2048-verify": Operation(
+        "the same, verified",
+        sizes=(32,),
+        openssl=("rsa2048",),
+        openssl_column=1,
+        software=partial(_verify, "RSA"),
+    ),
+    "aes256-gcm": Operation(
+        "AES/GCM/NoPadding, one doFinal",
+        sizes=(32, 1024, 16_000),
+        openssl=("-evp", "aes-256-gcm"),
+        software=_gcm,
+        profiled=True,
+    ),
+    "aes256-cbc": Operation(
+        "AES/CBC/PKCS5Padding, a stream of 64 KiB buffers",
+        sizes=(64 * MIB,),
+        openssl=("-evp", "aes-256-cbc"),
+        software=partial(_stream, CBC),
+        profiled=True,
+    ),
+    "aes256-ctr": Operation(
+        "AES/CTR/NoPadding, a stream of 64 KiB buffers",
+        sizes=(64 * MIB,),
+        openssl=("-evp", "aes-256-ctr"),
+        software=partial(_stream, CTR),
+        profiled=True,
+    ),
+    "hmac-sha256": Operation(
+        "HmacSHA256, one doFinal",
+        sizes=(1024,),
+        openssl=("-hmac", "sha256"),
+        software=_hmac,
+        profiled=True,
+    ),
     "p256-generate": Operation("a P-256 key pair generated, and destroyed where the provider can", (0,)),
     "rsa2048-generate": Operation("an RSA key pair of 2048 bits generated, and destroyed where the provider can", (0,)),
     "aes256-generate": Operation("an AES key of 256 bits generated, and destroyed where the provider can", (0,)),
@@ -123,7 +174,18 @@ class Case(NamedTuple):
     threads: int = 1
 
     def __str__(self) -> str:
-        unit = "keys" if self.operation == "find-label" else "bytes"
-        size = f"{self.size // MIB} MiB" if self.size and self.size % MIB == 0 else f"{self.size:,} {unit}"
-        threads = f"{self.threads} threads" if self.threads > 1 else "1 thread"
-        return ", ".join([self.operation, *([size] if self.size else []), threads])
+        parts = [self.operation]
+        if self.size:
+            parts.append(self._size_text())
+        if self.threads > 1:
+            parts.append(f"{self.threads} threads")
+        else:
+            parts.append("1 thread")
+        return ", ".join(parts)
+
+    def _size_text(self) -> str:
+        if self.size % MIB == 0:
+            return f"{self.size // MIB} MiB"
+        if self.operation == "find-label":
+            return f"{self.size:,} keys"
+        return f"{self.size:,} bytes"

@@ -40,23 +40,29 @@ def profile_layers(
     turns: dict[str, Callable[[], float]] = {
         name: partial(calls_per_second, work, effort.seconds) for name, work in zip(LAYERS, below, strict=False)
     }
+
     for jvm in jvms:
         for name, operation in ((f"{jvm.name} engine", f"{ENGINE_PREFIX}{case.operation}"), (jvm.name, case.operation)):
             turns[name] = partial(jvm.rate, Case(operation, case.size), effort.seconds)
             warm_up(turns[name], case, effort)
+
     times: dict[str, list[float]] = {name: [] for name in turns}
     for number in range(effort.rounds):
         progress(str(case), number, effort.rounds)
         for name, turn in turns.items():
             times[name].append(1e6 / turn())
+
     return [Profile(jvm.name, _layer_times(times, jvm.name)) for jvm in jvms]
 
 
 def _layer_times(times: dict[str, list[float]], transport: str) -> tuple[float, ...]:
     """Return the median time that each layer adds. Noise can make it slightly negative."""
     layers = [times[name] for name in (*LAYERS[:2], f"{transport} engine", transport)]
-    added = [[upper - lower for lower, upper in zip(*pair, strict=True)] for pair in pairwise(layers)]
-    return statistics.median(layers[0]), *map(statistics.median, added)
+    medians = [statistics.median(layers[0])]
+    for below, above in pairwise(layers):
+        added = [upper - lower for lower, upper in zip(below, above, strict=True)]
+        medians.append(statistics.median(added))
+    return tuple(medians)
 
 
 def _openssl_call(case: Case) -> Work:
@@ -67,17 +73,19 @@ def _openssl_call(case: Case) -> Work:
 
 def _engine_call(case: Case, session: Session) -> Work:
     if case.operation == "p256-sign":
-        key = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}, {})[1]
+        _, key = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}, {})
         return partial(session.sign, key, MechanismType.ECDSA, bytes(32))
     if case.operation == "rsa2048-sign":
-        key = session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048}, {})[1]
+        _, key = session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048}, {})
         return partial(session.sign, key, MechanismType.RSA_PKCS, bytes(51))
     if case.operation == "hmac-sha256":
         key = session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, {Attribute.VALUE_LEN: 32})
         return partial(session.sign, key, MechanismType.SHA256_HMAC, bytes(case.size))
+
     key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
     if case.operation == "aes256-gcm":
         return partial(session.encrypt, key, MechanismType.CLOUDHSM_AES_GCM, bytes(case.size), Gcm(b"", b""))
+
     mechanism = _STREAMS[case.operation]
     iv = Iv(bytes(16))
     memory = memoryview(bytearray(BUFFER))
@@ -93,6 +101,7 @@ def table(case: Case, profiles: Sequence[Profile]) -> str:
     """Format profiles as a table with one column per transport."""
     lines = [f"{case}: {OPERATIONS[case.operation].title}"]
     lines.append("  " + " " * 10 + "".join(f"{each.transport:>24}" for each in profiles))
+
     totals = [sum(each.microseconds) for each in profiles]
     rows = [*zip(LAYERS, *(each.microseconds for each in profiles), strict=True)]
     for name, *times in [*reversed(rows), ("in all", *totals)]:

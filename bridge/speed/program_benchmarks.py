@@ -29,7 +29,11 @@ class Opening(NamedTuple):
 def time_opening(hsm: MeasuredHsm, rounds: int) -> list[Opening]:
     """Open a home once per round, each time in a new process."""
     command = [sys.executable, "-m", "bridge.speed.open_home_timer"]
-    return [Opening(**json.loads(run_program(command, hsm.environment))) for _ in range(rounds)]
+    openings = []
+    for _ in range(rounds):
+        output = run_program(command, hsm.environment)
+        openings.append(Opening(**json.loads(output)))
+    return openings
 
 
 def time_jarsigner(
@@ -44,6 +48,7 @@ def time_jarsigner(
     stock = [str(find_jdk() / "bin" / "jarsigner")]
     jars = {number: _write_jar(folder / f"{number}.jar", number) for number in entries}
     ours_store, stock_store = _create_keystores(folder, environment)
+
     ours: dict[int, list[float]] = {number: [] for number in entries}
     theirs: list[float] = []
     for turn in range(rounds):
@@ -67,6 +72,7 @@ def _create_keystores(folder: Path, environment: Mapping[str, str]) -> tuple[lis
     key = ["-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=signer"]
     ours = ["-keystore", str(folder / "ours.p12"), "-storetype", "CloudHSM", "-storepass:env", _VARIABLE]
     stock = ["-keystore", str(folder / "stock.p12"), "-storetype", "PKCS12", "-storepass:env", _VARIABLE]
+
     run_program([*COMMAND, "keytool", *key, *ours, "-keypass:env", _VARIABLE], environment)
     run_program([str(find_jdk() / "bin" / "keytool"), *key, *stock], environment)
     return ours, stock

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import statistics
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, closing
+from contextlib import ExitStack
 from typing import Any, NamedTuple
 
 from bridge.speed.comparison import running_contenders
@@ -74,13 +74,17 @@ class Row(NamedTuple):
 def measure_limits(workers: int, effort: Effort, progress: Progress) -> list[Row]:
     """Measure everything that has a limit."""
     rows = _operation_rows(workers, effort, progress)
-    return [*rows, _lookup_row(effort, progress), _open_home_row(effort, progress), *_jarsigner_rows(effort, progress)]
+    rows.append(_lookup_row(effort, progress))
+    rows.append(_open_home_row(effort, progress))
+    rows.extend(_jarsigner_rows(effort, progress))
+    return rows
 
 
 def _operation_rows(workers: int, effort: Effort, progress: Progress) -> list[Row]:
     cases = list(dict.fromkeys(limit.case for limit in LIMITS))
     results: dict[Case, Result] = {}
     peers = [name for name in _contender_names(LIMITS) if name not in TRANSPORTS]
+
     with measured_hsm() as hsm, running_contenders(hsm, TRANSPORTS, peers, workers) as contenders:
         for number, case in enumerate(cases):
             progress(str(case), number, len(cases))
@@ -94,10 +98,13 @@ def _contender_names(limits: Sequence[Limit]) -> list[str]:
 
 
 def _row(limit: Limit, result: Result) -> Row:
-    pair = limit.ours, limit.theirs
-    compared = result.time_ratio(*(pair if limit.of_time else reversed(pair)))
-    against = f"{limit.theirs}, {'time' if limit.of_time else 'rate'}"
-    return Row(f"{limit.case}, {limit.ours}", against, *compared, limit.limit, limit.of_time)
+    if limit.of_time:
+        compared = result.time_ratio(limit.ours, limit.theirs)
+        against = f"{limit.theirs}, time"
+    else:
+        compared = result.time_ratio(limit.theirs, limit.ours)
+        against = f"{limit.theirs}, rate"
+    return Row(f"{limit.case}, {limit.ours}", against, *compared, limit.limit, at_most=limit.of_time)
 
 
 class _Lookup(Contender):
@@ -124,9 +131,13 @@ def _lookup_row(effort: Effort, progress: Progress) -> Row:
         among = []
         for keys in (_MANY, _FEW):
             hsm = stack.enter_context(measured_hsm(keys))
-            among.append(_Lookup(stack.enter_context(closing(start_in_process(hsm))), keys))
+            jvm = start_in_process(hsm)
+            stack.callback(jvm.close)
+            among.append(_Lookup(jvm, keys))
         (result,) = measure([Case("find-label", 0)], among, effort, progress)
-    compared = result.time_ratio(*(each.name for each in among))
+
+    many, few = among
+    compared = result.time_ratio(many.name, few.name)
     what = f"a key found by its label among {_MANY:,} keys"
     return Row(what, f"among {_FEW}, time", *compared, 1.5, at_most=True)
 
@@ -135,6 +146,7 @@ def _open_home_row(effort: Effort, progress: Progress) -> Row:
     with measured_hsm(_MANY) as hsm:
         progress("opening a large home", 0, 1)
         opened = time_opening(hsm, effort.rounds)
+
     what = f"opening a home of {opened[0].keys:,} keys, to the first signature"
     seconds = [each.seconds for each in opened]
     note = f"{statistics.median(each.memory for each in opened):.0f} MiB of memory"
@@ -144,25 +156,37 @@ def _open_home_row(effort: Effort, progress: Progress) -> Row:
 def _jarsigner_rows(effort: Effort, progress: Progress) -> Iterator[Row]:
     with measured_hsm() as hsm:
         signed, stock = time_jarsigner(hsm, (1000, 5000), effort.rounds, progress)
-    for what, against, ours, theirs, limit in (
-        ("1,000 entries", "stock jarsigner, time", signed[1000], stock, 1.3),
-        ("5,000 entries", "1,000 entries, time", signed[5000], signed[1000], 5.5),
-    ):
-        yield Row(f"hsmbridge jarsigner, {what}", against, *ratio(ours, theirs), limit, at_most=True)
+
+    to_stock = ratio(signed[1000], stock)
+    yield Row("hsmbridge jarsigner, 1,000 entries", "stock jarsigner, time", *to_stock, 1.3, at_most=True)
+
+    to_smaller = ratio(signed[5000], signed[1000])
+    yield Row("hsmbridge jarsigner, 5,000 entries", "1,000 entries, time", *to_smaller, 5.5, at_most=True)
 
 
 def table(rows: Sequence[Row]) -> str:
     """Format rows as a table."""
     cells = [["what", "against", "is", "spread", "limit", ""]]
-    for row in rows:
-        value = f"{row.value:.2f}" if row.against else f"{row.value:.2f} s"
-        limit = f"{'at most' if row.at_most else 'at least'} {row.limit:.2f}"
-        verdict = ("met" if row.met else "missed") + (f" ({row.note})" if row.note else "")
-        cells.append([row.what, row.against, value, f"±{row.spread / 2:.0%}", limit, verdict])
+    cells += [_cells(row) for row in rows]
+
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-    return "\n".join(
-        "  ".join(cell.ljust(width) for cell, width in zip(line, widths, strict=True)).rstrip() for line in cells
-    )
+    lines = []
+    for line in cells:
+        padded = [cell.ljust(width) for cell, width in zip(line, widths, strict=True)]
+        lines.append("  ".join(padded).rstrip())
+    return "\n".join(lines)
+
+
+def _cells(row: Row) -> list[str]:
+    value = f"{row.value:.2f}"
+    if not row.against:
+        value += " s"
+
+    bound = "at most" if row.at_most else "at least"
+    verdict = "met" if row.met else "missed"
+    if row.note:
+        verdict += f" ({row.note})"
+    return [row.what, row.against, value, f"±{row.spread / 2:.0%}", f"{bound} {row.limit:.2f}", verdict]
 
 
 def as_json(rows: Sequence[Row]) -> list[dict[str, Any]]:
