@@ -53,7 +53,11 @@ class BuildError(Exception):
 
 
 def find_javac(root: Path = ROOT) -> Path:
-    """Return the ``javac`` of the JDK that the installed package would find; raises BuildError."""
+    """Return the ``javac`` of the JDK that the installed package would find.
+
+    Raises:
+        BuildError: if there is no JDK that is new enough.
+    """
     jdk = _load(root / "bridge/jvm/jdk.py")
     try:
         return Path(jdk.find_jdk()) / "bin" / "javac"
@@ -66,17 +70,23 @@ def _load(file: Path) -> Any:
     spec = importlib.util.spec_from_file_location(f"hsmbridge_{file.stem}", file)
     if spec is None or spec.loader is None or not file.exists():
         raise BuildError(f"{file} is missing: this is not a source tree of hsmbridge")
+
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module
 
 
 def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
-    """Build a jar unless it is up to date, and return its path; SPEED needs the provider's jar."""
+    """Build a jar unless it is up to date, and return its path; SPEED needs the provider's jar.
+
+    Raises:
+        BuildError: if there is no JDK, or the sources do not compile.
+    """
     jar = root / part.jar
     fingerprint = _fingerprint(root, part)
     if _fingerprint_of(jar) == fingerprint:
         return jar
+
     with tempfile.TemporaryDirectory(prefix="hsmbridge-jar-") as classes:
         compile_sources(root, Path(classes), part, provider=root / PROVIDER.jar)
         entries = {"META-INF/MANIFEST.MF": manifest(root, part)}
@@ -84,6 +94,7 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
             entries.update((path.relative_to(folder).as_posix(), path.read_bytes()) for path in _files(folder))
     if part is PROVIDER:
         entries[f"io/hsmbridge/locate/{RULES.name}"] = (root / RULES).read_bytes()
+
     _write_jar(jar, entries, fingerprint)
     return jar
 
@@ -95,7 +106,11 @@ def build_all(root: Path = ROOT) -> None:
 
 
 def lint_all(root: Path = ROOT) -> None:
-    """Compile all parts with warnings as errors, and make no jars; raises BuildError."""
+    """Compile all parts with warnings as errors, and make no jars.
+
+    Raises:
+        BuildError: if there is no JDK, or javac warns or fails.
+    """
     with tempfile.TemporaryDirectory(prefix="hsmbridge-lint-") as folder:
         # Each part needs a folder of its own: javac adds its classes to the module that it finds there.
         provider = Path(folder, "provider")
@@ -104,15 +119,24 @@ def lint_all(root: Path = ROOT) -> None:
 
 
 def compile_sources(root: Path, classes: Path, part: Part, *, provider: Path, lint: bool = False) -> None:
-    """Compile a part against ``provider``; ``lint`` turns warnings into errors, which a newer JDK may add."""
+    """Compile a part against ``provider``; ``lint`` turns warnings into errors, which a newer JDK may add.
+
+    Raises:
+        BuildError: if there are no sources or no JDK, or javac fails.
+    """
     folder = root / part.folder / "java"
     sources = [path.relative_to(root) for path in _files(folder) if path.suffix == ".java"]
     if not sources:
         raise BuildError(f"no Java sources under {folder}")
-    warnings = ["-Xlint:all", "-Werror"] if lint else ["-nowarn", "-Xlint:none"]
-    arguments = ["-g", "-proc:none", "-encoding", "UTF-8", "--release", str(TARGET_RELEASE), *warnings]
+
+    arguments = ["-g", "-proc:none", "-encoding", "UTF-8", "--release", str(TARGET_RELEASE)]
+    if lint:
+        arguments += ["-Xlint:all", "-Werror"]
+    else:
+        arguments += ["-nowarn", "-Xlint:none"]
     if part is not PROVIDER:
         arguments += ["-classpath", str(provider)]
+
     # The compiler ends before optimising itself pays off; this halves its time.
     run = subprocess.run(
         [str(find_javac(root)), "-J-XX:TieredStopAtLevel=1", *arguments, "-d", str(classes), *map(str, sources)],
@@ -131,8 +155,10 @@ def manifest(root: Path, part: Part = PROVIDER) -> bytes:
         "Manifest-Version": "1.0",
         "Implementation-Title": part.title,
         "Implementation-Version": _version(root),
-        **({"Automatic-Module-Name": part.module} if part.module else {}),
     }
+    if part.module:
+        attributes["Automatic-Module-Name"] = part.module
+
     lines = [f"{name}: {value}\r\n" for name, value in attributes.items()]
     return ("".join(lines) + "\r\n").encode("ascii")
 
@@ -155,6 +181,7 @@ def _fingerprint(root: Path, part: Part) -> bytes:
         path.relative_to(root).as_posix(): path for each in (PROVIDER, part) for path in _files(root / each.folder)
     }
     files |= {"build_jar.py": Path(__file__), "version": root / "bridge/__init__.py", "rules": root / RULES}
+
     digest = hashlib.sha256()
     for name, path in files.items():
         content = path.read_bytes()
@@ -176,6 +203,7 @@ def _write_jar(jar: Path, entries: dict[str, bytes], fingerprint: bytes) -> None
     names = sorted(entries, key=lambda name: (name != "META-INF/MANIFEST.MF", name))
     jar.parent.mkdir(parents=True, exist_ok=True)
     handle, temporary = tempfile.mkstemp(dir=jar.parent, prefix=f".{jar.name}.")
+
     try:
         with os.fdopen(handle, "wb") as file, zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED) as archive:
             archive.comment = fingerprint
@@ -236,6 +264,7 @@ def main() -> None:
     action.add_argument("--lint", action="store_true", help="compile with javac's warnings as errors, make no jars")
     action.add_argument("--find-javac", action="store_true", help="print the path of the compiler it would use")
     chosen = parser.parse_args()
+
     try:
         if chosen.lint:
             lint_all()

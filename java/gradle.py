@@ -43,7 +43,11 @@ class NoGradle(Exception):
 
 
 def find_gradle() -> Path:
-    """Return the command of a Gradle that is new enough; raises NoGradle if it must be fetched and that fails."""
+    """Return the command of a Gradle that is new enough.
+
+    Raises:
+        NoGradle: if it must be fetched, and that fails.
+    """
     on_path = shutil.which("gradle")
     if on_path is not None and _major_version(on_path) >= OLDEST:
         return Path(on_path)
@@ -53,9 +57,12 @@ def find_gradle() -> Path:
 
 
 def fetch(package: Package, cache: Path) -> Path:
-    """Unpack a package into ``cache`` unless it is there, and return its command; raises NoGradle.
+    """Unpack a package into ``cache`` unless it is there, and return its command.
 
     Processes that do this at the same time wait for the first. One that is killed leaves no half of a Gradle.
+
+    Raises:
+        NoGradle: if the download fails or has another hash, or the cache cannot be written.
     """
     home = cache / f"gradle-{package.version}"
     try:

@@ -17,5 +17,6 @@ def runtime_folder() -> Path | None:
 
 def own_command() -> list[str]:
     """Return the command that runs hsmbridge once more. If this Python ignores the user's variables, so does that."""
-    isolation = ["-I"] if sys.flags.isolated else []
-    return [sys.executable, *isolation, "-m", "bridge.cli"]
+    if sys.flags.isolated:
+        return [sys.executable, "-I", "-m", "bridge.cli"]
+    return [sys.executable, "-m", "bridge.cli"]

@@ -25,14 +25,19 @@ _ENTRY_DATE = (1980, 2, 1, 0, 0, 0)  # as in the provider's jar
 
 
 def write_jar(runtime: Path, classifier: str, jar: Path) -> None:
-    """Write the jar of a runtime; raises BuildError if not every JVM and file system could unpack it."""
+    """Write the jar of a runtime.
+
+    Raises:
+        BuildError: if not every JVM and file system could unpack it.
+    """
     _check_names(runtime)
     version = json.loads((runtime / MARKER).read_text(encoding="utf-8"))["version"]
     files = {file.relative_to(runtime).as_posix(): file.read_bytes() for file in regular_files(runtime)}
 
     packed = _zip(files, zipfile.ZIP_DEFLATED)
     sha256 = hashlib.sha256(packed).hexdigest()
-    index = [f"{version} {sha256}\n", *(f"{len(content)} {name}\n" for name, content in files.items())]
+    index = [f"{version} {sha256}\n"]
+    index += [f"{len(content)} {name}\n" for name, content in files.items()]
 
     entries = {
         "META-INF/MANIFEST.MF": _manifest(version, classifier),
@@ -78,6 +83,7 @@ def _zip(files: Mapping[str, bytes], compression: int) -> bytes:
     with zipfile.ZipFile(result, "w") as archive:
         for name, content in files.items():
             entry = zipfile.ZipInfo(name, _ENTRY_DATE)
-            entry.external_attr = (0o755 if name.startswith("bin/") else 0o644) << 16
+            mode = 0o755 if name.startswith("bin/") else 0o644
+            entry.external_attr = mode << 16
             archive.writestr(entry, content, compression)
     return result.getvalue()

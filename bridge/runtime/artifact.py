@@ -23,10 +23,15 @@ _SOURCE_FOLDERS = ("bridge", "java/src/main", "java/src/speed")
 
 
 def build_artifact(target: Platform, jar: Path, cache: Path | None = None) -> None:
-    """Build a wheel, a runtime from it, and the runtime's jar; raises BuildError. ``cache`` is as for ``build``."""
+    """Build a wheel, a runtime from it, and the runtime's jar. ``cache`` is as for ``build``.
+
+    Raises:
+        BuildError: if a step or a check fails.
+    """
     with tempfile.TemporaryDirectory(prefix="hsmbridge-artifact-") as temporary:
         work = Path(temporary)
-        build(_build_wheel(target, work), work / "runtime", cache)
+        wheel = _build_wheel(target, work)
+        build(wheel, work / "runtime", cache)
         write_jar(work / "runtime", target.classifier, jar)
 
 
@@ -55,6 +60,7 @@ def main() -> None:
     parser.add_argument("jar", type=Path, help="the file to write")
     parser.add_argument("--cache", type=Path, help="a folder that keeps the downloads for the next build")
     chosen = parser.parse_args()
+
     try:
         build_artifact(BY_CLASSIFIER[chosen.classifier], chosen.jar, chosen.cache)
     except BuildError as error:

@@ -39,7 +39,8 @@ def build(wheel: Path, folder: Path, cache: Path | None = None) -> None:
     with tempfile.TemporaryDirectory(prefix="hsmbridge-runtime-") as temporary:
         work = Path(temporary).resolve()
         runtime = work / "runtime"
-        cache = cache.resolve() if cache else work / "cache"
+        cache = (cache or work / "cache").resolve()
+
         tools = install_tools(work / "tools", target, cache)
         installed = install_interpreter(runtime, target, cache)
         installed += install_wheels(runtime, wheel, target, tools)
@@ -64,7 +65,11 @@ def build(wheel: Path, folder: Path, cache: Path | None = None) -> None:
 
 
 def refuse_paths(runtime: Path, *paths: Path) -> None:
-    """Raise BuildError if a file names one of these paths. On another machine, any user might create them."""
+    """Check that no file names one of these paths. On another machine, any user might create them.
+
+    Raises:
+        BuildError: if a file does.
+    """
     for file in regular_files(runtime):
         content = file.read_bytes()
         for path in paths:
@@ -99,8 +104,10 @@ def _compile(runtime: Path, tools: Tools) -> None:
 def _open_to_all(runtime: Path) -> None:
     """Let every user read and run it, and only the owner change it, whatever the umask is."""
     for path in (runtime, *runtime.rglob("*")):
-        is_run = path.is_dir() or path.parent == runtime / "bin" or is_library(path)
-        path.chmod(0o755 if is_run else 0o644)
+        if path.is_dir() or path.parent == runtime / "bin" or is_library(path):
+            path.chmod(0o755)
+        else:
+            path.chmod(0o644)
 
 
 def main() -> None:
@@ -109,6 +116,7 @@ def main() -> None:
     parser.add_argument("wheel", type=Path, help="a wheel of hsmbridge for manylinux or macOS")
     parser.add_argument("folder", type=Path, help="the runtime; it must not exist")
     chosen = parser.parse_args()
+
     try:
         build(chosen.wheel, chosen.folder)
     except BuildError as error:

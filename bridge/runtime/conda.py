@@ -35,25 +35,35 @@ class _Order:
 
 
 def install_tools(folder: Path, target: Platform, cache: Path) -> Tools:
-    """Install the programs that run on this machine, and build for a platform."""
-    binutils = (f"binutils_impl_{target.conda}",) if target.is_linux else ()
-    _install(_Order((_PYTHON, *binutils), this_platform(), folder, str(folder)), cache)
+    """Install the programs that run on this machine, and build for a platform.
+
+    Raises:
+        BuildError: if they cannot be fetched, or this machine cannot build runtimes.
+    """
+    specifications = [_PYTHON]
+    if target.is_linux:
+        specifications.append(f"binutils_impl_{target.conda}")
+    _install(_Order(tuple(specifications), this_platform(), folder, str(folder)), cache)
 
     triple = f"{target.machine}-conda-linux-gnu"
     return Tools(folder / PYTHON, folder / f"bin/{triple}-objdump", folder / f"bin/{triple}-strip")
 
 
 def install_interpreter(runtime: Path, target: Platform, cache: Path) -> list[Package]:
-    """Install Python and all that it depends on into a new folder; the packages' licences stay in ``cache``."""
+    """Install Python and all that it depends on into a new folder; the packages' licences stay in ``cache``.
+
+    Raises:
+        BuildError: if they cannot be fetched.
+    """
     _install(_Order((_PYTHON,), target, runtime, _COMPILED_PREFIX), cache)
 
     packages = [_read(record, runtime) for record in runtime.glob("conda-meta/*.json")]
     # GCC's libraries have only their exception to the GPL. readline has the text of that licence.
     (gpl,) = [package.licence_files for package in packages if package.name == "readline"]
-    return [
-        replace(package, licence_files=package.licence_files + gpl) if "GCC-exception" in package.licence else package
-        for package in packages
-    ]
+    for place, package in enumerate(packages):
+        if "GCC-exception" in package.licence:
+            packages[place] = replace(package, licence_files=package.licence_files + gpl)
+    return packages
 
 
 def _install(order: _Order, cache: Path) -> None:
@@ -86,6 +96,7 @@ async def _solve_and_install(order: _Order, cache: Path) -> None:
         )
         for name, version in system.items()
     ]
+
     records = await rattler.solve(
         [CHANNEL],
         order.specifications,
@@ -93,6 +104,7 @@ async def _solve_and_install(order: _Order, cache: Path) -> None:
         platforms=[order.platform.conda, "noarch"],
         virtual_packages=virtual_packages,
     )
+
     # No platform is named: for macOS, rattler would run Apple's codesign. mach_o.py renews the signatures instead.
     await rattler.install(
         [record for record in records if not record.name.normalized.startswith(_ONLY_FOR_LINKERS)],

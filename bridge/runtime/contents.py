@@ -84,7 +84,11 @@ def regular_files(folder: Path) -> list[Path]:
 
 
 def run(*command: str | Path, folder: Path | None = None) -> str:
-    """Run a program and return its output; raises BuildError if it is missing or fails."""
+    """Run a program and return its output.
+
+    Raises:
+        BuildError: if it is missing or fails.
+    """
     try:
         ran = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     except FileNotFoundError:

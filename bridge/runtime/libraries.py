@@ -23,7 +23,9 @@ def keep_needed_libraries(runtime: Path, target: Platform, tools: Tools) -> None
     waiting = [binary for binary in binaries(runtime) if binary.parent != folder]
     needed: dict[str, bytes] = {}
     while waiting:
-        for name in (_needs_of(waiting.pop(), target, tools).libraries & present) - needed.keys():
+        binary = waiting.pop()
+        loaded = _needs_of(binary, target, tools).libraries & present
+        for name in loaded - needed.keys():
             needed[name] = (folder / name).read_bytes()
             waiting.append(folder / name)
 
@@ -43,18 +45,25 @@ def prepare_binaries(runtime: Path, target: Platform, tools: Tools) -> None:
 
 
 def check_binaries(runtime: Path, target: Platform, tools: Tools) -> None:
-    """Raise BuildError if a binary needs a newer system, or a library or folder outside the runtime."""
+    """Check that the binaries run on the oldest supported system.
+
+    Raises:
+        BuildError: if one needs a newer system, or a library or folder outside the runtime.
+    """
     carried = {path.name for path in runtime.glob("lib/*") if is_library(path)}
     faults = []
     for binary in binaries(runtime):
         name = binary.relative_to(runtime)
         needs = _needs_of(binary, target, tools)
         # Other programs load hsmbridge's own libraries, and they do not look into the runtime.
-        available = set() if name.is_relative_to(_OWN) else carried
+        missing = needs.libraries
+        if not name.is_relative_to(_OWN):
+            missing -= carried
 
-        faults += [f"{name} needs {library}" for library in sorted(needs.libraries - available)]
+        faults += [f"{name} needs {library}" for library in sorted(missing)]
         faults += [f"{name} needs {version}" for version in sorted(needs.newer_system)]
         faults += [f"{name} looks in '{folder}'" for folder in needs.outer_folders]
+
     if faults:
         ((system, version),) = target.oldest_system().items()
         raise BuildError("\n  ".join([f"The runtime would need more than {system} {version}:", *faults]))

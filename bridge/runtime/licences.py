@@ -28,13 +28,19 @@ def carried(packages: Iterable[Package]) -> list[Package]:
 
 
 def write_licences(runtime: Path, packages: list[Package]) -> None:
-    """Move each package's licence into a folder of its name, and list them; raises BuildError if one has none."""
+    """Move each package's licence into a folder of its name, and list them.
+
+    Raises:
+        BuildError: if a package has none.
+    """
     for package in packages:
         folder = runtime / FOLDER / package.name
         folder.mkdir(parents=True)
         for file in package.licence_files:
-            taken = (folder / file.name).exists()
-            shutil.copyfile(file, folder / (f"{file.parent.name}-{file.name}" if taken else file.name))
+            copy = folder / file.name
+            if copy.exists():
+                copy = folder / f"{file.parent.name}-{file.name}"
+            shutil.copyfile(file, copy)
             if file.is_relative_to(runtime):
                 file.unlink()
 

@@ -11,6 +11,7 @@ import struct
 from collections.abc import Iterator
 from enum import IntEnum
 from pathlib import Path
+from typing import NamedTuple
 
 from bridge.runtime.contents import OLDEST_MACOS, BuildError, Needs, dotted
 
@@ -45,8 +46,20 @@ _LOADS = (_Command.LOAD_DYLIB, _Command.LOAD_WEAK_DYLIB, _Command.REEXPORT_DYLIB
 _VERSION_OFFSETS: dict[int, int] = {_Command.VERSION_MIN_MACOSX: 8, _Command.BUILD_VERSION: 12}
 
 
+class _Blob(NamedTuple):
+    """A part of a signature."""
+
+    magic: int
+    start: int  # in the code of one processor
+    length: int
+
+
 def needs_of(binary: Path, machine: str) -> Needs:
-    """Read what a Mach-O file needs on one processor. A library in the search path has its bare name."""
+    """Read what a Mach-O file needs on one processor. A library in the search path has its bare name.
+
+    Raises:
+        BuildError: if it has no code for the processor.
+    """
     libraries = set()
     newer_system = set()
     folders = []
@@ -76,14 +89,14 @@ def prepare(binary: Path, machine: str) -> None:
     """
     code = _code_for(binary, machine)
     blobs = list(_signature_blobs(code))
-    if machine == "arm64" and not any(magic == _CODE_DIRECTORY for magic, _, _ in blobs):
+    directories = [blob for blob in blobs if blob.magic == _CODE_DIRECTORY]
+    if machine == "arm64" and not directories:
         raise BuildError(f"{binary.name} has no signature, and macOS on Arm runs only signed code.")
 
     renewed = bytearray(code)
-    for magic, start, _ in blobs:
-        if magic == _CODE_DIRECTORY:
-            _renew_hashes(renewed, start)
-    has_certificate = any(magic == _CMS_SIGNATURE and length > _EMPTY_BLOB_BYTES for magic, _, length in blobs)
+    for directory in directories:
+        _renew_hashes(renewed, directory.start)
+    has_certificate = any(blob.magic == _CMS_SIGNATURE and blob.length > _EMPTY_BLOB_BYTES for blob in blobs)
     if has_certificate and renewed != code:
         raise BuildError(f"{binary.name} was changed after it was signed with a certificate.")
 
@@ -120,15 +133,14 @@ def _text(command: bytes) -> str:
     return command[start:].partition(b"\0")[0].decode()
 
 
-def _signature_blobs(code: bytes) -> Iterator[tuple[int, int, int]]:
-    """Yield the magic number, the place in the file, and the length of each part of the signature."""
+def _signature_blobs(code: bytes) -> Iterator[_Blob]:
     for kind, command in _commands(code):
         if kind == _Command.CODE_SIGNATURE:
             (signature,) = struct.unpack_from("<I", command, 8)
             (count,) = struct.unpack_from(">I", code, signature + 8)
             for _, offset in struct.iter_unpack(">II", code[signature + 12 : signature + 12 + 8 * count]):
                 magic, length = struct.unpack_from(">II", code, signature + offset)
-                yield magic, signature + offset, length
+                yield _Blob(magic, signature + offset, length)
 
 
 def _renew_hashes(code: bytearray, directory: int) -> None:

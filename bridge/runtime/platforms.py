@@ -59,7 +59,11 @@ BY_CLASSIFIER = {each.classifier: each for each in PLATFORMS}
 
 
 def this_platform() -> Platform:
-    """Return the platform of this machine; raises BuildError if it has no runtime, and so cannot build one."""
+    """Return the platform of this machine.
+
+    Raises:
+        BuildError: if it has no runtime, and so cannot build one.
+    """
     for each in PLATFORMS:
         if (each.system, each.machine) == (platform.system(), platform.machine()):
             return each
@@ -67,7 +71,11 @@ def this_platform() -> Platform:
 
 
 def platform_of(wheel: Path) -> Platform:
-    """Return the platform that the name of a wheel gives; raises BuildError if it has no runtime."""
+    """Return the platform that the name of a wheel gives.
+
+    Raises:
+        BuildError: if it has no runtime.
+    """
     tags = wheel.stem.rpartition("-")[2].split(".")
     for each in PLATFORMS:
         if set(tags) & set(each.wheel_tags()):

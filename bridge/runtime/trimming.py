@@ -72,7 +72,11 @@ def trim(runtime: Path) -> None:
 def _trim_models(models: Path, served: list[str]) -> None:
     """Keep the newest model of each service that is served; botocore has 400 services."""
     for service in [path for path in models.iterdir() if path.is_dir()]:
-        _remove(sorted(service.iterdir())[:-1] if service.name in served else [service])
+        if service.name in served:
+            older_models = sorted(service.iterdir())[:-1]
+            _remove(older_models)
+        else:
+            _remove([service])
 
 
 def _remove(paths: Iterable[Path]) -> None:

@@ -23,19 +23,25 @@ _LICENCE_FILE = re.compile(r"licen[cs]e|copying|notice|authors", re.IGNORECASE)
 
 
 def install_wheels(runtime: Path, wheel: Path, target: Platform, tools: Tools) -> list[Package]:
-    """Install a wheel of hsmbridge and what it needs into a runtime that has its Python."""
+    """Install a wheel of hsmbridge and what it needs into a runtime that has its Python.
+
+    Raises:
+        BuildError: if pip fails, or leaves out a package that the platform needs.
+    """
     site_packages = runtime / SITE_PACKAGES
     shutil.rmtree(site_packages)
 
     pip = (sys.executable, "-m", "pip", "--python", str(tools.python), "install", "--quiet", "--no-cache-dir")
     platforms = [f"--platform={tag}" for tag in target.wheel_tags()]
     options = ("--no-compile", "--only-binary=:all:", "--target", str(site_packages), *platforms)
+
     # pip would add what these two require, and has no option to leave some of that out.
     (pyjks,) = set(requirements_of(wheel, target, "jks")) - set(requirements_of(wheel, target, ""))
     run(*pip, *options, "--no-deps", wheel, pyjks)
     (reader,) = distributions(name="pyjks", path=[str(site_packages)])
     of_pyjks = [str(each) for each in _requirements(reader, target, extra="")]
     run(*pip, *options, *requirements_of(wheel, target), *of_pyjks)
+
     for module in _OWN_MODULES:
         shutil.copyfile(Path(__file__).with_name(f"{module}.in"), site_packages / module)
 
@@ -45,7 +51,11 @@ def install_wheels(runtime: Path, wheel: Path, target: Platform, tools: Tools) -
 
 
 def own_metadata(wheel: Path) -> Distribution:
-    """Return the description in a wheel of hsmbridge; raises BuildError for any other file."""
+    """Return the description in a wheel of hsmbridge.
+
+    Raises:
+        BuildError: for any other file.
+    """
     try:
         folders = [
             each for each in zipfile.Path(wheel).iterdir() if re.fullmatch(r"hsmbridge-.*\.dist-info", each.name)
@@ -63,7 +73,11 @@ def requirements_of(wheel: Path, target: Platform, extra: str = "aws") -> list[s
 
 
 def check_requirements(installed: list[Distribution], target: Platform) -> None:
-    """Raise BuildError if a package lacks another on the platform: pip follows the conditions for this machine."""
+    """Check the requirements for the platform: pip follows the conditions for this machine.
+
+    Raises:
+        BuildError: if a package lacks another there.
+    """
     versions = {canonicalize_name(each.name): each.version for each in installed}
     for distribution in installed:
         for requirement in _requirements(distribution, target, extra=""):
@@ -84,6 +98,7 @@ def _requirements(distribution: Distribution, target: Platform, extra: str) -> l
         "python_version": PYTHON_VERSION,
         "sys_platform": target.system.lower(),
     }
+
     wanted = []
     for line in distribution.requires or ():
         requirement = Requirement(line)
