@@ -40,7 +40,8 @@ def libraries(tmp_path_factory: pytest.TempPathFactory) -> str:
 def run(libraries: str, served: Served, server_key: ServerKey, tmp_path: Path) -> Run:
     """Run a program as in a container: without credentials in the environment, and without a home folder."""
     kept = {name: value for name, value in served.environment.items() if not name.startswith(("HSM_", "KEYSTORE_"))}
-    (file := tmp_path / "secret").touch(0o600)
+    file = tmp_path / "secret"
+    file.touch(0o600)
     variables = {**kept, "HOME": "/nonexistent", "KEY_LABEL": "tls", "HSM_SECRET_FILE": str(file)}
 
     def run_java(*program: str, secret: str = SECRET, wrapper: Sequence[str] = ()) -> CompletedProcess[str]:

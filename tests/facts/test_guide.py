@@ -52,7 +52,10 @@ def test_every_page_of_known_issues_has_lines() -> None:
 
 @pytest.mark.parametrize("page", sorted({line.page for line in LINES}))
 def test_each_line_has_an_outcome_with_its_proof(page: str) -> None:
-    for line in (line for line in LINES if line.page == page):
+    lines = [line for line in LINES if line.page == page]
+    assert lines
+
+    for line in lines:
         outcome = re.fullmatch(r"does not apply|same|(refused|named) `([\w-]+)`", line.outcome)
         assert outcome, line
         if line.outcome == "does not apply":
@@ -60,8 +63,10 @@ def test_each_line_has_an_outcome_with_its_proof(page: str) -> None:
             continue
 
         verb, row = outcome.groups()
-        assert row is None or row in ADDITIONS, line
-        assert verb != "refused" or Strictness.LIMITS.refuses(row), line
+        if row is not None:
+            assert row in ADDITIONS, line
+        if verb == "refused":
+            assert Strictness.LIMITS.refuses(row), line
         assert_exists(line)
 
 
@@ -70,4 +75,5 @@ def assert_exists(line: Line) -> None:
     assert proofs, line
     for file, function in proofs:
         assert (ROOT / file).is_file(), line
-        assert not function or f"def {function}(" in (ROOT / file).read_text(encoding="utf-8"), line
+        if function:
+            assert f"def {function}(" in (ROOT / file).read_text(encoding="utf-8"), line

@@ -25,7 +25,9 @@ SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 FAULTS_SECONDS = float(os.environ.get("HSMBRIDGE_SOAK_SECONDS", "1800"))
 RECOVERY_SECONDS = 10.0
 UNREST_SECONDS = 5.0  # after a disturbance, until every thread works again
-INTERVAL, CALM, WARM_UP = 85.0, 600.0, 60.0  # seconds: between disturbances, at the end, for a new process
+INTERVAL = 85.0  # seconds between disturbances
+CALM = 600.0  # seconds without a disturbance at the end
+WARM_UP = 60.0  # seconds for a new process
 
 
 @pytest.fixture(scope="module")

@@ -53,7 +53,8 @@ def run(arguments: str, exit_code: int = 0) -> str:
 
 
 def stub(monkeypatch: pytest.MonkeyPatch, module: object, name: str, result: object) -> Mock:
-    monkeypatch.setattr(module, name, mock := Mock(return_value=result))
+    mock = Mock(return_value=result)
+    monkeypatch.setattr(module, name, mock)
     return mock
 
 

@@ -66,7 +66,8 @@ def test_every_operation_runs(contenders):
     for name, row in OPERATIONS.items():
         case = Case(name, 3 if name == "find-label" else 1008)
         assert contenders["in-process"].rate(case, 0) > 0
-        assert not row.software or contenders["cryptography"].rate(case, 0) > 0
+        if row.software:
+            assert contenders["cryptography"].rate(case, 0) > 0, name
     assert list(buffer_sizes(2 * BUFFER + 32)) == [BUFFER, BUFFER, 32]
 
 
@@ -109,7 +110,8 @@ def test_a_jvm_that_runs_out_of_memory_reports_it(contenders):
 
 
 def test_a_daemon_that_does_not_start_reports_why(environment):
-    (deep := Path(environment["TMPDIR"], "d" * 100)).mkdir()
+    deep = Path(environment["TMPDIR"], "d" * 100)
+    deep.mkdir()
     run = forking.run([*SPEED, "--profile", "p256-sign", "--transport", "socket"], environment | {"TMPDIR": str(deep)})
     assert run.returncode == 1
     assert "engine.sock" in run.stderr

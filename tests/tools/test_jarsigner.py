@@ -5,12 +5,15 @@ from tools.conftest import STORE, STOREPASS
 
 def test_jar_is_signed_and_verified_without_changing_the_keystore(tools, authority):
     tools.make_signer(authority)
-    before = (tools.folder / "keys.p12").read_bytes(), tools.keys()
+    file_before = (tools.folder / "keys.p12").read_bytes()
+    keys_before = tools.keys()
+
     output = tools.jarsigner(*STORE[:4], tools.make_jar(), "signer", answers=f"{STOREPASS}\n")
     assert output.startswith("Enter Passphrase for keystore: ")
     assert "jar signed." in output
     assert "jar verified." in tools.jarsigner("-verify", "-strict", *STORE, "app.jar")
-    assert ((tools.folder / "keys.p12").read_bytes(), tools.keys()) == before
+    assert (tools.folder / "keys.p12").read_bytes() == file_before
+    assert tools.keys() == keys_before
 
 
 def test_missing_store_type_gets_a_remedy(any_tools, authority):

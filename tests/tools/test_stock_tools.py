@@ -111,7 +111,8 @@ def test_reason_for_a_missing_provider_is_printed_once(desk):
     for form in ("java.security and class path", "class and path"):
         output = nowhere.stock("keytool", "-list", *NO_FILE, *desk.forms()[form], code=1)
         assert output.count("No HSM can be reached. Tried:\n(1) ") == 1
-        assert form == "class and path" or "There is no provider CloudHSM: " in output
+        if form == "java.security and class path":
+            assert "There is no provider CloudHSM: " in output
         assert f"hsmbridge init --home {desk.folder / 'nowhere'}`: there is no HSM in " in output
     stranger = desk.tools.changed(HSM_PASSWORD="wrong-password")
     output = stranger.stock("keytool", "-list", *NO_FILE, *desk.forms()[form], code=1)

@@ -267,17 +267,21 @@ def encode_token(token: dict[str, Any], form: str) -> bytes:
 
 def await_token(file: Path, last: str = "") -> dict[str, Any]:
     """Return the token that is written to a file; not the last one."""
-    while not file.exists() or (token := json.loads(text.decode_text(file.read_bytes())))["token"] == last:
+    while True:
+        if file.exists():
+            token: dict[str, Any] = json.loads(text.decode_text(file.read_bytes()))
+            if token["token"] != last:
+                return token
         time.sleep(0.05)
-    return token
 
 
 def await_output(capfd: pytest.CaptureFixture[str], end: str, signing: Future[bytes]) -> str:
     """Return the standard error of a waiting signature, once it has a text."""
-    printed = ""
-    while end not in (printed := printed + capfd.readouterr().err):
+    printed = capfd.readouterr().err
+    while end not in printed:
         assert not signing.done()
         time.sleep(0.05)
+        printed += capfd.readouterr().err
     return printed
 
 
@@ -306,7 +310,8 @@ def test_approval_file_may_have_any_usual_encoding(quorum_key, tmp_path, capfd):
 
 
 def test_printed_command_signs_and_too_few_approvals_fail_when_the_token_expires(jvm, quorum_key, tmp_path, capfd):
-    quorum_key.use_file(file := tmp_path / "approval.json")
+    file = tmp_path / "approval.json"
+    quorum_key.use_file(file)
     write_keys(tmp_path, NAMES[0])
     with closing(log_in(jvm.hsm, "admin")) as admin, ThreadPoolExecutor(1) as pool:
         admin.set_timeouts(generated=3)

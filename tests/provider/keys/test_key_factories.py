@@ -303,9 +303,13 @@ def test_keys_are_translated(account, software_pairs, pairs):
         private = ours.translateKey(pair.getPrivate())
         public = ours.translateKey(pair.getPublic())
         assert public.equals(pair.getPublic())
-        signed = sign(f"SHA256with{'RSA' if algorithm == 'RSA' else 'ECDSA'}", private, provider=account.provider)
-        assert verifies(f"SHA256with{'RSA' if algorithm == 'RSA' else 'ECDSA'}", pair.getPublic(), DATA, signed)
-        assert ours.translateKey(private) is private or ours.translateKey(private).equals(private)
+
+        scheme = {"RSA": "SHA256withRSA", "EC": "SHA256withECDSA"}[algorithm]
+        signed = sign(scheme, private, provider=account.provider)
+        assert verifies(scheme, pair.getPublic(), DATA, signed)
+
+        identity = java("java.lang.System").identityHashCode  # `is` would compare JPype's wrappers
+        assert identity(ours.translateKey(private)) == identity(private)
         before = all_keys(account.provider)
         ours.translateKey(public)
         assert all_keys(account.provider) == before
