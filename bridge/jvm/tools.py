@@ -219,7 +219,11 @@ def _tool_command(program: str, jvm_options: Sequence[str], arguments: Sequence[
     if not _COLLECTOR_OPTION.search(chosen):
         defaults.append("-XX:+UseSerialGC")
 
-    command = parse_jvm_options([*defaults, *jvm_options])
+    try:
+        command = parse_jvm_options([*defaults, *jvm_options])
+    except ValueError as error:
+        _fail(f"hsmbridge: The JVM's option {error}: give it with another -J.")
+
     command.mode = Mode.MODULE
     command.program = program
     command.arguments = list(arguments)

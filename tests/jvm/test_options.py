@@ -66,3 +66,11 @@ def test_new_kinds_of_main_run_where_java_allows_them(runner, classes, name):
 def test_keytool_accepts_such_options_too(runner):
     ran = runner.bridge("keytool", "-J--show-version", "-showinfo", "-tls")
     assert ran.stdout.startswith(runner.java("--version").stdout.splitlines()[0]), ran.stderr
+
+
+@pytest.mark.parametrize("tool", ["keytool", "jarsigner"])
+def test_option_of_a_tool_without_its_value_is_named(runner, tool):
+    ran = runner.bridge(tool, "-storetype", "CloudHSM", "-J-cp")
+
+    assert ran.returncode == 1
+    assert ran.stderr == "hsmbridge: The JVM's option --class-path needs a value: give it with another -J.\n"
