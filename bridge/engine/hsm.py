@@ -16,7 +16,7 @@ from bridge.engine.state.hsm import State
 from bridge.engine.state.session import SessionState
 from bridge.engine.state.storage import Encoded, Record
 
-_APPLIANCE_USER = Role.APPLIANCE_USER, "app_user"
+_APPLIANCE_USER = "app_user"
 _CREATION_OPCODES = {Role.CRYPTO_USER: Opcode.CREATE_USER, Role.APPLIANCE_USER: Opcode.CREATE_APPLIANCE_USER}
 """All other first users are admins."""
 
@@ -36,27 +36,41 @@ class Hsm(State):
     ) -> None:
         """Create the first admin, named ``admin``, and the first crypto user, both or neither.
 
-        The mode is permanent; None means the type's default. ``random_passwords`` cannot be guessed, so they get a fast
-        hash. Raises ``ACTION_PROHIBITED`` if there are users, ``ARGUMENTS_BAD`` if the type lacks the mode.
+        Args:
+            mode: it is permanent; None means the type's default.
+            random_passwords: whether the passwords cannot be guessed, so that a fast hash is enough.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the type lacks the mode, or the user's name is invalid.
+            HsmError: ``PIN_LEN_RANGE`` or ``PIN_INVALID`` for an invalid password.
+            HsmError: ``ACTION_PROHIBITED`` if the HSM has users already.
         """
         settings = Settings(mode_of(hsm_type, mode), hsm_type=hsm_type)
         admin = new_user(Role.ADMIN, FIRST_ADMIN, admin_password, random=random_passwords)
         crypto_user = new_user(Role.CRYPTO_USER, user, password, random=random_passwords)
-        self._add_first_users([admin, user_without_login(*_APPLIANCE_USER), crypto_user], settings)
+        appliance_user = user_without_login(Role.APPLIANCE_USER, _APPLIANCE_USER)
+        self._add_first_users([admin, appliance_user, crypto_user], settings)
 
     def initialize_unactivated(self, mode: Mode | None = None, hsm_type: HsmType = HsmType.HSM2M_MEDIUM) -> None:
-        """Create the users of an HSM that is activated later, as AWS delivers it; see :meth:`initialize`."""
+        """Create the users of an HSM that is activated later, as AWS delivers it; see :meth:`initialize`.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the type lacks the mode, ``ACTION_PROHIBITED`` if the HSM has users already.
+        """
         settings = Settings(mode_of(hsm_type, mode), hsm_type=hsm_type)
         admin = user_without_login(Role.UNACTIVATED_ADMIN, FIRST_ADMIN)
-        self._add_first_users([admin, user_without_login(*_APPLIANCE_USER)], settings)
+        appliance_user = user_without_login(Role.APPLIANCE_USER, _APPLIANCE_USER)
+        self._add_first_users([admin, appliance_user], settings)
 
     def _add_first_users(self, users: Sequence[User], settings: Settings) -> None:
         with self.transaction() as transaction:
             if self._users:
                 raise HsmError(ReturnCode.ACTION_PROHIBITED, "This HSM already has its first users.")
+
             for number, user in enumerate(users, 1):
                 transaction.put(replace(user, number=number))
             transaction.put(settings)
+
             now = self.now_us()
             transaction.audit(Event(Opcode.INIT_TOKEN, now))
             for user in users:
@@ -71,15 +85,18 @@ class Hsm(State):
         ivs: dict[bytes, None] | None = None,
     ) -> Session:
         """Open a session without a login; ``state`` holds its login and session keys, ``ivs`` its unused IVs."""
-        return Session(Context(self, rules or SessionRules(), state or SessionState(self._presence), ivs))
+        if rules is None:
+            rules = SessionRules()
+        if state is None:
+            state = SessionState(self._presence)
+        return Session(Context(self, rules, state, ivs))
 
     def records(self) -> list[Record]:
         """Return all users, settings, tokens, certificates and token keys, as of now."""
         self.catch_up()
         with self.lock:
             keys = [stored.key for stored in self._keys.intact_keys().values()]
-            tables = (self._users, self._tokens, self._certificates)
-            return [self._settings, *(record for records in tables for record in records.values()), *keys]
+            return [self._settings, *self._users.values(), *self._tokens.values(), *self._certificates.values(), *keys]
 
     def encoded_records(self) -> list[Encoded]:
         """Return the stored records that other HSMs of the cluster, and backups, share."""
@@ -105,7 +122,7 @@ class Hsm(State):
     def key_count(self) -> int:
         """The number of intact token keys, as of the last refresh."""
         with self.lock:
-            return self._keys.summary()[0]
+            return self._keys.summary().intact
 
     def destroyed_handles(self) -> set[int]:
         """Return the handles of all deleted token keys and certificates."""

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bridge.engine.model.audit import Event
 from bridge.engine.model.objects import HsmObject
+from bridge.engine.state.key_index import NO_VERSION
 from bridge.engine.state.storage import Record, Transaction
 from bridge.typing_override import override
 
@@ -15,10 +16,12 @@ class ChangeRecorder(Transaction):
     """A transaction that remembers its changes."""
 
     def __init__(self, transaction: Transaction, version: Callable[[int], int], now_us: int = 0) -> None:
-        """Wrap a transaction; ``version`` returns a token key's previous version, or -1.
+        """Wrap a transaction.
 
-        With the time, two HSMs that cannot reach each other give their changes different versions. HSMs that make the
-        same change in turn omit it, so that their versions stay equal.
+        Args:
+            version: returns the previous version of the token key with a handle, or ``NO_VERSION``.
+            now_us: the time, by which two HSMs that cannot reach each other give their changes different versions. HSMs
+                that make the same change in turn omit it, so that their versions stay equal.
         """
         self._transaction = transaction
         self._version = version
@@ -28,8 +31,11 @@ class ChangeRecorder(Transaction):
 
     @override
     def put(self, record: Record) -> None:
-        if isinstance(record, HsmObject) and (before := self._version(record.handle)) >= 0:
-            record = replace(record, version=max(before + 1, self._now_us))
+        if isinstance(record, HsmObject):
+            before = self._version(record.handle)
+            if before != NO_VERSION:
+                record = replace(record, version=max(before + 1, self._now_us))
+
         self.put_records.append(record)
         self._transaction.put(record)
 

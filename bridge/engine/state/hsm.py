@@ -69,6 +69,7 @@ class State(Locking):
         self._clock = clock
         self._profiles = profiles
         renew_locks_in_forks(self)
+
         self.generation = 0
         self._keys = TokenKeys()
         self.session_keys = SessionKeyCount()
@@ -76,6 +77,7 @@ class State(Locking):
         self._settings = Settings()
         self._tokens: dict[int, Token] = {}
         self._certificates: dict[int, Certificate] = {}
+
         self.audits_crypto = False
         self.membership = Membership()
         self.peers: Peers | None = None
@@ -85,6 +87,7 @@ class State(Locking):
         self.checkpoints = CheckpointStack()
         self.follow_checkpoints: Callable[[CheckpointStack], None] = lambda _: None
         self.uncounted_failures: dict[tuple[Role, str], int] = defaultdict(int)
+
         stored = storage.changes_since(0)
         self._apply(stored)
         if self._settings != stored.settings:
@@ -120,11 +123,15 @@ class State(Locking):
     def is_valid_login(self, actor: Actor) -> bool:
         """Return whether a login still belongs to an existing user."""
         self.refresh()
-        user = self._users.get(actor[:2])
+        user = self._users.get((actor.role, actor.name))
         return user is not None and actor.is_admitted_by(self.membership.number, user)
 
     def user(self, role: Role, name: str) -> User:
-        """Return a user, as of the last refresh; raises ``ARGUMENTS_BAD`` if none has that role and name."""
+        """Return a user, as of the last refresh; the name may be in any letter case.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if none has that role and name.
+        """
         user = self._users.get((role, name.lower()))
         if user is None:
             raise HsmError(
@@ -151,7 +158,12 @@ class State(Locking):
         return int(self._clock() * 1_000_000)
 
     def record(self, entry: Entry) -> None:
-        """Audit an operation that changes no state; on read-only storage, skip logins and refuse the rest."""
+        """Audit an operation that changes no state.
+
+        Raises:
+            HsmError: ``TOKEN_WRITE_PROTECTED`` on read-only storage. There, logins and their ends pass without a
+                record.
+        """
         if not (self._storage.read_only and entry.opcode in _SESSION_OPCODES):
             self._storage.audit(entry.events(self.now_us()))
         entry.recorded = True
@@ -160,6 +172,7 @@ class State(Locking):
         """Audit a refusal, if the log can be written."""
         if self._storage.read_only or not self.membership.reachable:
             return
+
         if entry.user is not None and (entry.user.role, entry.user.name) not in self._users:
             entry.user = None
         self._storage.audit([entry.refusal(self.now_us(), code)])
@@ -175,7 +188,11 @@ class State(Locking):
 
     @property
     def settings(self) -> Settings:
-        """The newest settings, whichever process set them; raises as :class:`Storage`."""
+        """The newest settings, whichever process set them.
+
+        Raises:
+            HsmError: as :meth:`refresh`.
+        """
         self.refresh()
         return self._settings
 
@@ -204,11 +221,19 @@ class State(Locking):
         return self._settings.mtls_enforcement is MtlsEnforcement.CLUSTER
 
     def configure(self, entry: Entry | None = None, /, *, local: bool = False, **switches: bool | None) -> Settings:
-        """Change boolean settings in one transaction, and return all settings; None keeps a value."""
+        """Change boolean settings in one transaction, and return all settings; None keeps a value.
+
+        ``entry`` and ``local`` are as for :meth:`transaction`.
+
+        Raises:
+            TypeError: if a name is not that of a boolean setting.
+            HsmError: as :meth:`transaction`.
+        """
         changed = {name: value for name, value in switches.items() if value is not None}
         for name in changed:
             if type(getattr(self._settings, name, None)) is not bool:
                 raise TypeError(f"{name} is not a switch, and cannot change.")
+
         with self.transaction(entry, local=local) as transaction:
             new = replace(self._settings, **changed)  # type: ignore[arg-type] # only switches are given
             if new != self._settings:
@@ -216,7 +241,11 @@ class State(Locking):
         return new
 
     def refresh(self) -> None:
-        """Load the changes of other processes; raises ``DEVICE_REMOVED`` if the HSM is unreachable."""
+        """Load the changes of other processes.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED`` if the HSM is unreachable, and as :class:`Storage`.
+        """
         if not self.is_current(self.generation):
             self.catch_up()
             self._require_reachable()
@@ -228,35 +257,50 @@ class State(Locking):
 
     def _require_reachable(self) -> None:
         membership = self.membership
-        if not membership.reachable:
-            why = "`hsmbridge fault` ordered it" if membership.faults.unreachable else f"it is {membership.power}"
-            raise HsmError(
-                ReturnCode.DEVICE_REMOVED,
-                f"HSM {membership.identifier} is disconnected: {why}. "
-                "`hsmbridge cluster list` shows the HSMs of the cluster.",
-            )
+        if membership.reachable:
+            return
+
+        if membership.faults.unreachable:
+            why = "`hsmbridge fault` ordered it"
+        else:
+            why = f"it is {membership.power}"
+        raise HsmError(
+            ReturnCode.DEVICE_REMOVED,
+            f"HSM {membership.identifier} is disconnected: {why}. "
+            "`hsmbridge cluster list` shows the HSMs of the cluster.",
+        )
 
     def _require_writable(self) -> None:
         if self.membership.limited_write:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"HSM {self.membership.identifier} is in limited-write mode until `hsmbridge aws` has changed the type "
-                "of its cluster: users, policies and persistent keys stay as they are. Keys can be used.",
+                f"HSM {self.membership.identifier} is in limited-write mode "
+                "until `hsmbridge aws` has changed the type of its cluster: "
+                "users, policies and persistent keys stay as they are. Keys can be used.",
             )
 
     @contextmanager
     def transaction(self, entry: Entry | None = None, *, local: bool = False) -> Iterator[Transaction]:
         """Run a block in a transaction on the newest state, one thread at a time, and refresh the cache afterwards.
 
-        The same transaction audits ``entry``. A ``local`` change is not copied to the other HSMs of the cluster.
+        Args:
+            entry: a user's operation, which the same transaction audits.
+            local: whether the change stays here, and is not copied to the other HSMs of the cluster.
+
+        Raises:
+            HsmError: as :class:`Storage`. With an ``entry`` also ``DEVICE_REMOVED`` if the HSM is unreachable, and
+                ``ACTION_PROHIBITED`` in limited-write mode.
         """
         peers = self.peers
         if peers is None or local:
             with self._local_transaction(entry) as transaction:
-                # A user's change of a key at one HSM must be newer than the other HSMs' copies.
-                changes_keys = peers is not None and entry is not None
-                yield ChangeRecorder(transaction, self._keys.version) if changes_keys else transaction
+                if peers is not None and entry is not None:
+                    # A user's change of a key at one HSM must be newer than the other HSMs' copies.
+                    yield ChangeRecorder(transaction, self._keys.version)
+                else:
+                    yield transaction
             return
+
         with peers.lock():
             with self._local_transaction(entry) as transaction:
                 recorder = ChangeRecorder(transaction, self._keys.version, self.now_us())
@@ -271,10 +315,13 @@ class State(Locking):
                 if entry is not None:
                     self._require_reachable()
                     self._require_writable()
+
                 yield transaction
+
                 if entry is not None:
                     for event in entry.events(self.now_us()):
                         transaction.audit(event)
+
             if entry is not None:
                 entry.recorded = True
             # The change is committed. If reading it back fails, the next use reports the error.
@@ -282,16 +329,28 @@ class State(Locking):
                 self.refresh()
 
     def get(self, handle: int) -> HsmObject | None:
-        """Return anybody's token key as of the last refresh; raises ``DEVICE_ERROR`` if it was tampered with."""
+        """Return anybody's token key as of the last refresh.
+
+        Raises:
+            HsmError: ``DEVICE_ERROR`` if it was tampered with.
+        """
         return self._keys.get(handle)
 
     def all(self) -> Sequence[HsmObject]:
-        """Return all token keys as of the last refresh; raises ``DEVICE_ERROR`` if any was tampered with."""
+        """Return all token keys as of the last refresh.
+
+        Raises:
+            HsmError: ``DEVICE_ERROR`` if any was tampered with.
+        """
         with self.lock:
             return self._keys.all()
 
     def keys_with_label(self, label: str) -> Sequence[HsmObject]:
-        """Return the token keys of a label as of the last refresh; raises as :meth:`all`."""
+        """Return the token keys of a label as of the last refresh.
+
+        Raises:
+            HsmError: as :meth:`TokenKeys.keys_with_label`.
+        """
         with self.lock:
             return self._keys.keys_with_label(label)
 
@@ -306,6 +365,7 @@ class State(Locking):
                 # First, so that a reader of the new generation never sees the old session keys.
                 self.checkpoints = changes.checkpoints
                 self.follow_checkpoints(changes.checkpoints)
+
             self._keys.apply(changes)
             self._users = _merge(self._users, changes.users, complete=changes.complete)
             self._tokens = _merge(self._tokens, changes.tokens, complete=changes.complete)
@@ -315,11 +375,15 @@ class State(Locking):
             self.generation = changes.generation
             self.identity = changes.identity
             self.masker = changes.masker
+
             if changes.membership is not None and changes.membership != self.membership:
                 # Notify first, so that a reader of the new membership reloads the cluster.
                 self.notify()
                 self.membership = changes.membership
-                self.is_current = self._storage.is_current if self.membership.reachable else _never_current
+                if self.membership.reachable:
+                    self.is_current = self._storage.is_current
+                else:
+                    self.is_current = _never_current
 
 
 def _never_current(_generation: int) -> bool:
@@ -328,7 +392,10 @@ def _never_current(_generation: int) -> bool:
 
 def _merge(old: dict[_Name, _Value], changes: Mapping[_Name, _Value | None], *, complete: bool) -> dict[_Name, _Value]:
     """Return a new mapping with the changes; readers may still use the old one."""
-    if not changes and not complete:
+    if complete:
+        after = changes
+    elif changes:
+        after = {**old, **changes}
+    else:
         return old
-    after = {**({} if complete else old), **changes}
     return {name: value for name, value in after.items() if value is not None}

@@ -4,11 +4,22 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, ObjectClass, Value
 from bridge.engine.model.objects import HsmObject, describe
 from bridge.engine.state.storage import Changes, StoredKey
+
+NO_VERSION = -1
+"""The version of a key that is not here, or not intact."""
+
+
+class Summary(NamedTuple):
+    """The number of intact keys, and a digest of their handles and versions."""
+
+    intact: int
+    digest: int
 
 
 class TokenKeys:
@@ -21,6 +32,7 @@ class TokenKeys:
         self._asymmetric: set[int] = set()
         self._damaged: set[int] = set()
         self._digest = 0
+
         # Most programs need neither the index nor the check of all keys.
         self._unindexed: set[int] = set()
         self._unchecked: set[int] = set()
@@ -36,7 +48,11 @@ class TokenKeys:
         return len(self._asymmetric)
 
     def get(self, handle: int) -> HsmObject | None:
-        """Return a key; raises ``DEVICE_ERROR`` if it was tampered with."""
+        """Return a key.
+
+        Raises:
+            HsmError: ``DEVICE_ERROR`` if it was tampered with.
+        """
         stored = self._stored.get(handle)
         if stored is None:
             return None
@@ -45,12 +61,20 @@ class TokenKeys:
         return stored.key
 
     def all(self) -> Sequence[HsmObject]:
-        """Return all keys; raises ``DEVICE_ERROR`` if any was tampered with, since it might be the one searched for."""
+        """Return all keys.
+
+        Raises:
+            HsmError: ``DEVICE_ERROR`` if any was tampered with, since it might be the one searched for.
+        """
         self._require_intact()
         return [stored.key for stored in self._stored.values()]
 
     def keys_with_label(self, label: str) -> Sequence[HsmObject]:
-        """Return the keys of a label; raises as :meth:`get`, and as :meth:`all` if there are none."""
+        """Return the keys of a label.
+
+        Raises:
+            HsmError: ``DEVICE_ERROR`` if one of them was tampered with; if there are none, as :meth:`all`.
+        """
         if self._was_searched:
             self._index()
             handles = list(self._labels.get(label, ()))
@@ -58,6 +82,7 @@ class TokenKeys:
             # Most commands look for one label: an index would take them longer.
             handles = [handle for handle, stored in self._stored.items() if stored.has_label(label)]
             self._was_searched = True
+
         found = [self.get(handle) for handle in handles]
         if not found:
             self._require_intact()
@@ -68,9 +93,11 @@ class TokenKeys:
         for handle in self._id_unknown:
             stored = self._stored[handle]
             if stored.is_intact and stored.key.object_class is not ObjectClass.PUBLIC_KEY:
-                self._id_of[handle] = stored.key.attributes.get(Attribute.ID, b"")
-                self._ids[self._id_of[handle]].add(handle)
+                key_id = stored.key.attributes.get(Attribute.ID, b"")
+                self._id_of[handle] = key_id
+                self._ids[key_id].add(handle)
         self._id_unknown.clear()
+
         return set(self._ids.get(identifier, ()))
 
     def intact_keys(self) -> dict[int, StoredKey]:
@@ -78,21 +105,25 @@ class TokenKeys:
         self._check()
         return {handle: stored for handle, stored in self._stored.items() if handle not in self._damaged}
 
-    def summary(self) -> tuple[int, int]:
-        """Return the number of intact keys, and a digest of their handles and versions."""
+    def summary(self) -> Summary:
+        """Return a value that is equal at HSMs with the same keys."""
         self._check()
-        return len(self._stored) - len(self._damaged), self._digest
+        return Summary(len(self._stored) - len(self._damaged), self._digest)
 
     def version(self, handle: int) -> int:
-        """Return the version of a key; -1 if it is not here, or not intact."""
+        """Return the version of a key, or :data:`NO_VERSION`."""
         stored = self._stored.get(handle)
         if stored is None or not stored.is_intact:
-            return -1
+            return NO_VERSION
         return stored.version
 
     def apply(self, changes: Changes) -> None:
         """Apply changes."""
-        keys = {**dict.fromkeys(self._stored), **changes.keys} if changes.complete else changes.keys
+        keys = changes.keys
+        if changes.complete:
+            # The keys that it does not list are deleted.
+            keys = {**dict.fromkeys(self._stored), **changes.keys}
+
         for handle, stored in keys.items():
             if handle in self._stored:
                 self._forget(handle)
@@ -101,6 +132,7 @@ class TokenKeys:
             else:
                 # Other threads read meanwhile, so a changed key must never be absent.
                 self._stored[handle] = stored
+
         present = {handle for handle, stored in keys.items() if stored is not None}
         self._unindexed |= present
         self._unchecked |= present
@@ -109,17 +141,20 @@ class TokenKeys:
     def _forget(self, handle: int) -> None:
         if handle not in self._unchecked:
             self._digest ^= hash((handle, self.version(handle)))
+
         if handle not in self._unindexed:
             label, _ = self._stored[handle].label_and_class
             handles = self._labels[label]
             handles.discard(handle)
             if not handles:
                 del self._labels[label]
+
         if handle in self._id_of:
             identifier = self._id_of.pop(handle)
             self._ids[identifier].discard(handle)
             if not self._ids[identifier]:
                 del self._ids[identifier]
+
         for known in (self._asymmetric, self._damaged, self._unindexed, self._unchecked, self._id_unknown):
             known.discard(handle)
 
@@ -135,8 +170,9 @@ class TokenKeys:
     def _check(self) -> None:
         """Find the damaged keys among the new ones."""
         for handle in self._unchecked:
-            self._digest ^= hash((handle, version := self.version(handle)))
-            if version < 0:
+            version = self.version(handle)
+            self._digest ^= hash((handle, version))
+            if version == NO_VERSION:
                 self._damaged.add(handle)
         self._unchecked.clear()
 

@@ -58,9 +58,11 @@ class SavedKeys(NamedTuple):
 class SessionState(Locking):
     """The login and the session keys of one session; thread-safe.
 
-    ``number`` names the session in the audit log. ``version`` changes with the login and the session keys, and never
-    repeats. ``before_login`` holds the additions that were used before the login. ``program`` is the process that
-    the session belongs to.
+    Attributes:
+        number: names the session in the audit log.
+        version: changes with the login and the session keys, and never repeats.
+        before_login: the additions that were used before the login.
+        program: the process that the session belongs to.
     """
 
     def __init__(self, presence: Presence) -> None:
@@ -70,6 +72,7 @@ class SessionState(Locking):
         self.version = 0
         self.before_login = PendingUses()
         self.program = Program()
+
         self._presence = presence
         self._piles = Piles()
         self._refusal: _Refusal | None = None
@@ -84,18 +87,27 @@ class SessionState(Locking):
         self._exclusive = threading.Lock()
 
     def log_in(self, user: Actor) -> None:
-        """Set the user; raises ``USER_ALREADY_LOGGED_IN`` or ``SESSION_CLOSED``."""
+        """Set the user.
+
+        Raises:
+            HsmError: ``SESSION_CLOSED`` after :meth:`close`, ``USER_ALREADY_LOGGED_IN`` if there is a login.
+        """
         with self._lock:
             if self.closed:
                 raise session_closed()
             if self.user is not None:
                 raise already_logged_in(self.user)
+
             self._presence.enter(user)
             self.user = user
             self._bump_version()
 
     def log_out(self) -> None:
-        """End the login, and destroy the keys; raises ``USER_NOT_LOGGED_IN`` if there is no login."""
+        """End the login, and destroy the keys.
+
+        Raises:
+            HsmError: ``USER_NOT_LOGGED_IN`` if there is no login.
+        """
         with self._lock:
             if self.user is None:
                 raise not_logged_in()
@@ -118,6 +130,7 @@ class SessionState(Locking):
     def _end_login(self, user: Actor) -> None:
         self._presence.leave(user)
         self.user = None
+
         self._keys.clear()
         self._piles = Piles()
         for handle, count in self._counted_in.items():
@@ -132,8 +145,9 @@ class SessionState(Locking):
     def challenge(self, digest: bytes | None) -> bytes | None:
         """Store the digest that the next second factor signs, or None, and return the previous one."""
         with self._lock:
-            digest, self._challenge = self._challenge, digest
-            return digest
+            previous = self._challenge
+            self._challenge = digest
+            return previous
 
     def get(self, handle: int) -> HsmObject | None:
         """Return a session key."""
@@ -145,13 +159,18 @@ class SessionState(Locking):
             return list(self._keys.values())
 
     def put(self, user: str, objects: Sequence[HsmObject], count: SessionKeyCount | None = None) -> None:
-        """Add or replace session keys; raises ``USER_NOT_LOGGED_IN`` if that user's login has ended.
+        """Add or replace session keys.
 
-        ``count`` is that of the HSM where the keys take room until they are removed.
+        Args:
+            count: that of the HSM where the keys take room until they are removed; None leaves all counts as they are.
+
+        Raises:
+            HsmError: ``USER_NOT_LOGGED_IN`` if that user's login has ended.
         """
         with self._lock:
             if self.user is None or self.user.name != user:
                 raise not_logged_in()
+
             self._keys.update((obj.handle, obj) for obj in objects)
             if count is not None:
                 for obj in objects:
@@ -178,13 +197,17 @@ class SessionState(Locking):
         """Replace the session keys with those saved ones that the present user owns. The report stays as it is."""
         with self._lock:
             user = self.user
-            name = user.name if user is not None and user.role is Role.CRYPTO_USER else None
-            keys = {handle: obj for handle, obj in saved.keys.items() if obj.owner == name}
+            keys = {}
+            if user is not None and user.role is Role.CRYPTO_USER:
+                keys = {handle: obj for handle, obj in saved.keys.items() if obj.owner == user.name}
+
             for handle in self._keys.keys() - keys.keys():
                 self._piles.remove(handle, by_program=False)
                 if handle in self._counted_in:
                     self._counted_in.pop(handle).discard(handle)
-            for handle in (keys.keys() - self._keys.keys()) & saved.counted_in.keys():
+
+            restored = keys.keys() - self._keys.keys()
+            for handle in restored & saved.counted_in.keys():
                 self._counted_in[handle] = saved.counted_in[handle]
                 self._counted_in[handle].add(keys[handle])
 

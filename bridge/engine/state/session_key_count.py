@@ -26,4 +26,6 @@ class SessionKeyCount:
 
     def count(self, asymmetric: bool = False) -> int:
         """Return the number of keys, or of asymmetric ones."""
-        return len(self._asymmetric if asymmetric else self._all)
+        if asymmetric:
+            return len(self._asymmetric)
+        return len(self._all)

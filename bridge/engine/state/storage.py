@@ -32,7 +32,8 @@ class StoredKey(Protocol):
 
     def has_label(self, label: str) -> bool:
         """Return whether it has this label; undefined if it is not intact."""
-        return self.label_and_class[0] == label
+        own_label, _ = self.label_and_class
+        return own_label == label
 
     @property
     def is_intact(self) -> bool:
@@ -96,7 +97,11 @@ class Masker(Protocol):
         """Encrypt a whole key or user."""
 
     def unmask(self, blob: bytes, /) -> HsmObject | User:
-        """Decrypt a key or user; raises ``ACTION_PROHIBITED`` for another lineage, else ``ENCRYPTED_DATA_INVALID``."""
+        """Decrypt a key or user.
+
+        Raises:
+            HsmError: ``ACTION_PROHIBITED`` if it is of another lineage, ``ENCRYPTED_DATA_INVALID`` if it was changed.
+        """
 
 
 class Storage(Protocol):
