@@ -47,7 +47,7 @@ class Rule:
     default: Value | None = None
 
 
-def _flag(change: Change, default: bool, *classes: ObjectClass) -> Rule:
+def _flag(change: Change, *classes: ObjectClass, default: bool) -> Rule:
     return Rule(bool, Origin.CALLER, change, frozenset(classes) or _ALL, default)
 
 
@@ -58,23 +58,23 @@ def _engine_rule(kind: type[bool] | type[int] | type[bytes], *classes: ObjectCla
 RULES: Mapping[Attribute, Rule] = {
     Attribute.CLASS: Rule(int, Origin.IMPORT),
     Attribute.KEY_TYPE: Rule(int, Origin.IMPORT),
-    Attribute.TOKEN: _flag(Change.TO_TRUE, False),
-    Attribute.PRIVATE: _flag(Change.NEVER, True),
+    Attribute.TOKEN: _flag(Change.TO_TRUE, default=False),
+    Attribute.PRIVATE: _flag(Change.NEVER, default=True),
     Attribute.LABEL: Rule(str, Origin.CALLER, Change.FREELY, default=""),
     Attribute.ID: Rule(bytes, Origin.CALLER, Change.FREELY, default=b""),
-    Attribute.TRUSTED: Rule(bool, Origin.ENGINE, Change.BY_ADMIN, _ALL, False),
-    Attribute.SENSITIVE: _flag(Change.TO_TRUE, True, SECRET, PRIVATE),
-    Attribute.EXTRACTABLE: _flag(Change.TO_FALSE, True, SECRET, PRIVATE),
-    Attribute.WRAP_WITH_TRUSTED: _flag(Change.TO_TRUE, False, SECRET, PRIVATE),
-    Attribute.ENCRYPT: _flag(Change.FREELY, True, SECRET, PUBLIC),
-    Attribute.DECRYPT: _flag(Change.FREELY, True, SECRET, PRIVATE),
-    Attribute.WRAP: _flag(Change.FREELY, True, SECRET, PUBLIC),
-    Attribute.UNWRAP: _flag(Change.FREELY, True, SECRET, PRIVATE),
-    Attribute.SIGN: _flag(Change.FREELY, True, SECRET, PRIVATE),
-    Attribute.VERIFY: _flag(Change.FREELY, True, SECRET, PUBLIC),
-    Attribute.DERIVE: _flag(Change.FREELY, False),
-    Attribute.MODIFIABLE: _flag(Change.TO_FALSE, True),
-    Attribute.DESTROYABLE: _flag(Change.FREELY, True),
+    Attribute.TRUSTED: Rule(bool, Origin.ENGINE, Change.BY_ADMIN, default=False),
+    Attribute.SENSITIVE: _flag(Change.TO_TRUE, SECRET, PRIVATE, default=True),
+    Attribute.EXTRACTABLE: _flag(Change.TO_FALSE, SECRET, PRIVATE, default=True),
+    Attribute.WRAP_WITH_TRUSTED: _flag(Change.TO_TRUE, SECRET, PRIVATE, default=False),
+    Attribute.ENCRYPT: _flag(Change.FREELY, SECRET, PUBLIC, default=True),
+    Attribute.DECRYPT: _flag(Change.FREELY, SECRET, PRIVATE, default=True),
+    Attribute.WRAP: _flag(Change.FREELY, SECRET, PUBLIC, default=True),
+    Attribute.UNWRAP: _flag(Change.FREELY, SECRET, PRIVATE, default=True),
+    Attribute.SIGN: _flag(Change.FREELY, SECRET, PRIVATE, default=True),
+    Attribute.VERIFY: _flag(Change.FREELY, SECRET, PUBLIC, default=True),
+    Attribute.DERIVE: _flag(Change.FREELY, default=False),
+    Attribute.MODIFIABLE: _flag(Change.TO_FALSE, default=True),
+    Attribute.DESTROYABLE: _flag(Change.FREELY, default=True),
     Attribute.WRAP_TEMPLATE: Rule(tuple, Origin.CALLER, Change.ONCE, frozenset({SECRET, PUBLIC}), default=()),
     Attribute.UNWRAP_TEMPLATE: Rule(tuple, Origin.CALLER, Change.ONCE, frozenset({SECRET, PRIVATE}), default=()),
     Attribute.DERIVE_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
@@ -100,7 +100,12 @@ SECRET_VALUES = frozenset({Attribute.VALUE, Attribute.PRIVATE_KEY_INFO})
 
 
 def parse(named: Mapping[str, object]) -> dict[Attribute, Value]:
-    """Convert a door's names and untyped values; raises ``ATTRIBUTE_TYPE_INVALID`` or ``ATTRIBUTE_VALUE_INVALID``."""
+    """Convert a door's names and untyped values.
+
+    Raises:
+        HsmError: ``ATTRIBUTE_TYPE_INVALID`` for an unknown name.
+        HsmError: ``ATTRIBUTE_VALUE_INVALID`` for a value of the wrong type, a number out of range, or nested templates.
+    """
     attributes: dict[Attribute, Value] = {}
     for name, value in named.items():
         if name not in Attribute.__members__:
@@ -113,6 +118,7 @@ def _parse_value(attribute: Attribute, value: object) -> Value:
     kind = RULES[attribute].kind
     if kind is tuple and isinstance(value, Mapping):
         return _parse_template(attribute, value)
+
     if (
         not isinstance(value, bool | int | str | bytes)
         or not isinstance(value, kind)
@@ -122,6 +128,7 @@ def _parse_value(attribute: Attribute, value: object) -> Value:
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             f"Attribute {attribute.name} takes {_KINDS[kind]}, not {_KINDS.get(type(value), 'this value')}.",
         )
+
     if isinstance(value, int) and not 0 <= value <= MAX_ATTRIBUTE_NUMBER:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,

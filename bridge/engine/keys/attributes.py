@@ -108,7 +108,11 @@ Attributes = Mapping[Attribute, Value]
 
 
 def number(attributes: Attributes, name: Attribute) -> int:
-    """Return an attribute that is a number; raises KeyError if it is absent."""
+    """Return an attribute that is a number.
+
+    Raises:
+        KeyError: if it is absent.
+    """
     value = attributes[name]
     if not isinstance(value, int):
         raise AssertionError(f"{name.name} is not a number")
@@ -116,14 +120,22 @@ def number(attributes: Attributes, name: Attribute) -> int:
 
 
 def required_number(template: Attributes, name: Attribute, need: str) -> int:
-    """Return a number from a new key's template; if it is absent, raise ``TEMPLATE_INCOMPLETE`` with ``need``."""
+    """Return a number from a new key's template.
+
+    Raises:
+        HsmError: ``TEMPLATE_INCOMPLETE`` if it is absent; the message begins with ``need``.
+    """
     if name not in template:
         raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, f"{need}, the attribute {name.name}.")
     return number(template, name)
 
 
 def key_type_of(attributes: Attributes) -> KeyType:
-    """Return the requested ``KEY_TYPE``; raises ``TEMPLATE_INCOMPLETE`` or ``ATTRIBUTE_VALUE_INVALID``."""
+    """Return the requested ``KEY_TYPE``.
+
+    Raises:
+        HsmError: ``TEMPLATE_INCOMPLETE`` if it is absent, ``ATTRIBUTE_VALUE_INVALID`` if it is not in ``KEY_TYPES``.
+    """
     value = required_number(attributes, Attribute.KEY_TYPE, "The new key needs its type")
     if value not in KEY_TYPES:
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"There is no KEY_TYPE 0x{value:x}.")

@@ -31,7 +31,7 @@ from bridge.engine.keys.parameter_sets import (
     MlKemPublicKey,
     parameter_set_of,
 )
-from bridge.engine.keys.secret import check_value
+from bridge.engine.keys.secret import CHECK_VALUE_BYTES, check_value
 from bridge.engine.limits import LEGACY_RSA_BITS, MAX_RSA_BITS, MIN_RSA_BITS, RSA_BITS_STEP
 
 PrivateKey = RSAPrivateKey | EllipticCurvePrivateKey | Ed25519PrivateKey | MlDsaPrivateKey | MlKemPrivateKey
@@ -74,13 +74,15 @@ def type_of(key: PrivateKey | PublicKey) -> KeyType:
 def describe(key: Key, key_type: KeyType | None = None) -> dict[Attribute, Value]:
     """Return the attributes that follow from a key's value; ``key_type`` is that of a secret key, AES by default."""
     if isinstance(key, bytes):
-        secret = KeyType.AES if key_type is None else key_type
+        if key_type is None:
+            key_type = KeyType.AES
         return {
             Attribute.CLASS: ObjectClass.SECRET_KEY,
-            Attribute.KEY_TYPE: secret,
+            Attribute.KEY_TYPE: key_type,
             Attribute.VALUE_LEN: len(key),
-            Attribute.CHECK_VALUE: check_value(secret, key),
+            Attribute.CHECK_VALUE: check_value(key_type, key),
         }
+
     if isinstance(key, PublicKey):
         return {Attribute.CLASS: ObjectClass.PUBLIC_KEY, **_describe_public(key)}
     return {Attribute.CLASS: ObjectClass.PRIVATE_KEY, **_describe_public(key.public_key())}
@@ -92,7 +94,7 @@ def _describe_public(key: PublicKey) -> dict[Attribute, Value]:
         Attribute.KEY_TYPE: type_of(key),
         Attribute.PUBLIC_KEY_INFO: info,
         # Equal for both halves (user guide, "cloudhsm_cli-key-attributes-table").
-        Attribute.CHECK_VALUE: hashlib.sha1(info, usedforsecurity=False).digest()[:3],
+        Attribute.CHECK_VALUE: hashlib.sha1(info, usedforsecurity=False).digest()[:CHECK_VALUE_BYTES],
         **_describe_numbers(key),
     }
 
@@ -105,13 +107,16 @@ def _describe_numbers(key: PublicKey) -> dict[Attribute, Value]:
             Attribute.MODULUS_BITS: key.key_size,
             Attribute.PUBLIC_EXPONENT: unsigned_bytes(numbers.e),
         }
+
     if isinstance(key, EllipticCurvePublicKey):
         point = key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
         return _describe_point(curve_named(key.curve.name).params, point)
     if isinstance(key, Ed25519PublicKey):
         return _describe_point(ED25519_PARAMS, key.public_bytes_raw())
+
     if isinstance(key, MlKemPublicKey):
-        return {Attribute.PARAMETER_SET: next(known for known, kinds in ML_KEM_SETS.items() if isinstance(key, kinds))}
+        ml_kem_set = next(known for known in ML_KEM_SETS if isinstance(key, known.public_key))
+        return {Attribute.PARAMETER_SET: ml_kem_set.number}
     return {Attribute.PARAMETER_SET: parameter_set_of(key).number}
 
 
@@ -121,11 +126,16 @@ def _describe_point(params: bytes, point: bytes) -> dict[Attribute, Value]:
 
 def unsigned_bytes(value: int) -> bytes:
     """Return a non-negative number as unsigned big-endian bytes without leading zeros, as PKCS#11 big integers are."""
-    return value.to_bytes((value.bit_length() + 7) // 8 or 1, "big")
+    length = max(1, (value.bit_length() + 7) // 8)
+    return value.to_bytes(length, "big")
 
 
 def require_supported(key: object) -> None:
-    """Refuse a kind of key that cannot be imported: ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``."""
+    """Refuse a kind of key that cannot be imported.
+
+    Raises:
+        HsmError: ``CURVE_NOT_SUPPORTED`` for its curve, ``KEY_TYPE_INCONSISTENT`` for its algorithm.
+    """
     if isinstance(key, EllipticCurvePrivateKey | EllipticCurvePublicKey):
         curve_named(key.curve.name)
     if not isinstance(key, PrivateKey | PublicKey) or isinstance(key, MlKemPrivateKey | MlKemPublicKey):
@@ -141,14 +151,23 @@ def unsupported_error(kind: str) -> HsmError:
 
 
 def check_rsa_bits(bits: int, *, private: bool = False) -> None:
-    """Refuse RSA sizes that CloudHSM lacks: ``KEY_SIZE_RANGE``; an imported ``private`` key may be smaller."""
-    if bits not in range(MIN_RSA_BITS, MAX_RSA_BITS + 1, RSA_BITS_STEP) and not (private and bits in LEGACY_RSA_BITS):
-        old = f", imported private keys also {' or '.join(map(str, LEGACY_RSA_BITS))}" if private else ""
-        raise HsmError(
-            ReturnCode.KEY_SIZE_RANGE,
-            f"RSA keys have {MIN_RSA_BITS} to {MAX_RSA_BITS} bits in steps of {RSA_BITS_STEP}{old}; "
-            f"{bits} bits were asked for.",
-        )
+    """Refuse RSA sizes that CloudHSM lacks.
+
+    Args:
+        private: whether it is an imported private key, which may be smaller.
+
+    Raises:
+        HsmError: ``KEY_SIZE_RANGE``.
+    """
+    if bits in range(MIN_RSA_BITS, MAX_RSA_BITS + 1, RSA_BITS_STEP):
+        return
+    if private and bits in LEGACY_RSA_BITS:
+        return
+
+    rule = f"RSA keys have {MIN_RSA_BITS} to {MAX_RSA_BITS} bits in steps of {RSA_BITS_STEP}"
+    if private:
+        rule += f", imported private keys also {' or '.join(map(str, LEGACY_RSA_BITS))}"
+    raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"{rule}; {bits} bits were asked for.")
 
 
 def size_name(attributes: Attributes) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from cryptography.hazmat.primitives.asymmetric import mlkem
 from cryptography.hazmat.primitives.asymmetric.mldsa import (
@@ -20,11 +21,20 @@ MlDsaPublicKey = MLDSA44PublicKey | MLDSA65PublicKey | MLDSA87PublicKey
 MlKemPrivateKey = mlkem.MLKEM768PrivateKey | mlkem.MLKEM1024PrivateKey
 MlKemPublicKey = mlkem.MLKEM768PublicKey | mlkem.MLKEM1024PublicKey
 
-ML_KEM_SETS: Mapping[int, tuple[type[MlKemPrivateKey], type[MlKemPublicKey]]] = {
-    2: (mlkem.MLKEM768PrivateKey, mlkem.MLKEM768PublicKey),
-    3: (mlkem.MLKEM1024PrivateKey, mlkem.MLKEM1024PublicKey),
-}
-"""By the ``CKP_ML_KEM_`` numbers of PKCS#11 v3.2; ``cryptography`` has no ML-KEM-512."""
+
+class MlKemSet(NamedTuple):
+    """A parameter set of ML-KEM; ``number`` is its ``CKP_ML_KEM_`` number of PKCS#11 v3.2."""
+
+    number: int
+    private_key: type[MlKemPrivateKey]
+    public_key: type[MlKemPublicKey]
+
+
+# cryptography has no ML-KEM-512.
+ML_KEM_SETS = (
+    MlKemSet(2, mlkem.MLKEM768PrivateKey, mlkem.MLKEM768PublicKey),
+    MlKemSet(3, mlkem.MLKEM1024PrivateKey, mlkem.MLKEM1024PublicKey),
+)
 
 
 @dataclass(frozen=True)
@@ -40,9 +50,9 @@ class ParameterSet:
 
 
 PARAMETER_SETS = (
-    ParameterSet(1, "ML-DSA-44", MLDSA44PrivateKey, MLDSA44PublicKey, 1312, 2420),
-    ParameterSet(2, "ML-DSA-65", MLDSA65PrivateKey, MLDSA65PublicKey, 1952, 3309),
-    ParameterSet(3, "ML-DSA-87", MLDSA87PrivateKey, MLDSA87PublicKey, 2592, 4627),
+    ParameterSet(1, "ML-DSA-44", MLDSA44PrivateKey, MLDSA44PublicKey, public_bytes=1312, signature_bytes=2420),
+    ParameterSet(2, "ML-DSA-65", MLDSA65PrivateKey, MLDSA65PublicKey, public_bytes=1952, signature_bytes=3309),
+    ParameterSet(3, "ML-DSA-87", MLDSA87PrivateKey, MLDSA87PublicKey, public_bytes=2592, signature_bytes=4627),
 )
 
 

@@ -13,6 +13,8 @@ from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.limits import AES_KEY_BITS, DES3_KEY_BYTES, MAX_GENERIC_SECRET_BYTES
 from bridge.quoting import one_of
 
+CHECK_VALUE_BYTES = 3
+
 
 @dataclass(frozen=True)
 class _Kind:
@@ -24,7 +26,11 @@ class _Kind:
 
 
 def secret_type(value: object) -> KeyType:
-    """Return the type of secret key that ``KEY_TYPE`` names; raises ``KEY_TYPE_INCONSISTENT``."""
+    """Return the type of secret key that ``KEY_TYPE`` names.
+
+    Raises:
+        HsmError: ``KEY_TYPE_INCONSISTENT`` unless it is AES, triple DES or generic secret.
+    """
     if not isinstance(value, int) or value not in _KINDS:
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
@@ -34,14 +40,22 @@ def secret_type(value: object) -> KeyType:
 
 
 def check_length(key_type: KeyType, length: int) -> None:
-    """Refuse a length in bytes that is invalid for the type: ``KEY_SIZE_RANGE``."""
+    """Refuse a length in bytes that is invalid for the type.
+
+    Raises:
+        HsmError: ``KEY_SIZE_RANGE``.
+    """
     kind = _KINDS[key_type]
     if length not in kind.lengths:
         raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"{kind.sizes}; this one would have {8 * length} bits.")
 
 
 def requested_length(given: Attributes, longest: int) -> int:
-    """Return ``VALUE_LEN`` of a key to generate or derive; raises ``KEY_SIZE_RANGE``."""
+    """Return ``VALUE_LEN`` of a key to generate or derive.
+
+    Raises:
+        HsmError: ``KEY_SIZE_RANGE`` unless it is 1 to ``longest`` bytes.
+    """
     length = number(given, Attribute.VALUE_LEN)
     if not 0 < length <= longest:
         raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"A new secret has 1 to {longest} bytes; {length} were asked for.")
@@ -49,12 +63,16 @@ def requested_length(given: Attributes, longest: int) -> int:
 
 
 def derived_length(given: Attributes, key_type: KeyType) -> int | None:
-    """Return the length of a key to derive, None for the whole secret; raises ``KEY_SIZE_RANGE``."""
+    """Return the length in bytes of a key to derive, or None for the whole secret.
+
+    Raises:
+        HsmError: ``KEY_SIZE_RANGE`` if ``VALUE_LEN`` is out of range.
+    """
     if Attribute.VALUE_LEN in given:
         return requested_length(given, MAX_GENERIC_SECRET_BYTES)
-    if key_type is not KeyType.DES3:
-        return None
-    return DES3_KEY_BYTES
+    if key_type is KeyType.DES3:
+        return DES3_KEY_BYTES
+    return None
 
 
 def check_value(key_type: KeyType, value: bytes) -> bytes:
@@ -68,7 +86,8 @@ def check_value(key_type: KeyType, value: bytes) -> bytes:
 def _encrypted_zeros(algorithm: BlockCipherAlgorithm) -> bytes:
     # The check value is defined with ECB.
     encryptor = Cipher(algorithm, modes.ECB()).encryptor()  # noqa: S305
-    return encryptor.update(bytes(algorithm.block_size // 8))[:3]
+    zeros = bytes(algorithm.block_size // 8)
+    return encryptor.update(zeros)[:CHECK_VALUE_BYTES]
 
 
 _KINDS = {

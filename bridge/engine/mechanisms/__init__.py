@@ -20,7 +20,11 @@ _WITHOUT_AAD = encode(_GCM_WITHOUT_AAD)
 
 
 def mechanism(number: int) -> Mechanism:
-    """Return the entry of a ``CKM_`` number; raises ``MECHANISM_INVALID``."""
+    """Return the entry of a ``CKM_`` number.
+
+    Raises:
+        HsmError: ``MECHANISM_INVALID`` if the HSM has no such mechanism.
+    """
     entry = MECHANISMS.get(number)
     if entry is None:
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"The HSM has no mechanism 0x{number:08x}.")
@@ -28,11 +32,17 @@ def mechanism(number: int) -> Mechanism:
 
 
 def parameter_of(number: int, encoded: bytes | None) -> Parameter | None:
-    """Decode a mechanism's parameter, if any; raises ``MECHANISM_INVALID`` or ``MECHANISM_PARAM_INVALID``."""
+    """Decode a mechanism's parameter, if any.
+
+    Raises:
+        HsmError: ``MECHANISM_INVALID`` if there is a parameter, and the mechanism is unknown.
+        HsmError: ``MECHANISM_PARAM_INVALID`` if the parameter is malformed, or the mechanism takes none.
+    """
     if encoded is None:
         return None
     if encoded == _WITHOUT_AAD and number == MechanismType.CLOUDHSM_AES_GCM:
         return _GCM_WITHOUT_AAD
+
     kind = mechanism(number).parameter
     if kind is None:
         raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism 0x{number:08x} takes no parameter.")

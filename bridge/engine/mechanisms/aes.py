@@ -15,7 +15,7 @@ from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 from bridge.engine.mechanisms.parameters import Iv
 
 _KEYS = frozenset({KeyType.AES})
-_AES = BlockCipher("AES", algorithms.AES, 16)
+_AES = BlockCipher("AES", algorithms.AES, block=16)
 
 
 def _length(template: Attributes) -> int:

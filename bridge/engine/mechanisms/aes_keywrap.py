@@ -13,34 +13,46 @@ from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 
 _KEYS = frozenset({KeyType.AES})
 SEMIBLOCK = 8
+_BLOCK = 2 * SEMIBLOCK
 
 
 def _wrap(key: bytes, parameter: None, payload: bytes) -> bytes:
-    if len(payload) < 2 * SEMIBLOCK or len(payload) % SEMIBLOCK:
+    if len(payload) < _BLOCK or len(payload) % SEMIBLOCK:
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
-            f"AES key wrap without padding takes keys of a multiple of {SEMIBLOCK} bytes, at least {2 * SEMIBLOCK}; "
+            f"AES key wrap without padding takes keys of a multiple of {SEMIBLOCK} bytes, at least {_BLOCK}; "
             f"this one has {len(payload)}. Wrap it with zero padding.",
         )
     return keywrap.aes_key_wrap(key, payload)
 
 
 def _unwrap(key: bytes, parameter: None, wrapped: bytes) -> bytes:
-    return _unwrap_with(keywrap.aes_key_unwrap, key, wrapped, 3 * SEMIBLOCK)
+    return _unwrap_with(keywrap.aes_key_unwrap, key, wrapped, shortest=3 * SEMIBLOCK)
 
 
 def _wrap_pkcs5(key: bytes, parameter: None, payload: bytes) -> bytes:
     if not payload:
         raise _empty_error()
+
     # RFC 3394 takes no less than two semiblocks, so the shortest payloads are padded to these.
-    padder = PKCS7(8 * (SEMIBLOCK if len(payload) >= SEMIBLOCK else 2 * SEMIBLOCK)).padder()
-    return keywrap.aes_key_wrap(key, padder.update(payload) + padder.finalize())
+    if len(payload) < SEMIBLOCK:
+        padder = PKCS7(8 * _BLOCK).padder()
+    else:
+        padder = PKCS7(8 * SEMIBLOCK).padder()
+
+    padded = padder.update(payload) + padder.finalize()
+    return keywrap.aes_key_wrap(key, padded)
 
 
 def _unwrap_pkcs5(key: bytes, parameter: None, wrapped: bytes) -> bytes:
     padded = _unwrap(key, parameter, wrapped)
+
     # SunJCE's AES/KW/PKCS5Padding pads to 16 bytes; for a multiple of 16 bytes this removes either padding.
-    unpadder = PKCS7(8 * (SEMIBLOCK if len(padded) % (2 * SEMIBLOCK) else 2 * SEMIBLOCK)).unpadder()
+    if len(padded) % _BLOCK == 0:
+        unpadder = PKCS7(8 * _BLOCK).unpadder()
+    else:
+        unpadder = PKCS7(8 * SEMIBLOCK).unpadder()
+
     try:
         return unpadder.update(padded) + unpadder.finalize()
     except ValueError:
@@ -48,15 +60,24 @@ def _unwrap_pkcs5(key: bytes, parameter: None, wrapped: bytes) -> bytes:
 
 
 def wrap_zero_padded(key: bytes, parameter: object, payload: bytes) -> bytes:
-    """Wrap a payload that is not empty (RFC 5649); raises ``KEY_SIZE_RANGE``."""
+    """Wrap a payload of any length (RFC 5649).
+
+    Raises:
+        HsmError: ``KEY_SIZE_RANGE`` if it is empty.
+    """
     if not payload:
         raise _empty_error()
     return keywrap.aes_key_wrap_with_padding(key, payload)
 
 
 def unwrap_zero_padded(key: bytes, parameter: object, wrapped: bytes) -> bytes:
-    """Undo :func:`wrap_zero_padded`; raises ``WRAPPED_KEY_LEN_RANGE`` or ``WRAPPED_KEY_INVALID``."""
-    return _unwrap_with(keywrap.aes_key_unwrap_with_padding, key, wrapped, 2 * SEMIBLOCK)
+    """Undo :func:`wrap_zero_padded`.
+
+    Raises:
+        HsmError: ``WRAPPED_KEY_LEN_RANGE`` for an impossible length, ``WRAPPED_KEY_INVALID`` if the integrity check
+            fails.
+    """
+    return _unwrap_with(keywrap.aes_key_unwrap_with_padding, key, wrapped, shortest=2 * SEMIBLOCK)
 
 
 def integrity_error() -> HsmError:
@@ -77,6 +98,7 @@ def _unwrap_with(unwrap: Callable[[bytes, bytes], bytes], key: bytes, wrapped: b
             ReturnCode.WRAPPED_KEY_LEN_RANGE,
             f"AES key wrap makes a multiple of {SEMIBLOCK} bytes, at least {shortest}; {len(wrapped)} were given.",
         )
+
     try:
         return unwrap(key, wrapped)
     except keywrap.InvalidUnwrap:

@@ -21,38 +21,59 @@ Data = TypeVar("Data", bytes, memoryview)
 
 @dataclass(frozen=True)
 class BlockCipher:
-    """A block cipher with the functions of a ``Mechanism``; those without padding also work in place."""
+    """A block cipher with the functions of a ``Mechanism``; those without padding also work in place.
+
+    ``block`` is in bytes. A parameter of None means ECB, and an IV means CBC, except in :meth:`encrypt_ctr`. Each
+    function raises ``MECHANISM_PARAM_INVALID`` for an IV that is not one block.
+    """
 
     name: str
     algorithm: Callable[[bytes], BlockCipherAlgorithm]
     block: int
 
     def encrypt(self, key: bytes, parameter: Iv | None, data: Data) -> Data:
-        """Encrypt whole blocks."""
+        """Encrypt whole blocks.
+
+        Raises:
+            HsmError: ``DATA_LEN_RANGE`` for a partial block.
+        """
         self._require_blocks(data, ReturnCode.DATA_LEN_RANGE)
         return _run(self._cipher(key, parameter).encryptor(), data)
 
     def decrypt(self, key: bytes, parameter: Iv | None, data: Data) -> Data:
-        """Decrypt whole blocks."""
+        """Decrypt whole blocks.
+
+        Raises:
+            HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` for a partial block.
+        """
         self._require_blocks(data, ReturnCode.ENCRYPTED_DATA_LEN_RANGE)
         return _run(self._cipher(key, parameter).decryptor(), data)
 
     def encrypt_padded(self, key: bytes, parameter: Iv | None, data: bytes) -> bytes:
         """Pad and encrypt."""
+        encryptor = self._cipher(key, parameter).encryptor()
         padder = PKCS7(8 * self.block).padder()
-        return _run(self._cipher(key, parameter).encryptor(), padder.update(data) + padder.finalize())
+        padded = padder.update(data) + padder.finalize()
+        return _run(encryptor, padded)
 
     def decrypt_padded(self, key: bytes, parameter: Iv | None, data: bytes) -> bytes:
-        """Decrypt, and remove the padding."""
+        """Decrypt, and remove the padding.
+
+        Raises:
+            HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` for a partial block, or no data.
+            HsmError: ``ENCRYPTED_DATA_INVALID`` if the padding is wrong.
+        """
         if not data or len(data) % self.block:
             raise HsmError(
                 ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
                 f"Padded {self.name} ciphertext is a multiple of {self.block} bytes and not empty; "
                 f"{len(data)} were given.",
             )
+
         unpadder = PKCS7(8 * self.block).unpadder()
         try:
-            return unpadder.update(_run(self._cipher(key, parameter).decryptor(), data)) + unpadder.finalize()
+            padded = _run(self._cipher(key, parameter).decryptor(), data)
+            return unpadder.update(padded) + unpadder.finalize()
         except ValueError:
             raise HsmError(
                 ReturnCode.ENCRYPTED_DATA_INVALID,
@@ -61,11 +82,15 @@ class BlockCipher:
 
     def encrypt_ctr(self, key: bytes, parameter: Iv, data: Data) -> Data:
         """Encrypt, or decrypt, data of any length; the parameter is the first counter block."""
-        return _run(Cipher(self.algorithm(key), modes.CTR(self._iv(parameter))).encryptor(), data)
+        cipher = Cipher(self.algorithm(key), modes.CTR(self._iv(parameter)))
+        return _run(cipher.encryptor(), data)
 
     def _cipher(self, key: bytes, parameter: Iv | None) -> Cipher[modes.ECB | modes.CBC]:
-        # CloudHSM offers ECB, and it is what tools build other modes from.
-        mode = modes.ECB() if parameter is None else modes.CBC(self._iv(parameter))  # noqa: S305
+        if parameter is None:
+            # CloudHSM offers ECB, and it is what tools build other modes from.
+            return Cipher(self.algorithm(key), modes.ECB())  # noqa: S305
+
+        mode = modes.CBC(self._iv(parameter))
         return Cipher(self.algorithm(key), mode)
 
     def _iv(self, parameter: Iv) -> bytes:
@@ -87,6 +112,7 @@ class BlockCipher:
 def _run(context: CipherContext, data: Data) -> Data:
     if isinstance(data, bytes):
         return context.update(data) + context.finalize()
+
     # cryptography does not write the result over the data that it reads.
     for start in range(0, len(data), _PIECE):
         piece = data[start : start + _PIECE]

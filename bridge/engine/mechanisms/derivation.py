@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
+
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers import algorithms
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
@@ -12,17 +15,27 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import KeyType
 from bridge.engine.keys.import_checks import import_public
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
-from bridge.engine.mechanisms.numbers import Mechanism
-from bridge.engine.mechanisms.numbers import MechanismType as M
+from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 from bridge.engine.mechanisms.parameter_hashes import hash_of
-from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Hkdf, LabelledKdf
+from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, EcdhKdf, Hkdf, LabelledKdf
 from bridge.quoting import one_of
 
-_KDF_HASHES = {2: M.SHA_1, 5: M.SHA224, 6: M.SHA256, 7: M.SHA384, 8: M.SHA512}
-"""By ``CKD_`` number (PKCS#11 v3.1, section 6.3.16)."""
+_KDF_HASHES: dict[int, MechanismType] = {
+    EcdhKdf.SHA1_KDF: MechanismType.SHA_1,
+    EcdhKdf.SHA224_KDF: MechanismType.SHA224,
+    EcdhKdf.SHA256_KDF: MechanismType.SHA256,
+    EcdhKdf.SHA384_KDF: MechanismType.SHA384,
+    EcdhKdf.SHA512_KDF: MechanismType.SHA512,
+}
 _COUNTER_BITS = (8, 16, 24, 32)
 
-_PRF_HASHES: dict[int, M] = {M[f"{digest.name}_HMAC"]: digest for digest in _KDF_HASHES.values()}
+_PRF_HASHES: dict[int, MechanismType] = {
+    MechanismType.SHA_1_HMAC: MechanismType.SHA_1,
+    MechanismType.SHA224_HMAC: MechanismType.SHA224,
+    MechanismType.SHA256_HMAC: MechanismType.SHA256,
+    MechanismType.SHA384_HMAC: MechanismType.SHA384,
+    MechanismType.SHA512_HMAC: MechanismType.SHA512,
+}
 _LABELLED_COUNTER_BITS = (16, 32)
 _LENGTH_BITS = (8, 16, 32, 64)
 _SUM_OF_KEYS = 1
@@ -34,16 +47,18 @@ def _ecdh(key: ec.EllipticCurvePrivateKey, parameter: Ecdh, length: int | None) 
     if parameter.kdf not in _KDF_HASHES and not parameter.plain:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
-            f"ECDH has no KDF {parameter.kdf}: it has 1 (none), and 2, 5, 6, 7, 8 for X9.63 with SHA-1, SHA-224, "
-            "SHA-256, SHA-384, SHA-512.",
+            f"ECDH has no KDF {parameter.kdf}: "
+            "it has 1 (none), and 2, 5, 6, 7, 8 for X9.63 with SHA-1, SHA-224, SHA-256, SHA-384, SHA-512.",
         )
     if parameter.plain and parameter.shared_info:
         raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, "ECDH takes shared info only with a KDF; leave it out.")
+
     shared = _shared_secret(key, parameter.public_key_info)
     if not parameter.plain:
-        return X963KDF(hash_of(_KDF_HASHES[parameter.kdf]), _require_length(length), parameter.shared_info).derive(
-            shared
-        )
+        digest = hash_of(_KDF_HASHES[parameter.kdf])
+        kdf = X963KDF(digest, _require_length(length), parameter.shared_info)
+        return kdf.derive(shared)
+
     if length is None:
         return shared
     if length > len(shared):
@@ -59,79 +74,102 @@ def _shared_secret(key: ec.EllipticCurvePrivateKey, public_key_info: bytes) -> b
     try:
         peer = import_public(public_key_info)
     except HsmError:
-        raise _bad_peer("is not the SubjectPublicKeyInfo of a supported key") from None
+        raise _bad_peer("The other side's public key is not the SubjectPublicKeyInfo of a supported key.") from None
     if not isinstance(peer, ec.EllipticCurvePublicKey) or peer.curve.name != key.curve.name:
-        raise _bad_peer(f"is not on the curve {key.curve.name} of the private key")
+        raise _bad_peer(f"The other side's public key is not on the curve {key.curve.name} of the private key.")
+
     try:
         return key.exchange(ec.ECDH(), peer)
     except ValueError:
-        raise _bad_peer("gives no shared secret with the private key") from None
+        raise _bad_peer("The other side's public key gives no shared secret with the private key.") from None
 
 
-def _bad_peer(reason: str) -> HsmError:
-    return HsmError(ReturnCode.PUBLIC_KEY_INVALID, f"The other side's public key {reason}.")
+def _bad_peer(message: str) -> HsmError:
+    return HsmError(ReturnCode.PUBLIC_KEY_INVALID, message)
 
 
 def _counter_kdf(key: bytes, parameter: CounterKdf, length: int | None) -> bytes:
     if parameter.counter_bits not in _COUNTER_BITS:
-        raise _bad_kdf(f"has a counter of {one_of(_COUNTER_BITS)} bits; {parameter.counter_bits} were asked for")
-    return _derive_in_counter_mode(M.AES_CMAC, key, parameter, _require_length(length))
+        raise _bad_kdf(
+            f"The KDF has a counter of {one_of(_COUNTER_BITS)} bits; {parameter.counter_bits} were asked for."
+        )
+    return _derive_in_counter_mode(MechanismType.AES_CMAC, key, parameter, _require_length(length))
 
 
 def _derive_in_counter_mode(prf: int, key: bytes, parameter: CounterKdf, length: int) -> bytes:
-    layout = (Mode.CounterMode, length, parameter.counter_bits // 8, None, CounterLocation.MiddleFixed, None, None)
-    data = parameter.prefix + parameter.suffix
-    place = len(parameter.prefix)
-    if prf == M.AES_CMAC:
-        return KBKDFCMAC(algorithms.AES, *layout, data, break_location=place).derive(key)
-    return KBKDFHMAC(hash_of(_PRF_HASHES[prf]), *layout, data, break_location=place).derive(key)
+    new_kdf: Callable[..., KBKDFCMAC | KBKDFHMAC]
+    if prf == MechanismType.AES_CMAC:
+        new_kdf = partial(KBKDFCMAC, algorithms.AES)
+    else:
+        new_kdf = partial(KBKDFHMAC, hash_of(_PRF_HASHES[prf]))
+
+    kdf = new_kdf(
+        mode=Mode.CounterMode,
+        length=length,
+        rlen=parameter.counter_bits // 8,
+        llen=None,
+        location=CounterLocation.MiddleFixed,
+        label=None,
+        context=None,
+        fixed=parameter.prefix + parameter.suffix,
+        break_location=len(parameter.prefix),
+    )
+    return kdf.derive(key)
 
 
 def _labelled_kdf(key: bytes, parameter: LabelledKdf, length: int | None) -> bytes:
     """Derive as the samples of CloudHSM's PKCS#11 library do (aws-cloudhsm-pkcs11-examples, "derivation")."""
     size = _require_length(length)
     _check_labelled(parameter, size)
-    if parameter.prf != M.AES_CMAC and len(key) > MAX_GENERIC_SECRET_BYTES:
+    if parameter.prf != MechanismType.AES_CMAC and len(key) > MAX_GENERIC_SECRET_BYTES:
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
             f"The KDF derives from keys of at most {MAX_GENERIC_SECRET_BYTES} bytes; this one has {len(key)}.",
         )
-    data = parameter.label + b"\0" + parameter.context + (8 * size).to_bytes(parameter.length_bits // 8)
-    return _derive_in_counter_mode(parameter.prf, key, CounterKdf(parameter.counter_bits, b"", data), size)
+
+    length_field = (8 * size).to_bytes(parameter.length_bits // 8)
+    suffix = parameter.label + b"\0" + parameter.context + length_field
+    layout = CounterKdf(parameter.counter_bits, prefix=b"", suffix=suffix)
+    return _derive_in_counter_mode(parameter.prf, key, layout, size)
 
 
 def _check_labelled(parameter: LabelledKdf, size: int) -> None:
-    if parameter.prf not in _PRF_HASHES and parameter.prf != M.AES_CMAC:
+    if parameter.prf not in _PRF_HASHES and parameter.prf != MechanismType.AES_CMAC:
         raise _bad_kdf(
-            f"has no PRF 0x{parameter.prf:x}: it has AES-CMAC, and HMAC with SHA-1, SHA-224, SHA-256, SHA-384, SHA-512"
+            f"The KDF has no PRF 0x{parameter.prf:x}: "
+            "it has AES-CMAC, and HMAC with SHA-1, SHA-224, SHA-256, SHA-384, SHA-512."
         )
     if parameter.counter_bits not in _LABELLED_COUNTER_BITS:
-        raise _bad_kdf(f"has a counter of 16 or 32 bits; {parameter.counter_bits} were asked for")
+        raise _bad_kdf(f"The KDF has a counter of 16 or 32 bits; {parameter.counter_bits} were asked for.")
+
     if parameter.length_method != _SUM_OF_KEYS:
         raise _bad_kdf(
-            f"counts all bits that it derives, method {_SUM_OF_KEYS}; method {parameter.length_method} was asked for"
+            f"The KDF counts all bits that it derives, method {_SUM_OF_KEYS}; "
+            f"method {parameter.length_method} was asked for."
         )
     if parameter.length_bits not in _LENGTH_BITS:
-        raise _bad_kdf(f"writes the length in 8, 16, 32 or 64 bits; {parameter.length_bits} were asked for")
+        raise _bad_kdf(f"The KDF writes the length in 8, 16, 32 or 64 bits; {parameter.length_bits} were asked for.")
     if (8 * size).bit_length() > parameter.length_bits:
         raise _bad_kdf(
-            f"cannot write the key's length, {8 * size}, in {parameter.length_bits} bits: choose a wider field for it"
+            f"The KDF cannot write the key's length, {8 * size}, in {parameter.length_bits} bits: "
+            "choose a wider field for it."
         )
 
 
-def _bad_kdf(reason: str) -> HsmError:
-    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The KDF {reason}.")
+def _bad_kdf(message: str) -> HsmError:
+    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, message)
 
 
 def _key_types_of(parameter: LabelledKdf) -> frozenset[KeyType]:
     """AES-CMAC needs an AES key; HMAC accepts generic secrets too."""
-    if parameter.prf == M.AES_CMAC:
+    if parameter.prf == MechanismType.AES_CMAC:
         return frozenset({KeyType.AES})
     return _SECRET_KEYS
 
 
 def _hkdf(key: bytes, parameter: Hkdf, length: int | None) -> bytes:
-    return HKDF(hash_of(parameter.hash), _require_length(length), parameter.salt, parameter.info).derive(key)
+    kdf = HKDF(hash_of(parameter.hash), _require_length(length), parameter.salt, parameter.info)
+    return kdf.derive(key)
 
 
 def _require_length(length: int | None) -> int:
@@ -143,10 +181,14 @@ def _require_length(length: int | None) -> int:
 
 
 MECHANISMS = (
-    Mechanism(M.ECDH1_DERIVE, frozenset({KeyType.EC}), Ecdh, derive=_ecdh),
-    Mechanism(M.SP800_108_COUNTER_KDF, frozenset({KeyType.AES}), CounterKdf, derive=_counter_kdf),
+    Mechanism(MechanismType.ECDH1_DERIVE, frozenset({KeyType.EC}), Ecdh, derive=_ecdh),
+    Mechanism(MechanismType.SP800_108_COUNTER_KDF, frozenset({KeyType.AES}), CounterKdf, derive=_counter_kdf),
     Mechanism(
-        M.CLOUDHSM_SP800_108_COUNTER_KDF, _SECRET_KEYS, LabelledKdf, key_types_of=_key_types_of, derive=_labelled_kdf
+        MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF,
+        _SECRET_KEYS,
+        LabelledKdf,
+        key_types_of=_key_types_of,
+        derive=_labelled_kdf,
     ),
-    Mechanism(M.HKDF_DERIVE, _SECRET_KEYS, Hkdf, derive=_hkdf),
+    Mechanism(MechanismType.HKDF_DERIVE, _SECRET_KEYS, Hkdf, derive=_hkdf),
 )

@@ -14,7 +14,7 @@ from bridge.engine.mechanisms.block_modes import BlockCipher
 from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 from bridge.engine.mechanisms.parameters import Iv
 
-_DES3 = BlockCipher("Triple DES", TripleDES, 8)
+_DES3 = BlockCipher("Triple DES", TripleDES, block=8)
 
 
 def _check(template: Attributes) -> None:
@@ -24,6 +24,7 @@ def _check(template: Attributes) -> None:
 
 def _generate(template: Attributes) -> bytes:
     _check(template)
+
     # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
     from Cryptodome.Cipher import DES3
 

@@ -22,6 +22,7 @@ _BY_LENGTH = {
     48: ec.ECDSA(Prehashed(hashes.SHA384())),
     64: ec.ECDSA(Prehashed(hashes.SHA512())),
 }
+"""By the digest's length in bytes. ECDSA does not depend on the hash, but ``cryptography`` asks for one."""
 
 
 def _curve(template: Attributes) -> ec.EllipticCurve:
@@ -53,16 +54,21 @@ def _hash_is_weaker(key: Attributes, digest: bytes) -> bool:
     params = key.get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
         return False  # not an EC key; the type check refuses it
-    return 8 * len(digest) < min(curve_of(params).curve.key_size, 8 * MAX_ECDSA_DIGEST_BYTES)
+
+    needed_bits = min(curve_of(params).curve.key_size, 8 * MAX_ECDSA_DIGEST_BYTES)
+    return 8 * len(digest) < needed_bits
 
 
-def _sign(key: ec.EllipticCurvePrivateKey, parameter: None, data: bytes) -> bytes:
-    digest = data if len(data) in _BY_LENGTH else _fit_digest(key, data)
+def _sign(key: ec.EllipticCurvePrivateKey, parameter: None, digest: bytes) -> bytes:
+    if len(digest) not in _BY_LENGTH:
+        digest = _fit_digest(key, digest)
     return key.sign(digest, _BY_LENGTH[len(digest)])
 
 
-def _verify(key: ec.EllipticCurvePublicKey, parameter: None, data: bytes, signature: bytes) -> None:
-    digest = data if len(data) in _BY_LENGTH else _fit_digest(key, data)
+def _verify(key: ec.EllipticCurvePublicKey, parameter: None, digest: bytes, signature: bytes) -> None:
+    if len(digest) not in _BY_LENGTH:
+        digest = _fit_digest(key, digest)
+
     try:
         key.verify(signature, digest, _BY_LENGTH[len(digest)])
     except InvalidSignature:
@@ -86,9 +92,11 @@ MECHANISMS = (
     Mechanism(
         MechanismType.ECDSA,
         _KEYS,
-        fips_ban="the hash is weaker than the key. Use SHA-256 or a longer one on curves of 256 bits, SHA-384 or "
-        "SHA-512 on secp384r1, SHA-512 on secp521r1. `hsmbridge configure --enable-ecdsa-with-weak-hash-function` "
-        "allows weaker ones",
+        fips_ban=(
+            "the hash is weaker than the key. "
+            "Use SHA-256 or a longer one on curves of 256 bits, SHA-384 or SHA-512 on secp384r1, SHA-512 on secp521r1. "
+            "`hsmbridge configure --enable-ecdsa-with-weak-hash-function` allows weaker ones"
+        ),
         fips_ban_covers=frozenset({"sign"}),
         fips_ban_on=_hash_is_weaker,
         sign=_sign,

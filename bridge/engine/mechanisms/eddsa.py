@@ -40,27 +40,34 @@ def _generate_pair(template: Attributes) -> Ed25519PrivateKey:
 
 
 def _sign(key: Ed25519PrivateKey, parameter: Eddsa, data: bytes) -> bytes:
-    if not _is_prehashed(parameter, data):
+    _check_input(parameter, data)
+    if not parameter.prehashed:
         return key.sign(data)
+
     # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
     from Cryptodome.Signature import eddsa
 
-    return eddsa.new(eddsa.import_private_key(key.private_bytes_raw()), "rfc8032").sign(_sha512(data))
+    private_key = eddsa.import_private_key(key.private_bytes_raw())
+    return eddsa.new(private_key, "rfc8032").sign(_sha512(data))
 
 
 def _verify(key: Ed25519PublicKey, parameter: Eddsa, data: bytes, signature: bytes) -> None:
-    prehashed = _is_prehashed(parameter, data)
+    _check_input(parameter, data)
     check_signature_length(signature, _SIGNATURE_BYTES, "an Ed25519 key")
-    if not prehashed:
+    if not parameter.prehashed:
         key.verify(signature, data)
         return
+
     # S must be below the order (RFC 8032, section 5.1.7). pycryptodomex lets the order itself pass.
-    if int.from_bytes(signature[_SIGNATURE_BYTES // 2 :], "little") >= _ORDER:
+    s = int.from_bytes(signature[_SIGNATURE_BYTES // 2 :], "little")
+    if s >= _ORDER:
         raise InvalidSignature
+
     from Cryptodome.Signature import eddsa
 
     try:
-        eddsa.new(eddsa.import_public_key(key.public_bytes_raw()), "rfc8032").verify(_sha512(data), signature)
+        public_key = eddsa.import_public_key(key.public_bytes_raw())
+        eddsa.new(public_key, "rfc8032").verify(_sha512(data), signature)
     except ValueError:
         raise InvalidSignature from None
 
@@ -79,12 +86,13 @@ def _sha512(value: bytes) -> SHA512Hash:
     return Digest()
 
 
-def _is_prehashed(parameter: Eddsa, data: bytes) -> bool:
+def _check_input(parameter: Eddsa, data: bytes) -> None:
     if parameter.prehashed not in (0, 1):
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"EdDSA signs the message (0) or its digest (1); {parameter.prehashed} is neither.",
         )
+
     if parameter.prehashed and len(data) != _DIGEST_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
@@ -96,12 +104,11 @@ def _is_prehashed(parameter: Eddsa, data: bytes) -> bool:
             f"Ed25519 signs messages of at most {MAX_ED25519_MESSAGE_BYTES:,} bytes; {len(data):,} were given. "
             "Ed25519ph signs longer ones.",
         )
-    return parameter.prehashed == 1
 
 
 MECHANISMS = (
     Mechanism(
         MechanismType.EC_EDWARDS_KEY_PAIR_GEN, _KEYS, fips_ban=_BAN, check=_check_curve, generate_pair=_generate_pair
     ),
-    Mechanism(MechanismType.EDDSA, _KEYS, Eddsa, _BAN, sign=_sign, verify=_verify),
+    Mechanism(MechanismType.EDDSA, _KEYS, Eddsa, fips_ban=_BAN, sign=_sign, verify=_verify),
 )

@@ -20,9 +20,11 @@ IV_BYTES = 12
 
 _KEYS = frozenset({KeyType.AES})
 
-_QUICK_TAG_BITS = 128
 GCM_TAG_BITS = (128,)
 GCM_WRAP_TAG_BITS = (64, 96, 104, 112, 120, 128)  # NIST SP 800-38D, section 5.2.1.2; CloudHSM wants 8 bytes or more
+
+# What cryptography's AESGCM takes; the lengths of IVs are in bytes.
+_QUICK_TAG_BITS = 128
 _QUICK_IVS = range(8, 128 + 1)
 
 
@@ -36,6 +38,7 @@ def _seal_with(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, i
     """Return ciphertext and tag; the session has made sure that an IV in the parameter is new."""
     _check_tag_length(parameter, tags)
     _check_length(len(data), parameter)
+
     sealed = AESGCM(key).encrypt(iv or parameter.iv, data, parameter.aad)
     # A shorter tag is the beginning of the whole one.
     return sealed[: len(data) + parameter.tag_bits // 8]
@@ -55,27 +58,30 @@ def _open(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, iv: by
     """Decrypt ciphertext and tag with an IV, by default the parameter's."""
     _check_tag_length(parameter, tags)
     iv = iv or parameter.iv
-    tag = parameter.tag_bits // 8
     if not iv:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             "AES-GCM decrypts with the IV that the data were encrypted with; give it.",
         )
-    if len(data) < tag:
+
+    tag_bytes = parameter.tag_bits // 8
+    if len(data) < tag_bytes:
         raise HsmError(
             ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
-            f"AES-GCM ciphertext ends with a tag of {tag} bytes; {len(data)} were given in all.",
+            f"AES-GCM ciphertext ends with a tag of {tag_bytes} bytes; {len(data)} were given in all.",
         )
-    _check_length(len(data) - tag, parameter)
+    _check_length(len(data) - tag_bytes, parameter)
+
     try:
         if len(iv) in _QUICK_IVS and parameter.tag_bits == _QUICK_TAG_BITS:
             return AESGCM(key).decrypt(iv, data, parameter.aad)
+
         # cryptography does not accept all lengths. pycryptodomex is imported late, because that is slow.
         from Cryptodome.Cipher import AES
 
-        cipher = AES.new(key, AES.MODE_GCM, nonce=iv, mac_len=tag)
+        cipher = AES.new(key, AES.MODE_GCM, nonce=iv, mac_len=tag_bytes)
         cipher.update(parameter.aad)
-        return cipher.decrypt_and_verify(data[:-tag], data[-tag:])
+        return cipher.decrypt_and_verify(data[:-tag_bytes], data[-tag_bytes:])
     except (InvalidTag, ValueError):
         raise HsmError(
             ReturnCode.AEAD_DECRYPT_FAILED,

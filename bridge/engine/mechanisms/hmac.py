@@ -12,11 +12,12 @@ from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, requir
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MAX_HMAC_BYTES, MIN_GENERIC_SECRET_BYTES_FIPS
 from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 
+_KEYS = frozenset({KeyType.GENERIC_SECRET, KeyType.AES})
+
 
 def _length(template: Attributes) -> int:
-    return required_number(
-        template, Attribute.VALUE_LEN, "A generic secret needs its length"
-    )  # the limit is a rule of the session
+    # The session checks the limit, which is one of its rules.
+    return required_number(template, Attribute.VALUE_LEN, "A generic secret needs its length")
 
 
 def _generate(template: Attributes) -> bytes:
@@ -34,6 +35,7 @@ def _hmac(digest: str, limit: int, key: bytes, parameter: None, data: bytes) -> 
             ReturnCode.DATA_LEN_RANGE,
             f"HMAC with {digest.upper()} takes at most {limit} bytes of data; {len(data)} were given.",
         )
+
     return hmac.digest(key, data, digest)
 
 
@@ -41,16 +43,15 @@ def mac_entry(number: MechanismType, keys: frozenset[KeyType], sign: Callable[..
     """Return the entry of a MAC, which is verified by computing it again."""
 
     def verify(key: bytes, parameter: None, data: bytes, signature: bytes) -> None:
-        if not hmac.compare_digest(sign(key, parameter, data), signature):
+        expected = sign(key, parameter, data)
+        if not hmac.compare_digest(expected, signature):
             raise HsmError(ReturnCode.SIGNATURE_INVALID, "The authentication code does not match data and key.")
 
     return Mechanism(number, keys, sign=sign, verify=verify)
 
 
 def _entry(number: MechanismType, digest: str) -> Mechanism:
-    return mac_entry(
-        number, frozenset({KeyType.GENERIC_SECRET, KeyType.AES}), partial(_hmac, digest, MAX_HMAC_BYTES[digest])
-    )
+    return mac_entry(number, _KEYS, partial(_hmac, digest, MAX_HMAC_BYTES[digest]))
 
 
 MECHANISMS = (

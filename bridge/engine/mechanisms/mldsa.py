@@ -15,13 +15,13 @@ _MU_BYTES = 64
 
 def _key_class(template: Attributes) -> type[MlDsaPrivateKey]:
     known = BY_NUMBER.get(template.get(Attribute.PARAMETER_SET))
-    if known is None:
-        given = Attribute.PARAMETER_SET in template
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID if given else ReturnCode.TEMPLATE_INCOMPLETE,
-            "The public attribute PARAMETER_SET must be 1 for ML-DSA-44, 2 for ML-DSA-65 or 3 for ML-DSA-87.",
-        )
-    return known.private_key
+    if known is not None:
+        return known.private_key
+
+    message = "The public attribute PARAMETER_SET must be 1 for ML-DSA-44, 2 for ML-DSA-65 or 3 for ML-DSA-87."
+    if Attribute.PARAMETER_SET in template:
+        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, message)
+    raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, message)
 
 
 def _generate_pair(template: Attributes) -> MlDsaPrivateKey:
@@ -49,7 +49,11 @@ def _verify_mu(key: MlDsaPublicKey, parameter: None, data: bytes, signature: byt
 
 
 def require_full_ml_dsa(what: str) -> None:
-    """Raise ``FUNCTION_NOT_SUPPORTED`` for a feature that needs cryptography 49."""
+    """Check that a feature which needs cryptography 49 is there; ``what`` names it in the message.
+
+    Raises:
+        HsmError: ``FUNCTION_NOT_SUPPORTED`` with an older version.
+    """
     if not hasattr(MLDSA44PrivateKey, "sign_mu"):
         raise HsmError(
             ReturnCode.FUNCTION_NOT_SUPPORTED,

@@ -16,16 +16,18 @@ _KEYS = frozenset({KeyType.ML_KEM})
 
 
 def _generate_pair(template: Attributes) -> MlKemPrivateKey:
-    for number, (private_key, _) in ML_KEM_SETS.items():
-        if template.get(Attribute.PARAMETER_SET) == number:
-            return private_key.generate()
+    for known in ML_KEM_SETS:
+        if template.get(Attribute.PARAMETER_SET) == known.number:
+            return known.private_key.generate()
     raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PARAMETER_SET is 2 for ML-KEM-768, or 3 for ML-KEM-1024.")
 
 
 def _encapsulate(key: MlKemPublicKey, parameter: None, data: bytes) -> bytes:
     if data:
         raise HsmError(ReturnCode.DATA_LEN_RANGE, "ML-KEM makes the secret itself: give it no data.")
-    return b"".join(key.encapsulate())
+
+    secret, ciphertext = key.encapsulate()
+    return secret + ciphertext
 
 
 def _decapsulate(key: MlKemPrivateKey, parameter: None, data: bytes) -> bytes:

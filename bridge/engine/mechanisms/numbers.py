@@ -113,7 +113,11 @@ class Mechanism:
 
 
 def check_signature_length(signature: bytes, size: int, key: str) -> None:
-    """Refuse a signature of the wrong length: ``SIGNATURE_LEN_RANGE``; ``key`` names the key in the message."""
+    """Refuse a signature that does not have ``size`` bytes; ``key`` names the key in the message.
+
+    Raises:
+        HsmError: ``SIGNATURE_LEN_RANGE``.
+    """
     if len(signature) != size:
         raise HsmError(
             ReturnCode.SIGNATURE_LEN_RANGE,
@@ -122,6 +126,10 @@ def check_signature_length(signature: bytes, size: int, key: str) -> None:
 
 
 def check_data_length(action: str, length: int, limit: int) -> None:
-    """Refuse too much data: ``DATA_LEN_RANGE``; the message begins with ``action``."""
+    """Refuse more than ``limit`` bytes of data; the message begins with ``action``.
+
+    Raises:
+        HsmError: ``DATA_LEN_RANGE``.
+    """
     if length > limit:
         raise HsmError(ReturnCode.DATA_LEN_RANGE, f"{action} at most {limit} bytes; {length} were given.")

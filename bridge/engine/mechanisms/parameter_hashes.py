@@ -19,7 +19,11 @@ _HASHES: Mapping[int, hashes.HashAlgorithm] = {
 
 
 def hash_of(number: int) -> hashes.HashAlgorithm:
-    """Return the hash that a ``CKM_`` number names; raises ``MECHANISM_PARAM_INVALID``."""
+    """Return the hash that a ``CKM_`` number names.
+
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` if the HSM lacks it.
+    """
     found = _HASHES.get(number)
     if found is None:
         raise HsmError(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import struct
 from dataclasses import dataclass
+from enum import IntEnum
 from typing import ClassVar, get_type_hints
 
 from bridge.engine.errors import HsmError, ReturnCode
@@ -67,6 +68,17 @@ class Eddsa:
     prehashed: int
 
 
+class EcdhKdf(IntEnum):
+    """``CKD_`` numbers (PKCS#11 v3.1, section 6.3.16): no KDF, or that of ANSI X9.63 with a hash."""
+
+    NULL = 1
+    SHA1_KDF = 2
+    SHA224_KDF = 5
+    SHA256_KDF = 6
+    SHA384_KDF = 7
+    SHA512_KDF = 8
+
+
 @dataclass(frozen=True)
 class Ecdh:
     """For ``CKM_ECDH1_DERIVE`` (PKCS#11 v3.1, section 6.3.16); ``kdf`` is a ``CKD_`` number."""
@@ -78,7 +90,7 @@ class Ecdh:
     @property
     def plain(self) -> bool:
         """Whether there is no KDF (``CKD_NULL``), so that the result is the shared secret itself."""
-        return self.kdf == 1
+        return self.kdf == EcdhKdf.NULL
 
 
 @dataclass(frozen=True)
@@ -123,7 +135,8 @@ _UINT32 = struct.Struct(">I")
 def decode(kind: ParameterClass, encoded: bytes) -> Parameter:
     """Decode the fields in order: numbers as four bytes big-endian, byte strings after their length.
 
-    Raises ``MECHANISM_PARAM_INVALID``.
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` if bytes are missing, or left over.
     """
     values: list[int | bytes] = []
     position = 0
@@ -135,27 +148,37 @@ def decode(kind: ParameterClass, encoded: bytes) -> Parameter:
         if not is_bytes:
             values.append(number)
             continue
+
         if len(encoded) - position < number:
             raise _malformed_error(name)
         values.append(encoded[position : position + number])
         position += number
+
     if position != len(encoded):
         raise _malformed_error("end")
     return kind(*values)  # type: ignore[arg-type] # _fields has checked the types
 
 
 def encode(parameter: Parameter) -> bytes:
-    """Return a parameter as :func:`decode` reads it; a number beyond four bytes is ``MECHANISM_PARAM_INVALID``."""
+    """Return a parameter as :func:`decode` reads it.
+
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` for a number that is negative, or beyond four bytes.
+    """
     encoded = b""
     for name, is_bytes in _fields(type(parameter)):
         value = getattr(parameter, name)
         try:
-            encoded += _UINT32.pack(len(value)) + value if is_bytes else _UINT32.pack(value)
+            if is_bytes:
+                encoded += _UINT32.pack(len(value)) + value
+            else:
+                encoded += _UINT32.pack(value)
         except struct.error:
             raise HsmError(
                 ReturnCode.MECHANISM_PARAM_INVALID,
                 f"The field {name} of the mechanism's parameter is not from 0 to {2**32 - 1}.",
             ) from None
+
     return encoded
 
 

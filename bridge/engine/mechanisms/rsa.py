@@ -24,8 +24,12 @@ _DEFAULT_EXPONENT = 65537
 def _size_and_exponent(template: Attributes) -> tuple[int, int]:
     bits = required_number(template, Attribute.MODULUS_BITS, "The public half of an RSA key needs its size")
     check_rsa_bits(bits)
+
+    exponent = _DEFAULT_EXPONENT
     given = template.get(Attribute.PUBLIC_EXPONENT)
-    exponent = int.from_bytes(given, "big") if isinstance(given, bytes) else _DEFAULT_EXPONENT
+    if isinstance(given, bytes):
+        exponent = int.from_bytes(given, "big")
+
     if exponent < MIN_RSA_EXPONENT or exponent % 2 == 0 or exponent.bit_length() > MAX_RSA_EXPONENT_BITS:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
@@ -45,6 +49,7 @@ def _generate_pair(template: Attributes) -> RSAPrivateKey:
 def _generate(bits: int, exponent: int) -> RSAPrivateKey:
     if exponent == _DEFAULT_EXPONENT:
         return generate_private_key(exponent, bits)
+
     # cryptography generates keys with the default exponent only.
     # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
     from Cryptodome.PublicKey import RSA

@@ -21,32 +21,54 @@ _SHORTEST_KEYWRAP = 2 * SEMIBLOCK
 
 
 def encrypt_pkcs1(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
-    """Encrypt at most (modulus bytes - 11) bytes; raises ``DATA_LEN_RANGE``."""
+    """Encrypt with PKCS#1 v1.5 padding.
+
+    Raises:
+        HsmError: ``DATA_LEN_RANGE`` for more than (modulus bytes - 11) bytes.
+    """
     _check_data(key, "PKCS#1 v1.5", len(data), key.key_size // 8 - PKCS1_PADDING_BYTES)
     return key.encrypt(data, _PKCS1)
 
 
 def decrypt_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
-    """Decrypt; raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``."""
+    """Undo :func:`encrypt_pkcs1`.
+
+    Raises:
+        HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` unless the data is as long as the modulus.
+        HsmError: ``ENCRYPTED_DATA_INVALID`` unless it is below the modulus.
+    """
     # Wrong padding is not an error: OpenSSL then returns bytes that follow from key and ciphertext and look random
     # (implicit rejection), so that nobody learns which ciphertexts are well padded.
     return _decrypt(key, _PKCS1, data)
 
 
 def encrypt_oaep(key: RSAPublicKey, parameter: Oaep, data: bytes) -> bytes:
-    """Encrypt at most (modulus bytes - 2 * hash bytes - 2) bytes; raises ``DATA_LEN_RANGE``."""
-    _check_data(key, "OAEP", len(data), key.key_size // 8 - 2 * hash_of(parameter.hash).digest_size - 2)
+    """Encrypt with OAEP.
+
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` for an unknown hash.
+        HsmError: ``DATA_LEN_RANGE`` for more than (modulus bytes - 2 * hash bytes - 2) bytes.
+    """
+    padding_bytes = 2 * hash_of(parameter.hash).digest_size + 2
+    _check_data(key, "OAEP", len(data), key.key_size // 8 - padding_bytes)
     return key.encrypt(data, _oaep(parameter))
 
 
 def decrypt_oaep(key: RSAPrivateKey, parameter: Oaep, data: bytes) -> bytes:
-    """Decrypt; raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``."""
+    """Undo :func:`encrypt_oaep`.
+
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` for an unknown hash.
+        HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` unless the data is as long as the modulus.
+        HsmError: ``ENCRYPTED_DATA_INVALID`` if it was made with another key or parameter, or was changed.
+    """
     return _decrypt(key, _oaep(parameter), data)
 
 
 def _decrypt(key: RSAPrivateKey, padding: OAEP | PKCS1v15, data: bytes) -> bytes:
     if len(data) != key.key_size // 8:
         raise _wrong_ciphertext_length(key, data)
+
     try:
         return key.decrypt(data, padding)
     except ValueError:
@@ -61,9 +83,14 @@ def _oaep(parameter: Oaep) -> OAEP:
 
 
 def encrypt_raw(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
-    """Raise a big-endian number below the modulus to the public exponent."""
+    """Raise a big-endian number below the modulus to the public exponent.
+
+    Raises:
+        HsmError: ``DATA_LEN_RANGE`` if it is longer than the modulus, ``DATA_INVALID`` if it is not below it.
+    """
     size = key.key_size // 8
     _check_data(key, "without padding", len(data), size)
+
     numbers = key.public_numbers()
     base = int.from_bytes(data, "big")
     if base >= numbers.n:
@@ -72,14 +99,21 @@ def encrypt_raw(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
 
 
 def decrypt_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
-    """Raise a big-endian number below the modulus to the private exponent."""
+    """Raise a big-endian number below the modulus to the private exponent.
+
+    Raises:
+        HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` if it is longer than the modulus.
+        HsmError: ``ENCRYPTED_DATA_INVALID`` if it is not below it.
+    """
     size = key.key_size // 8
     if len(data) > size:
         raise _wrong_ciphertext_length(key, data)
+
     numbers = key.private_numbers()
     base = int.from_bytes(data, "big")
     if base >= numbers.public_numbers.n:
         raise _not_below_modulus(ReturnCode.ENCRYPTED_DATA_INVALID)
+
     # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
     from Cryptodome.PublicKey import RSA
 
@@ -91,29 +125,42 @@ def decrypt_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
 
 
 def wrap_with_aes(key: RSAPublicKey, parameter: RsaAesKeyWrap, payload: bytes) -> bytes:
-    """Wrap a payload under a temporary AES key (RFC 5649), and that key under the RSA key."""
+    """Wrap a payload under a temporary AES key (RFC 5649), and that key under the RSA key.
+
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` for an unknown hash or size of AES key.
+        HsmError: ``KEY_SIZE_RANGE`` if the payload is empty.
+    """
     oaep = _inner_oaep(parameter)
     temporary = secrets.token_bytes(parameter.aes_bits // 8)
     return encrypt_oaep(key, oaep, temporary) + wrap_zero_padded(temporary, None, payload)
 
 
 def unwrap_with_aes(key: RSAPrivateKey, parameter: RsaAesKeyWrap, wrapped: bytes) -> bytes:
-    """Undo :func:`wrap_with_aes`, for any size of the temporary key."""
+    """Undo :func:`wrap_with_aes`, for any size of the temporary key.
+
+    Raises:
+        HsmError: ``MECHANISM_PARAM_INVALID`` for an unknown hash or size of AES key.
+        HsmError: ``WRAPPED_KEY_LEN_RANGE`` for an impossible length.
+        HsmError: ``WRAPPED_KEY_INVALID`` if either part is wrong; the message does not say which.
+    """
     oaep = _inner_oaep(parameter)
     size = key.key_size // 8
     # Check the length first, so that its refusal does not reveal whether the RSA part was right.
     if len(wrapped) < size + _SHORTEST_KEYWRAP or (len(wrapped) - size) % SEMIBLOCK:
         raise HsmError(
             ReturnCode.WRAPPED_KEY_LEN_RANGE,
-            f"A wrapped key has {size} bytes for the temporary AES key, then a multiple of {SEMIBLOCK}, at least "
-            f"{_SHORTEST_KEYWRAP}; {len(wrapped)} were given in all.",
+            f"A wrapped key has {size} bytes for the temporary AES key, "
+            f"then a multiple of {SEMIBLOCK}, at least {_SHORTEST_KEYWRAP}; {len(wrapped)} were given in all.",
         )
+
     try:
         temporary = key.decrypt(wrapped[:size], _oaep(oaep))
     except ValueError:
         raise integrity_error() from None
     if 8 * len(temporary) not in AES_KEY_BITS:
         raise integrity_error()
+
     return unwrap_zero_padded(temporary, None, wrapped[size:])
 
 
