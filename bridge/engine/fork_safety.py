@@ -31,7 +31,8 @@ else:
             if instance is None:
                 return self
             # From now on the instance's own attribute is found first.
-            value = instance.__dict__[self._name] = self._compute(instance)
+            value = self._compute(instance)
+            instance.__dict__[self._name] = value
             return value
 
 

@@ -71,6 +71,7 @@ class Program:
         """Count the further operations with a key, or with :data:`ANY_KEY`, for a habit at a place."""
         if key not in self.watched and len(self.watched) >= _MAX_WATCHED_KEYS:
             return
+
         counters = self.watched.get(key, {})
         if (habit, place) not in counters and len(counters) < _MAX_WATCHED_KEYS:
             # A new dictionary, because other threads may be reading the old one.
@@ -114,6 +115,7 @@ class Programs(Locking):
         with self._lock:
             if number <= self._round:
                 return
+
             self._round = number
             self._repeats.clear()
             self._subjects.clear()
@@ -144,7 +146,10 @@ class Programs(Locking):
         whole_path = (program, request, path)
         with self._lock:
             is_repeat = self._subjects.get((whole_path, subject), now) < now
-            repeats = self._repeats.get(whole_path, 0) + is_repeat
+            repeats = self._repeats.get(whole_path, 0)
+            if is_repeat:
+                repeats += 1
+
             _keep(self._repeats, whole_path, repeats, _MAX_PATHS)
             _keep(self._subjects, (whole_path, subject), now, _MAX_SUBJECTS)
         return is_repeat and repeats >= REPEATS

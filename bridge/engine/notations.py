@@ -6,11 +6,10 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
-from itertools import starmap
 from typing import Any
 
 from bridge.engine.keys.attribute_rules import RULES
-from bridge.engine.keys.attributes import KEY_TYPES, Attribute, KeyType, ObjectClass, Value, number
+from bridge.engine.keys.attributes import KEY_TYPES, Attribute, KeyType, ObjectClass, Template, Value, number
 from bridge.engine.keys.curves import ED25519, ED25519_PARAMS, curve_name, curve_named, curve_of
 from bridge.engine.keys.parameter_sets import BY_NUMBER, PARAMETER_SETS
 from bridge.engine.operations.search import KeyInfo
@@ -59,23 +58,29 @@ def _curve_params(text: str) -> bytes:
     name = text.lower()
     if name == ED25519:
         return ED25519_PARAMS
-    # OpenSSL's name for it, which cloudhsm-cli accepts too.
-    return curve_named("secp256r1" if name == "prime256v1" else name).params
+    if name == "prime256v1":  # OpenSSL's name, which cloudhsm-cli accepts too
+        name = "secp256r1"
+    return curve_named(name).params
+
+
+def _show_template(template: Template) -> dict[str, object]:
+    return dict(_show_one(attribute, value) for attribute, value in template)
 
 
 def _show_one(attribute: Attribute, value: Value) -> tuple[str, object]:
     for name, field in FIELDS.items():
         if field.attribute is attribute:
             return name, field.show(value)
-    return _name(attribute), _hex(value) if isinstance(value, bytes) else value
+
+    if isinstance(value, bytes):
+        return _name(attribute), _hex(value)
+    return _name(attribute), value
 
 
 _TEMPLATES = (Attribute.WRAP_TEMPLATE, Attribute.UNWRAP_TEMPLATE, Attribute.DERIVE_TEMPLATE)
 _FIRST_FLAGS = (Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.TOKEN)
-_FLAGS = [
-    *_FIRST_FLAGS,
-    *sorted((name for name, rule in RULES.items() if rule.kind is bool and name not in _FIRST_FLAGS), key=_name),
-]
+_OTHER_FLAGS = [name for name, rule in RULES.items() if rule.kind is bool and name not in _FIRST_FLAGS]
+_FLAGS = [*_FIRST_FLAGS, *sorted(_OTHER_FLAGS, key=_name)]
 """In the order in which cloudhsm-cli prints them."""
 _FLAGS_BEFORE_ML_DSA = _FLAGS.index(Attribute.PRIVATE) + 1
 """The parameter set of an ML-DSA key is printed after this many flags."""
@@ -104,10 +109,7 @@ FIELDS: Mapping[str, Field] = {
     "modulus-size-bits": Field(Attribute.MODULUS_BITS, int, int),
     "ec-point": Field(Attribute.EC_POINT, _hex, hex_bytes),
     "curve": Field(Attribute.EC_PARAMS, curve_name, _curve_params),
-    **{
-        _name(attribute): Field(attribute, lambda value: dict(starmap(_show_one, value)), None)
-        for attribute in _TEMPLATES
-    },
+    **{_name(attribute): Field(attribute, _show_template, parse=None) for attribute in _TEMPLATES},
 }
 
 
@@ -115,11 +117,15 @@ def attributes_json(key: KeyInfo) -> dict[str, object]:
     """Return a key's attributes as cloudhsm-cli prints them, without empty templates."""
     # Every key is printed with a length and with all flags. A missing flag is false, but public keys are extractable.
     attributes = {Attribute.EXTRACTABLE: True, **key.attributes, Attribute.VALUE_LEN: _key_length(key)}
-    return {
-        name: field.show(attributes.get(field.attribute, False))
-        for name, field in FIELDS.items()
-        if attributes.get(field.attribute, ()) != () or RULES[field.attribute].kind is bool
-    }
+
+    shown = {}
+    for name, field in FIELDS.items():
+        value = attributes.get(field.attribute)
+        if value is not None and value != ():
+            shown[name] = field.show(value)
+        elif RULES[field.attribute].kind is bool:
+            shown[name] = False
+    return shown
 
 
 def _key_length(key: KeyInfo) -> int:
@@ -127,11 +133,12 @@ def _key_length(key: KeyInfo) -> int:
     attributes = key.attributes
     if number(attributes, Attribute.CLASS) != ObjectClass.PUBLIC_KEY:
         return key.value_length
+
     params = attributes.get(Attribute.EC_PARAMS)
     if params == ED25519_PARAMS:
         return _ED25519_PUBLIC_BYTES
     if isinstance(params, bytes):
-        return 1 + 2 * curve_of(params).order_bytes
+        return 1 + 2 * curve_of(params).order_bytes  # an uncompressed point: 0x04, x and y
     if Attribute.PARAMETER_SET in attributes:
         return BY_NUMBER[number(attributes, Attribute.PARAMETER_SET)].public_bytes
     return number(attributes, Attribute.MODULUS_BITS) // 8

@@ -6,13 +6,16 @@ from collections import deque
 from collections.abc import Iterator
 from enum import StrEnum
 
-from bridge.engine.additions.rows import Effect, Evidence
+from bridge.engine.additions.rows import Addition, Effect, Evidence
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.text import TRUE_WORDS, setting, strip_bom_and_newline
 from bridge.typing_override import override
 
 VARIABLE = "HSMBRIDGE_AS_AWS"
+
+_MAX_PENDING_USES = 32
+_MAX_PENDING_CHARACTERS = 256
 
 _WITH_LABELS = frozenset({"key-without-label", "keytool-inside", "entry-twice"})
 """Rows whose detail is a label, which is for the message only: the tally is not encrypted."""
@@ -47,7 +50,11 @@ _SPELLINGS = {
 
 
 def strictness_of(text: str) -> Strictness:
-    """Parse a value of the variable; raises ``ARGUMENTS_BAD``, so that a typo does not disable the mode."""
+    """Parse a value of the variable.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for an unknown word, so that a typo does not disable the mode.
+    """
     found = _SPELLINGS.get(strip_bom_and_newline(text).strip().lower())
     if found is None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"as_aws or {VARIABLE} is true, limits or false, not {text[:32]!r}.")
@@ -55,7 +62,11 @@ def strictness_of(text: str) -> Strictness:
 
 
 def strictness_from_env() -> Strictness:
-    """Return the level that the variable sets; raises as :func:`strictness_of`."""
+    """Return the level that the variable sets.
+
+    Raises:
+        HsmError: as :func:`strictness_of`.
+    """
     return strictness_of(setting(VARIABLE))
 
 
@@ -96,32 +107,49 @@ class PendingUses(Tally):
     """Holds a few uses until a tally takes them."""
 
     def __init__(self) -> None:
-        self._uses = deque[tuple[str, str, str]](maxlen=32)
+        self._uses = deque[tuple[str, str, str]](maxlen=_MAX_PENDING_USES)
 
     @override
     def counter(self, name: str, detail: str = "", place: str = "") -> memoryview:
-        self._uses.append((name, detail[:256], place[-256:]))
+        self._uses.append((name, detail[:_MAX_PENDING_CHARACTERS], place[-_MAX_PENDING_CHARACTERS:]))
         return super().counter(name)
 
     def drain(self) -> Iterator[tuple[str, str, str]]:
-        """Yield the uses, and forget them."""
+        """Yield the arguments of each call of :meth:`counter`, and forget them."""
         while self._uses:
             yield self._uses.popleft()
 
 
 def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = "", place: str = "") -> None:
-    """Record the use of an addition, and raise the row's error if the strict mode refuses it and no test accepts it.
+    """Record the use of an addition. For a limit, the caller has already found that it is exceeded.
 
-    ``detail`` is, for example, an algorithm's name, and never a secret. ``place`` is in the user's program. For a
-    limit, the caller has already found that it is exceeded.
+    Args:
+        detail: for example an algorithm's name; never a secret.
+        place: where in the user's program it happened.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if there is no such row.
+        HsmError: the row's code, if the strict mode refuses it and no test accepts it.
     """
     row = ADDITIONS.get(name)
     if row is None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no addition {name[:32]!r}: update hsmbridge.")
-    tally.counter(name, "" if name in _WITH_LABELS else detail, place)[0] += 1
+
+    recorded_detail = "" if name in _WITH_LABELS else detail
+    tally.counter(name, recorded_detail, place)[0] += 1
+
     if strictness.refuses(name) and not tally.accepts(name):
-        text = f"{row.text.format(detail)}. " if row.text else ""
-        who = "The strict mode" if row.evidence is Evidence.UNKNOWN else "Like AWS, the strict mode"
-        raise HsmError(
-            row.code, f"{text}{who} refuses a program that {row.use} ({name}, {row.evidence}). {row.remedy}."
-        )
+        raise _refusal(row, detail)
+
+
+def _refusal(row: Addition, detail: str) -> HsmError:
+    # The row's name after an opening parenthesis is part of the protocol: released jars recognise a refusal by it.
+    reference = f"({row.name}, {row.evidence})"
+    if row.evidence is Evidence.UNKNOWN:
+        message = f"The strict mode refuses a program that {row.use} {reference}. {row.remedy}."
+    else:
+        message = f"Like AWS, the strict mode refuses a program that {row.use} {reference}. {row.remedy}."
+
+    if row.text:
+        message = f"{row.text.format(detail)}. {message}"
+    return HsmError(row.code, message)
