@@ -46,10 +46,12 @@ def test_unusual_encodings_give_the_intended_key(session):
 def test_openssl_reads_the_same_keys():
     # OpenSSL keeps the form of a point and of an algorithm; only the JDK reads the rest.
     others = re.compile("compressed|hybrid|PSS|version 2|no public exponent|Ed25519 with NULL")
-    for name, encoded, key in odd_keys():
-        if not others.search(name):
-            public = openssl("pkey -pubout -outform DER", in_pem("PRIVATE KEY", encoded))
-            assert public == public_info(key.public_key()), name
+    readable = [(name, encoded, key) for name, encoded, key in odd_keys() if not others.search(name)]
+    assert readable
+
+    for name, encoded, key in readable:
+        public = openssl("pkey -pubout -outform DER", in_pem("PRIVATE KEY", encoded))
+        assert public == public_info(key.public_key()), name
 
 
 @pytest.mark.parametrize("name", ["secp224r1", "prime256v1", "secp256k1", "secp384r1", "secp521r1"])

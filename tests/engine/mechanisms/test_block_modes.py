@@ -134,7 +134,7 @@ def test_new_triple_des_keys_have_odd_parity_and_three_parts(session):
     handle = session.generate_key(M.DES3_KEY_GEN, {})
     assert session.attributes(handle)[Attribute.VALUE_LEN] == 24
     value = value_of(session, handle)
-    assert all(byte.bit_count() % 2 for byte in value)
+    assert [byte.bit_count() % 2 for byte in value] == [1] * 24
     assert len({value[:8], value[8:16], value[16:]}) == 3
     session.generate_key(M.DES3_KEY_GEN, {Attribute.VALUE_LEN: 24})
     for length in (0, 8, 16, 21, 32):

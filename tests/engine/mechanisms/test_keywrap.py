@@ -34,22 +34,20 @@ def test_pkcs5_padding_agrees_with_pycryptodomex(session):
 
 
 @pytest.mark.parametrize(
-    "wrapped",
+    ("length", "wrapped"),
     [
-        "d2587296562067f4eb22e4a7a68fa203da8e5bef0ccabd2f",
-        "9f89afa118dad9af4cfd9e63334108201ff491e96c6b7202",
-        "0338cae8b259d012dfd58cf755b66612bdf040fc5b29199a",
-        "7af5f2c34b900d5da6c9ca5a4f7f38ad8201c8ba57fe1a2df98315a941a04b32f9eb95cfcf51745d",
-        "7f30779688cb66897db49d6951b80c8f77293f0762f6e51030b56433daae7bc881b39df1fe7179be",
-        "c867bdcdeac8aa291eb9612db671802b494832a90c4f7d2e84a75e48f72e8f72c7ac4d42ad76635c",
+        (1, "d2587296562067f4eb22e4a7a68fa203da8e5bef0ccabd2f"),
+        (8, "9f89afa118dad9af4cfd9e63334108201ff491e96c6b7202"),
+        (15, "0338cae8b259d012dfd58cf755b66612bdf040fc5b29199a"),
+        (16, "7af5f2c34b900d5da6c9ca5a4f7f38ad8201c8ba57fe1a2df98315a941a04b32f9eb95cfcf51745d"),
+        (20, "7f30779688cb66897db49d6951b80c8f77293f0762f6e51030b56433daae7bc881b39df1fe7179be"),
+        (24, "c867bdcdeac8aa291eb9612db671802b494832a90c4f7d2e84a75e48f72e8f72c7ac4d42ad76635c"),
     ],
 )
-def test_keys_that_the_jdk_padded_to_16_bytes_are_unwrapped(session, wrapped):
+def test_keys_that_the_jdk_padded_to_16_bytes_are_unwrapped(session, length, wrapped):
     """AES/KW/PKCS5Padding of SunJCE (JDK 17) with a zero key; the values are 00, 01, 02 and so on."""
     handle = session.unwrap(import_secret(session, bytes(16)), PKCS5_PAD, bytes.fromhex(wrapped), GENERIC_KEY)
-    value = value_of(session, handle)
-    assert value == bytes(range(len(value)))
-    assert len(value) in (1, 8, 15, 16, 20, 24)
+    assert value_of(session, handle) == bytes(range(length))
 
 
 @pytest.mark.parametrize("number", ALL)

@@ -133,7 +133,13 @@ def test_pss_uses_the_hashes_and_salt_length_of_its_parameter(session, digest, m
         signature = session.sign(private, PSS, data, Pss(digest, mgf, salt))
         scheme = padding.PSS(padding.MGF1(HASHES[mgf]), salt)
         software_rsa().public_key().verify(signature, data, scheme, Prehashed(HASHES[digest]))
-        assert not salt or signature != session.sign(private, PSS, data, Pss(digest, mgf, salt))
+
+        again = session.sign(private, PSS, data, Pss(digest, mgf, salt))
+        if salt:
+            assert again != signature
+        else:
+            assert again == signature
+
         other_mgf = MechanismType.SHA_1 if mgf == SHA256 else SHA256
         for other in (Pss(digest, mgf, abs(salt - 1)), Pss(digest, other_mgf, salt)):
             with refused(ReturnCode.SIGNATURE_INVALID):

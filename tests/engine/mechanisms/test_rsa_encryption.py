@@ -35,7 +35,8 @@ def test_pkcs1_hides_whether_the_padding_was_valid(session):
         encrypted = session.encrypt(public, RAW, block)
         first = session.decrypt(private, PKCS1, encrypted)
         assert session.decrypt(private, PKCS1, encrypted) == first
-        assert len(first) < 4 or first not in block
+        if len(first) >= 4:  # fewer bytes may be in the block by chance
+            assert first not in block
         lengths.add(len(first))
     assert len(lengths) > 5
 

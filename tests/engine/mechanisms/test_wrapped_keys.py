@@ -100,8 +100,12 @@ def test_keys_wrapped_here_unwrap_elsewhere_and_back(session, kind, key_type, ob
     template = import_template(key_type, object_class)
     value = template.get(Attribute.VALUE) or template[Attribute.PRIVATE_KEY_INFO]
     payload = session.import_key(template)
-    is_rsa = kind.mechanism.name.startswith("RSA")
-    wrapping, unwrapping = import_both(session, software_rsa()) if is_rsa else [import_secret(session, KEY)] * 2
+    if kind.mechanism.name.startswith("RSA"):
+        wrapping, unwrapping = import_both(session, software_rsa())
+    else:
+        wrapping = import_secret(session, KEY)
+        unwrapping = wrapping
+
     if len(value) > kind.limit or (kind.mechanism is NO_PAD and len(value) % 8):
         with refused(ReturnCode.KEY_SIZE_RANGE, "multiple of 8" if kind.mechanism is NO_PAD else str(kind.limit)):
             session.wrap(wrapping, kind.mechanism, payload, kind.parameter)
@@ -110,7 +114,9 @@ def test_keys_wrapped_here_unwrap_elsewhere_and_back(session, kind, key_type, ob
     wrapped = kind.wrap(value)
     parameter = kind.parameter
     if kind.mechanism is M.AES_GCM:  # its IV is in the parameter
-        wrapped, parameter = wrapped[12:], Gcm(wrapped[:12], b"aad")
+        parameter = Gcm(wrapped[:12], b"aad")
+        wrapped = wrapped[12:]
+
     given = {Attribute.CLASS: object_class, Attribute.KEY_TYPE: key_type}
     handle = session.unwrap(unwrapping, kind.mechanism, wrapped, given, parameter)
     assert value_of(session, handle) == value
