@@ -213,7 +213,8 @@ class SettingsManagement(Part):
 
     def _put(self, transaction: Transaction, approval: Approval | None, **changed: object) -> None:
         approve(self._context, transaction, approval, Service.CLUSTER)
-        transaction.put(replace(self.settings, **changed))  # type: ignore[arg-type] # fields of their own types
+        # The HSM's settings, not the session's: those have the client's own switches, which must not be stored.
+        transaction.put(replace(self._hsm.settings, **changed))  # type: ignore[arg-type] # fields of their own types
 
     def _require_mtls_admin(self) -> None:
         admin = self._context.require_admin("decides about mutual TLS")

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from bridge.engine import ReturnCode, Role, SessionRules
 from bridge.engine.model.quorum import Service
-from bridge.engine.model.settings import MtlsEnforcement
+from bridge.engine.model.settings import ClientSwitches, MtlsEnforcement
 from bridge.engine.operations.doors import Door
 from engine.approvers import PASSWORD, approved, log_in_as, require_two
 from engine.keys import odd_encodings
@@ -41,6 +41,16 @@ def test_at_most_two_anchors_are_registered(hsm, admin):
     with refused(ReturnCode.ARGUMENTS_BAD, "0x01"):
         admin.deregister_trust_anchor(1)
     assert admin.register_trust_anchor(first).reference == 1
+
+
+def test_the_switches_of_an_admins_client_are_not_stored_with_an_anchor(hsm):
+    hsm.configure(weak_hash=True)
+    admin = log_in(hsm, "admin", SessionRules(switches=ClientSwitches(clear_extraction=True)))
+
+    admin.register_trust_anchor(authority("one"))
+
+    assert not hsm.settings.clear_extraction
+    assert hsm.settings.weak_hash
 
 
 def test_only_the_certificates_of_a_file_are_stored(admin):
