@@ -309,7 +309,7 @@ KILL_AFTER = """
 import os, signal, sys
 from bridge.cli import cli
 from bridge.engine import Session
-from bridge.store import private_files
+from bridge.store.disk import private_files
 
 step, *arguments = sys.argv[1:]
 owner = Session if step == "import_keys" else private_files
