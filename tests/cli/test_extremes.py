@@ -24,7 +24,6 @@ LOGIN = f"loginHSM -u CU -s alice -p {ALICE['HSM_PASSWORD']}".split()
         ),
         (["cluster", "backup", "--key-file", LONG, "a.backup"], "cannot be written: File name too long"),
         (["configure", "--log-file", "\udcff"], "valid UTF-8"),
-        (["configure", "add-cluster", "--cluster-id", LONG, "-a", "127.0.0.1"], None),
         (
             ["key_mgmt_util", "singlecmd", *LOGIN, "genRSAKeyPair", "-m", "2048", "-e", "-1", "-l", "a"],
             "-e is a number",
@@ -36,5 +35,11 @@ LOGIN = f"loginHSM -u CU -s alice -p {ALICE['HSM_PASSWORD']}".split()
 )
 def test_extreme_value_gives_a_message_not_a_crash(home, arguments, message):
     result = run(home, {**ADMIN, **ALICE}, *arguments)
-    assert (result.exit_code == 0) is (message is None)
-    assert message is None or message in result.stderr + result.stdout
+    assert result.exit_code != 0
+    assert message in result.stderr + result.stdout
+
+
+def test_long_cluster_identifier_is_accepted(home):
+    result = run(home, {**ADMIN, **ALICE}, "configure", "add-cluster", "--cluster-id", LONG, "-a", "127.0.0.1")
+    assert result.exit_code == 0
+    assert LONG in result.stdout

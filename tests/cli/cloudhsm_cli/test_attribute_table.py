@@ -66,7 +66,11 @@ def test_settable_and_modifiable(cli, name, value):
 def test_not_modifiable(cli):
     cli.ok(EC)
     for term in FIXED:
-        assert cli.refused(SET.format(*term.split("="))), term
+        name, value = term.split("=")
+        reason = "cannot be set to the value"
+        if name == "key-length-bytes":
+            reason = "is a private key and has no attribute key-length-bytes"
+        assert reason in cli.refused(SET.format(name, value)), term
 
 
 @pytest.mark.parametrize("name", ["extractable", "modifiable"])

@@ -13,7 +13,9 @@ def test_filter_must_match_exactly_one_key(cli, session):
     assert message.startswith(
         "Key selection criteria matched 2 keys. Refine selection criteria to select a single key."
     )
-    assert all(part in message for part in ("attr.label=twin", f"0x{first:016x}", f"0x{second:016x}"))
+    assert "attr.label=twin" in message
+    assert f"0x{first:016x}" in message
+    assert f"0x{second:016x}" in message
     assert "No key of this user matches" in cli.refused("key delete --filter attr.label=twi")
     assert "No key of this user matches" in cli.refused(f"key delete --filter key-reference=0x{first:x}", **BOB)
     cli.ok(f"key delete --filter key-reference=0x{first:016x}")

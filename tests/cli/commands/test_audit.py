@@ -104,7 +104,7 @@ def test_show_prints_all_records_without_a_login(home, hsm):
     assert len(records) == 9
     for record in records:
         found = record.splitlines()
-        for line, pattern in zip(found, LINES, strict=False):
+        for line, pattern in zip(found[: len(LINES)], LINES, strict=True):
             assert re.fullmatch(pattern, line), line
         rest = found[len(LINES) :]
         assert any(len(rest) == len(details) and all(map(re.fullmatch, details, rest)) for details in DETAILS), rest

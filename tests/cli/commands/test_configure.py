@@ -70,7 +70,8 @@ def test_mode_cannot_be_changed(home):
     ],
 )
 def test_init_sets_mode_and_type(tmp_path, options, mode, hsm_type):
-    result = run(home := tmp_path / "home", NEW, "init", *options.split())
+    home = tmp_path / "home"
+    result = run(home, NEW, "init", *options.split())
     assert ("in FIPS mode" in result.stdout) == (mode == "fips"), result.output
     assert answer(run(home, {}, "configure")) == defaults(home) | {"mode": mode, "hsm-type": hsm_type}
 

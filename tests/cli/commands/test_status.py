@@ -283,7 +283,8 @@ def test_prometheus_and_jpype_are_not_loaded(home):
 
 
 def test_without_an_hsm_init_is_suggested(tmp_path):
-    uses, advice = status_text(home := tmp_path / "none", STOPPED).splitlines()
+    home = tmp_path / "none"
+    uses, advice = status_text(home, STOPPED).splitlines()
     assert uses.startswith("Commands, Java programs and C programs use no HSM, because ")
     assert advice.startswith(f"There is no HSM in {home}: create one with `hsmbridge init --home {home}`")
 

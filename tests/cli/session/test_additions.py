@@ -52,7 +52,6 @@ def home(home: Path) -> Path:
         (PIN, "key list", set()),
         ({}, "cluster hsm-info", set()),
         ({}, "keys --help", set()),
-        ({}, "status", set()),
         (ADMIN, "configure --home {home} --enable-audit-crypto", set()),
         ({}, "cluster stop-hsm --home {home} 127.0.1.1", set()),
         ({**PIN, "CLOUDHSM_PIN": PIN["CLOUDHSM_PIN"] + "\r\n"}, "key list", {("odd-passwords", "")}),
@@ -60,8 +59,14 @@ def home(home: Path) -> Path:
 )
 def test_own_commands_and_options_are_recorded(home, variables, line, expected):
     result = run(home, variables, *line.format(home=home).split())
-    assert result.exit_code == 0 or line == "status", result.output
+    assert result.exit_code == 0, result.output
     assert recorded_uses(home) == expected
+
+
+def test_status_is_not_recorded(home):
+    result = run(home, {}, "status")
+    assert result.exit_code == 3, result.output  # no daemon runs
+    assert recorded_uses(home) == set()
 
 
 def test_strict_mode_allows_own_commands(home, tmp_path):
@@ -69,9 +74,8 @@ def test_strict_mode_allows_own_commands(home, tmp_path):
     answer(run(home, {}, "cluster", "add-hsm"))
     request = run(home, ALICE, "certificate", "request", "--label", "signer")
     assert request.exit_code == 0, request.output
-    (file := tmp_path / "new.pem").write_bytes(
-        generate_private_key(SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    )
+    file = tmp_path / "new.pem"
+    file.write_bytes(generate_private_key(SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
     assert run(home, ALICE, "import", file, "--keystore", tmp_path / "keys.p12").exit_code == 0
     run(home, ADMIN, "key", "set-attribute", "--as-admin", *KEY, "--name", "trusted", "--value", "true")
     assert recorded_uses(home) == {
@@ -93,8 +97,12 @@ def test_strict_mode_allows_own_commands(home, tmp_path):
     ],
 )
 def test_strict_mode_makes_additions_usage_errors(home, tmp_path, line, row, text):
-    (new := tmp_path / "new").mkdir()
-    words = [*line.format(new=new).split(), *((*KEY, "--path", new / "file") if row == "key-files" else ())]
+    new = tmp_path / "new"
+    new.mkdir()
+    words = line.format(new=new).split()
+    if row == "key-files":
+        words += [*KEY, "--path", new / "file"]
+
     refused = run(home, PIN | LAX, "--as-aws", *words)
     assert refused.exit_code == 2
     assert refused.stdout == ""
@@ -134,7 +142,9 @@ def test_strict_mode_allows_sdk3_tools_only_on_hsm1(home, tmp_path, tool):
     assert refused.exit_code == 1
     assert "Client SDK 3 does not support hsm2m.medium" in refused.stderr
     assert recorded_uses(home) == {("sdk3-tools", tool)}
-    assert run(old := tmp_path / "old", NEW_HOME, "init", "--hsm-type", "hsm1.medium").exit_code == 0
+
+    old = tmp_path / "old"
+    assert run(old, NEW_HOME, "init", "--hsm-type", "hsm1.medium").exit_code == 0
     assert run(old, STRICT, tool).exit_code == 0
     assert recorded_uses(old) == {("sdk3", tool)}
 
@@ -156,6 +166,8 @@ def test_commands_work_where_nothing_can_be_recorded(home):
 
 
 def test_a_folder_without_an_hsm_stays_empty(tmp_path):
-    (empty := tmp_path / "empty").mkdir()
-    assert run(empty, {}, "audit", "show").exit_code == run(empty, {}, "cluster", "list").exit_code == 1
+    empty = tmp_path / "empty"
+    empty.mkdir()
+    assert run(empty, {}, "audit", "show").exit_code == 1
+    assert run(empty, {}, "cluster", "list").exit_code == 1
     assert not any(empty.iterdir())

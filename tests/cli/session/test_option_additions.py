@@ -109,7 +109,8 @@ def test_an_option_is_recorded_and_its_remedy_works(cli, home, signature, row, l
 
     strict = cli.run(line.format(**notations), **STRICT)
     assert (f"({row}, " in strict.output) is Strictness.ON.refuses(row)
-    assert (strict.exit_code != 0) is Strictness.ON.refuses(row)
+    expected_code = 1 if Strictness.ON.refuses(row) else 0
+    assert strict.exit_code == expected_code
 
 
 @pytest.fixture
