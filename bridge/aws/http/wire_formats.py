@@ -150,7 +150,12 @@ class Json(WireFormat):
         self.headers = {"Content-Type": f"application/x-amz-json-{version}"}
 
     def check_body(self, body: bytes) -> bytes:
-        """Refuse a body that is not an object, or has an unpaired surrogate."""
+        """Return the body unchanged.
+
+        Raises:
+            TypeError: if it is not an object.
+            ValueError: if it is not JSON, or has an unpaired surrogate.
+        """
         text = (body or b"{}").decode()
         content = json.loads(text)
         if not isinstance(content, dict):
