@@ -111,9 +111,13 @@ def test_every_door_refuses_the_same(doors, way):
             officer.set_mtls_enforcement(MtlsEnforcement.NONE)
             if refusal:
                 officer.delete_user(Role.CRYPTO_USER, "carol")
-    passes = way in (Door.FOLDER, Door.CERTIFICATE)
-    for message in (refusal, again):
-        assert message == "" if passes else DISCONNECTED in message
+
+    if way in (Door.FOLDER, Door.CERTIFICATE):
+        assert refusal == ""
+        assert again == ""
+    else:
+        assert DISCONNECTED in refusal
+        assert DISCONNECTED in again
 
 
 def test_client_without_a_certificate_does_not_learn_the_homes_path(doors):
@@ -124,7 +128,8 @@ def test_client_without_a_certificate_does_not_learn_the_homes_path(doors):
 
 
 def test_client_refuses_a_cluster_of_another_ca(doors, tmp_path):
-    (other := tmp_path / "other.crt").write_text(Authority().certificate)
+    other = tmp_path / "other.crt"
+    other.write_text(Authority().certificate)
     with refused(ReturnCode.DEVICE_REMOVED, "could not be authenticated"):
         connect(f"{doors.place.host}:2223", ca=other)
 

@@ -45,7 +45,8 @@ KEYS = {
 
 
 def twin_in(folder: Path) -> Path:
-    (twin := folder / "twin").mkdir()
+    twin = folder / "twin"
+    twin.mkdir()
     for name, data in (("users.json", USERS), ("keys.json", KEYS)):
         (twin / name).write_text(json.dumps({"error_code": 0, "data": data}))
     return twin
@@ -108,7 +109,8 @@ def test_clusters_are_as_strict_as_the_last_start(strict):
 def test_limits_add_delays_except_for_the_first_cluster(tmp_path, as_aws, delays):
     with services_of_server(tmp_path, as_aws=as_aws) as services:
         clusters = services["cloudhsmv2"]
-        clusters.daemons, plan = None, plan_of(hsms=2)
+        clusters.daemons = None
+        plan = plan_of(hsms=2)
         cluster = begin_cluster(clusters, 1, plan)
         finish_cluster(clusters, 1, cluster, Users(b"admin-password", "alice", b"alice-password"), plan)
         assert clusters.delays == delays
@@ -117,7 +119,8 @@ def test_limits_add_delays_except_for_the_first_cluster(tmp_path, as_aws, delays
 
 def test_first_cluster_can_have_the_retired_type_and_exceed_the_hsm_quota(tmp_path):
     make_ready(tmp_path, hsm_type="hsm1.medium", hsms=7)
-    (cluster,) = (homes := Homes(tmp_path)).all()
+    homes = Homes(tmp_path)
+    (cluster,) = homes.all()
     settings = [(hsm.settings.hsm_type, hsm.settings.mode) for hsm in homes.devices(cluster)]
     assert settings == [("hsm1.medium", "fips")] * 7
 
@@ -172,7 +175,8 @@ def test_restart_with_another_shape_is_refused(tmp_path):
 
 
 def test_volume_whose_twin_has_no_mode_starts_with_the_mode_that_it_has(tmp_path):
-    (file := tmp_path / "cluster.json").write_text('{"Clusters": [{"HsmType": "hsm2m.medium"}]}')
+    file = tmp_path / "cluster.json"
+    file.write_text('{"Clusters": [{"HsmType": "hsm2m.medium"}]}')
     make_ready(tmp_path / "home", [str(file)], mode="NON_FIPS")  # as version 0.4.0 assumed
     before = files_of(tmp_path / "home")
 
@@ -182,7 +186,8 @@ def test_volume_whose_twin_has_no_mode_starts_with_the_mode_that_it_has(tmp_path
 
 
 def test_volume_of_an_older_image_has_the_default_shape(tmp_path):
-    make_ready(home := tmp_path / "home")
+    home = tmp_path / "home"
+    make_ready(home)
     with closing(Records(aws_folder(home) / DATABASE)) as records:
         save_first_cluster(records, {"cluster": Homes(home).all().pop(), "ready": True})
     make_ready(home, mode="NON_FIPS", hsm_type="hsm2m.medium", hsms=1)

@@ -47,7 +47,9 @@ def run_due_tasks(customer: Customer, steps: int) -> bool:
 
 def require_whole(customer: Customer) -> None:
     """Fail unless every cluster folder can be opened."""
-    for home in customer.folder.glob("clusters/cluster-*"):
+    homes = list(customer.folder.glob("clusters/cluster-*"))
+    assert homes
+    for home in homes:
         with closing(Cluster(home, lambda: None)) as cluster:
             assert cluster.first().settings
 

@@ -61,20 +61,20 @@ def test_cross_site_link_gets_an_intermediate_page():
 
 
 @pytest.mark.parametrize(
-    ("protocol", "headers"),
+    ("protocol", "headers", "code"),
     [
-        ("json", {"content-type": "application/x-amz-json-1.1"}),
-        ("smithy-rpc-v2-cbor", {"smithy-protocol": "rpc-v2-cbor"}),
-        ("query", {"content-type": "application/x-www-form-urlencoded"}),
-        ("ec2", {"content-type": "application/x-www-form-urlencoded"}),
+        ("json", {"content-type": "application/x-amz-json-1.1"}, "ThrottlingException"),
+        ("smithy-rpc-v2-cbor", {"smithy-protocol": "rpc-v2-cbor"}, "ThrottlingException"),
+        ("query", {"content-type": "application/x-www-form-urlencoded"}, "Throttling"),
+        ("ec2", {"content-type": "application/x-www-form-urlencoded"}, "Throttling"),
     ],
 )
-def test_throttling_error_is_readable_in_every_protocol(protocol, headers, monkeypatch):
+def test_throttling_error_is_readable_in_every_protocol(protocol, headers, code, monkeypatch):
     """Otherwise the client would not retry."""
     monkeypatch.setattr("bridge.aws.request_filter.BURST", 0)
     answer = TestClient(RequestFilter(Starlette()), "http://localhost").post("/", headers=headers)
     content = {"status_code": answer.status_code, "headers": answer.headers, "body": answer.content, "context": {}}
-    assert create_parser(protocol).parse(content, None)["Error"]["Code"] in ("Throttling", "ThrottlingException")
+    assert create_parser(protocol).parse(content, None)["Error"]["Code"] == code
 
 
 @pytest.mark.parametrize(

@@ -334,7 +334,8 @@ def test_only_a_terminal_gets_the_console_link(served):
     assert "console" not in process(served.home, {}, "aws").stderr
     ours, theirs = os.openpty()
     try:
-        arguments, environment = ["-m", "bridge.cli", "aws"], clean_environment(served.home, {})
+        arguments = ["-m", "bridge.cli", "aws"]
+        environment = clean_environment(served.home, {})
         assert forking.start(arguments, environment, stdout=theirs, stderr=theirs).wait(20) == 0
         assert f"The console is at {served.url}/console/login?code=" in os.read(ours, 1 << 16).decode()
     finally:

@@ -94,8 +94,8 @@ def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer):
 
 
 def test_first_user_is_not_new(customer):
-    customer.api.additions = Additions(uses := Uses(customer.folder), OFF, customer.clock)
-    with closing(uses):
+    with closing(Uses(customer.folder)) as uses:
+        customer.api.additions = Additions(uses, OFF, customer.clock)
         customer.cloudhsm.describe_clusters()
     assert read_uses(customer.folder) == Counter()
 

@@ -160,6 +160,7 @@ def test_health_check_follows_the_server_and_ignores_proxies(container, tmp_path
     assert healthy(container.home)
     assert not healthy(tmp_path)
     (tmp_path / "aws").mkdir()
-    shutil.copy(container.home / "aws/serve.json", record := tmp_path / "aws/serve.json")
+    record = tmp_path / "aws/serve.json"
+    shutil.copy(container.home / "aws/serve.json", record)
     record.write_text(record.read_text().replace(container.url, "http://127.0.0.1:9"))
     assert not healthy(tmp_path)

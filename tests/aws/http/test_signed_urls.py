@@ -68,7 +68,12 @@ def test_kubernetes_token_proves_its_maker_and_cluster(served):
 def test_presigned_url_works_only_with_its_method(served, method, service, operation, params, text):
     url = served.client(service).generate_presigned_url(operation, params, HttpMethod=method)
     assert text in send(url, method).text
-    assert send(url, "GET" if method == "POST" else "POST").status_code in (401, 403)
+
+    other_method = "GET" if method == "POST" else "POST"
+    status = 401 if service == "ec2" else 403
+    refused = send(url, other_method)
+    assert refused.status_code == status
+    assert "does not match the signature you provided" in refused.text
 
 
 @pytest.mark.parametrize(

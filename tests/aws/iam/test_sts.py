@@ -50,7 +50,8 @@ def test_role_has_its_own_permissions(region, kms, role):
     with refused("AccessDeniedException", f"User: arn:aws:sts::{ACCOUNT}:assumed-role/app/test is not authorized"):
         session.list_keys()
     who = region.client_with(answer["Credentials"], "sts").get_caller_identity()
-    assert (who["Arn"], who["UserId"]) == tuple(answer["AssumedRoleUser"][name] for name in ("Arn", "AssumedRoleId"))
+    assert who["Arn"] == answer["AssumedRoleUser"]["Arn"]
+    assert who["UserId"] == answer["AssumedRoleUser"]["AssumedRoleId"]
     assert who["UserId"].startswith("AROA")
 
 

@@ -309,4 +309,7 @@ def test_daemon_endpoint_is_refused(pair):
     result = run(pair, environment, "cloudhsm_mgmt_util")
     assert result.exit_code == 2
     assert "in a folder on this machine" in result.stderr
-    assert run(pair, environment, "cloudhsm_mgmt_util", "--cluster-id", cluster_identifier(pair) or "").exit_code == 0
+
+    identifier = cluster_identifier(pair)
+    assert identifier
+    assert run(pair, environment, "cloudhsm_mgmt_util", "--cluster-id", identifier).exit_code == 0
