@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
 from bridge.aws.core.errors import AwsError
@@ -44,11 +45,12 @@ BY_RETURN_CODE: Mapping[ReturnCode, str] = {
 }
 
 _MAX_MESSAGE_LENGTH = 511
+_NOT_PRINTABLE = re.compile(r"[^ -~]")
 
 
 class XksError(AwsError):
     """An error response. The message is printable ASCII, because it goes into KMS's logs."""
 
     def __init__(self, name: str, message: str) -> None:
-        plain = "".join(char if " " <= char <= "~" else "?" for char in message)[:_MAX_MESSAGE_LENGTH]
+        plain = _NOT_PRINTABLE.sub("?", message[:_MAX_MESSAGE_LENGTH])
         super().__init__(name, plain, _HTTP_STATUS.get(name, 400))

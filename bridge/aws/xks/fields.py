@@ -10,7 +10,11 @@ from bridge.text import base64_bytes, json_value
 
 
 class Fields:
-    """A JSON object. Unknown fields are allowed, because KMS may add some in the future."""
+    """A JSON object. Unknown fields are allowed, because KMS may add some in the future.
+
+    Raises:
+        XksError: ``ValidationException`` from every method, if a field is malformed, or is required and missing.
+    """
 
     def __init__(self, content: Any, where: str = "The request") -> None:
         if not isinstance(content, dict):

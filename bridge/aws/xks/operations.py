@@ -28,8 +28,13 @@ _MAX_AAD_BYTES = 2**16 - 1
 _MAX_LISTED_HSMS = 10
 
 _USES = (
-    *(Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.WRAP, Attribute.UNWRAP),
-    *(Attribute.SIGN, Attribute.VERIFY, Attribute.DERIVE),
+    Attribute.ENCRYPT,
+    Attribute.DECRYPT,
+    Attribute.WRAP,
+    Attribute.UNWRAP,
+    Attribute.SIGN,
+    Attribute.VERIFY,
+    Attribute.DERIVE,
 )
 
 
@@ -42,7 +47,11 @@ class Sealed(NamedTuple):
     metadata: bytes = b""
 
     def check(self) -> None:
-        """Reject parts with an invalid length."""
+        """Check the lengths of the parts.
+
+        Raises:
+            XksError: ``ValidationException`` for the metadata, ``InvalidCiphertextException`` for the IV or the tag.
+        """
         if len(self.metadata) > _MAX_METADATA_BYTES:
             raise XksError(VALIDATION, f"ciphertextMetadata has more than {_MAX_METADATA_BYTES} bytes.")
         if len(self.iv) not in _IV_BYTES or len(self.tag) != TAG_BYTES:
@@ -64,7 +73,11 @@ def parse_sealed(fields: Fields) -> Sealed:
 
 
 def encode_aad(aad: bytes, metadata: bytes) -> bytes:
-    """Return the data that the HSM authenticates. Length prefixes keep the two parts apart."""
+    """Return the data that the HSM authenticates. Length prefixes keep the two parts apart.
+
+    Raises:
+        XksError: ``UnsupportedOperationException`` if ``aad`` is too long for its prefix.
+    """
     if len(aad) > _MAX_AAD_BYTES:
         raise XksError(UNSUPPORTED, f"additionalAuthenticatedData has more than {_MAX_AAD_BYTES} bytes.")
     return struct.pack(">H", len(aad)) + aad + bytes([len(metadata)]) + metadata
@@ -75,6 +88,10 @@ class ExternalKeys:
 
     If several keys have one label, the newest encrypts and each decrypts its own ciphertexts, which allows rotation.
     The metadata of a ciphertext is its key's check value, which is the same for every copy of the key.
+
+    Raises:
+        XksError: ``KeyNotFoundException`` from every method, if no secret key has the label.
+        HsmError: if the HSM fails, or refuses the use of the key.
     """
 
     def __init__(self, session: Session) -> None:
@@ -86,32 +103,46 @@ class ExternalKeys:
         return _spec(newest), [use.name for use in _USES if newest.attributes.get(use)]
 
     def encrypt(self, name: str, plaintext: bytes, aad: bytes) -> Sealed:
-        """Encrypt with the newest key with a label."""
+        """Encrypt with the newest key with a label.
+
+        Raises:
+            XksError: ``InvalidKeyUsageException`` if that is not a 256-bit AES key; see also :func:`encode_aad`.
+        """
         key = self._find_keys(name)[-1]
         if _spec(key) != SPEC:
             raise XksError(KEY_USAGE, f"The key {name} is not a 256-bit AES key.")
+
         metadata = _check_value(key)
         parameter = Gcm(b"", encode_aad(aad, metadata))
         output = bytes(self._session.encrypt(key.handle, MechanismType.CLOUDHSM_AES_GCM, plaintext, parameter))
-        return Sealed(output[IV_BYTES:-TAG_BYTES], output[:IV_BYTES], output[-TAG_BYTES:], metadata)
+        return Sealed(
+            ciphertext=output[IV_BYTES:-TAG_BYTES], iv=output[:IV_BYTES], tag=output[-TAG_BYTES:], metadata=metadata
+        )
 
     def decrypt(self, name: str, sealed: Sealed, aad: bytes) -> bytes:
-        """Decrypt with the key that has the label and the check value in the metadata."""
+        """Decrypt with the key that has the label and the check value in the metadata.
+
+        Raises:
+            XksError: ``InvalidCiphertextException`` if no such key decrypts it; see also :meth:`Sealed.check`.
+        """
         sealed.check()
         parameter = Gcm(sealed.iv, encode_aad(aad, sealed.metadata))
+        data = sealed.ciphertext + sealed.tag
+
         for key in self._find_keys(name):
             if _check_value(key) == sealed.metadata:
                 try:
-                    data = sealed.ciphertext + sealed.tag
                     return bytes(self._session.decrypt(key.handle, MechanismType.AES_GCM, data, parameter))
                 except HsmError as error:
                     # Two keys in 16 million have the same check value.
                     if error.code is not ReturnCode.AEAD_DECRYPT_FAILED:
                         raise
+
         raise XksError(
             CIPHERTEXT,
-            f"The key {name} cannot decrypt this: the ciphertext, its metadata, initialization vector or tag, or the "
-            "additional authenticated data is wrong.",
+            f"The key {name} cannot decrypt this: "
+            "the ciphertext, its metadata, initialization vector or tag, "
+            "or the additional authenticated data is wrong.",
         )
 
     def _find_keys(self, name: str) -> Sequence[KeyInfo]:
@@ -124,7 +155,9 @@ class ExternalKeys:
 
 
 def _spec(key: KeyInfo) -> str:
-    return f"{KeyType(number(key.attributes, Attribute.KEY_TYPE)).name}_{8 * key.value_length}"
+    key_type = KeyType(number(key.attributes, Attribute.KEY_TYPE))
+    bits = 8 * key.value_length
+    return f"{key_type.name}_{bits}"
 
 
 def _check_value(key: KeyInfo) -> bytes:
@@ -135,22 +168,24 @@ def _check_value(key: KeyInfo) -> bytes:
 
 
 def check_health(cluster: Cluster, session: Session) -> dict[str, Any]:
-    """Encrypt with a temporary key, and describe the proxy and its HSMs. Raises HsmError if no HSM works."""
+    """Encrypt with a temporary key, and describe the proxy and its HSMs.
+
+    Raises:
+        HsmError: if no HSM works.
+    """
     key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
     try:
         session.encrypt(key, MechanismType.CLOUDHSM_AES_GCM, os.urandom(32), Gcm(b"", b""))
     finally:
         session.destroy(key)
+
     # An unreachable HSM cannot report its type, but all HSMs have the same one.
     model = f"{cluster.settings.hsm_type} (hsmbridge {__version__})"
-    fleet = [
-        {
-            "id": membership_of(hsm).identifier,
-            "model": model,
-            "healthStatus": "ACTIVE" if hsm.membership.reachable else "UNAVAILABLE",
-        }
-        for hsm in existing_hsms(cluster)
-    ]
+    fleet = []
+    for hsm in existing_hsms(cluster):
+        status = "ACTIVE" if hsm.membership.reachable else "UNAVAILABLE"
+        fleet.append({"id": membership_of(hsm).identifier, "model": model, "healthStatus": status})
+
     return {
         "xksProxyFleetSize": 1,
         "xksProxyVendor": "hsmbridge",

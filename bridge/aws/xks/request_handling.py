@@ -10,6 +10,7 @@ from base64 import b64encode
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from http import HTTPStatus
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -51,7 +52,7 @@ class Proxy:
     def answer(self, request: HttpRequest, _client: Client | None = None) -> Response:
         """Handle and log a request. No request makes this raise an exception."""
         began = time.monotonic()
-        log_fields = dict[str, object]()
+        log_fields: dict[str, object] = {}
         try:
             response = _response(200, self._handle(request, log_fields))
         except XksError as error:
@@ -62,17 +63,22 @@ class Proxy:
             _log.exception("a request failed")
             message = explain_failure("The request failed", error)
             response = _error_response(XksError(INTERNAL, message), log_fields)
+
         # Anyone can send unauthenticated requests, so log them as warnings, which are rate-limited.
         level = logging.INFO if "operation" in log_fields else logging.WARNING
-        _log.log(level, "request", extra={**log_fields, "milliseconds": round(1000 * (time.monotonic() - began), 1)})
+        log_fields["milliseconds"] = round(1000 * (time.monotonic() - began), 1)
+        _log.log(level, "request", extra=log_fields)
         return response
 
     def refuse(self, _request: HttpRequest, error: AwsError) -> Response:
         """Respond to a request whose body is too long or never arrived."""
-        return _error_response(XksError(UNSUPPORTED if error.status == 413 else VALIDATION, error.message), {})
+        name = UNSUPPORTED if error.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE else VALIDATION
+        return _error_response(XksError(name, error.message), {})
 
     def _handle(self, request: HttpRequest, log_fields: dict[str, object]) -> Mapping[str, Any]:
+        """Return the JSON of the response. What is known of the request is added to ``log_fields``, step by step."""
         self._authenticate(request)
+
         target = urlsplit(request.url)
         found = _TARGET.fullmatch(target.path)
         if not found or target.query:
@@ -80,21 +86,24 @@ class Proxy:
         operation = found["operation"] or "health"
         name = found["key"] or ""
         log_fields |= {"operation": operation, "key": name}
+
         fields = Fields.parse(request.body)
         metadata = fields.nested("requestMetadata")
         log_fields |= {field: metadata.text(field) for field in _REQUIRED_METADATA[operation]}
-        log_fields |= {field: value for field in _OPTIONAL_METADATA if (value := metadata.optional_text(field))}
+        optional = {field: metadata.optional_text(field) for field in _OPTIONAL_METADATA}
+        log_fields |= {field: value for field, value in optional.items() if value}
+
         if operation == "health":
             return self.health()
         if operation == "metadata":
             spec, uses = self.keys.describe(name)
             # No key of the HSM can be disabled.
             return {"keySpec": spec, "keyUsage": uses, "keyStatus": "ENABLED"}
+
         fields.require_value("encryptionAlgorithm", "AES_GCM")
         if operation == "encrypt":
             return self._encrypt(name, fields)
-        plaintext = self.keys.decrypt(name, parse_sealed(fields), fields.optional_data("additionalAuthenticatedData"))
-        return {"plaintext": b64encode(plaintext).decode()}
+        return self._decrypt(name, fields)
 
     def _authenticate(self, request: HttpRequest) -> None:
         try:
@@ -104,6 +113,7 @@ class Proxy:
         except HsmError as error:
             _log.error("an access key cannot be read", extra={"reason": error.message})
             raise XksError(INTERNAL, "The access key cannot be read: see the log of hsmbridge xks.") from None
+
         if signer.service != SERVICE:
             raise XksError(AUTHENTICATION, f"The request is signed for another service than {SERVICE}.")
 
@@ -113,19 +123,29 @@ class Proxy:
         verify = bool(fields.optional_text("ciphertextDataIntegrityValueAlgorithm"))
         if verify:
             fields.require_value("ciphertextDataIntegrityValueAlgorithm", "SHA_256")
+
         sealed = self.keys.encrypt(name, plaintext, aad)
         answer = {
             "ciphertext": sealed.ciphertext,
             "initializationVector": sealed.iv,
             "authenticationTag": sealed.tag,
-            **({"ciphertextMetadata": sealed.metadata} if sealed.metadata else {}),
         }
+        if sealed.metadata:
+            answer["ciphertextMetadata"] = sealed.metadata
+
         if verify:
             # Compute it before the check, so that any later damage makes it mismatch.
             answer["ciphertextDataIntegrityValue"] = sealed.integrity_value(aad)
             if self.keys.decrypt(name, sealed, aad) != plaintext:
                 raise XksError(INTERNAL, "The HSM cannot decrypt its own ciphertext.")
+
         return {field: b64encode(value).decode() for field, value in answer.items()}
+
+    def _decrypt(self, name: str, fields: Fields) -> Mapping[str, Any]:
+        sealed = parse_sealed(fields)
+        aad = fields.optional_data("additionalAuthenticatedData")
+        plaintext = self.keys.decrypt(name, sealed, aad)
+        return {"plaintext": b64encode(plaintext).decode()}
 
 
 def _response(status: int, content: Mapping[str, Any]) -> Response:

@@ -65,7 +65,11 @@ class Options(NamedTuple):
 
 
 def folder_of(home: Path) -> Path:
-    """Return the proxy's folder in a home, creating it if needed."""
+    """Return the proxy's folder in a home, creating it if needed.
+
+    Raises:
+        HsmError: if there is no HSM in ``home``, or the disk fails.
+    """
     require_home(home)
     folder = home.resolve() / _FOLDER
     with translate_errors(home):
@@ -99,19 +103,24 @@ class _Server:
     ) -> None:
         self._home = home
         self._clients = options.clients
-        files = options.files
+
         with ExitStack() as undo:
             self._lock = HomeLock(folder, str(home / DATABASE))
             undo.callback(self._lock.release)
-            self._files = files or _default_files(home)
-            self._tls = https_context(*self._files[:2], self._clients and self._clients.ca)
+
+            self._files = options.files or _default_files(home)
+            client_ca = self._clients.ca if self._clients else None
+            self._tls = https_context(self._files.certificate, self._files.key, client_ca)
             self._host = _host_name(self._files.certificate)
+
             self._credentials = credentials(home)
             if not self._credentials.files():
                 self._credentials.add()
+
             self._cluster = undo.enter_context(closing(Cluster(home, passphrase)))
             self._session = self._cluster.open_session(SessionRules(min_hsms=1, internal=True))
             log_in(self._session)
+
             self._listener = undo.enter_context(tcp_listener(options.listen))
             self._undo = undo.pop_all()
 
@@ -120,12 +129,16 @@ class _Server:
         forget_secrets()
         self._lock.write_pid()
         self._lock.write_record(self._server_info())
+
         check = partial(check_health, self._cluster, self._session)
         proxy = Proxy(ExternalKeys(self._session), check, self._credentials.secret)
         address = Address(*self._listener.getsockname()[:2])
         _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
+
         try:
-            protocol = _require_client_name(self._clients.name) if self._clients else Connection
+            protocol: type[asyncio.Protocol] = Connection
+            if self._clients:
+                protocol = _require_client_name(self._clients.name)
             app = application(proxy.answer, proxy.refuse)
             settings = {"http": protocol, "ssl_context_factory": lambda *_: self._tls}
             HttpServer(app, ready, self._lock.has_home, **settings).serve_at(self._listener)
@@ -137,13 +150,18 @@ class _Server:
 
     def _server_info(self) -> ServerInfo:
         port = self._listener.getsockname()[1]
-        url = f"https://{self._host}{'' if port == _HTTPS else f':{port}'}"
+        url = f"https://{self._host}"
+        if port != _HTTPS:
+            url += f":{port}"
+
+        newest_credential = list(self._credentials.files().values())[-1]
         variables = {
             "XKS_PROXY_URI_ENDPOINT": url,
             "XKS_PROXY_URI_PATH": PATH,
-            "XKS_PROXY_CREDENTIALS": str([*self._credentials.files().values()][-1]),
-            **({"XKS_PROXY_CA": str(self._files.ca)} if self._files.ca else {}),
+            "XKS_PROXY_CREDENTIALS": str(newest_credential),
         }
+        if self._files.ca:
+            variables["XKS_PROXY_CA"] = str(self._files.ca)
         return new_server_info(url, variables)
 
     def close(self) -> None:
