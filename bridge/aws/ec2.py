@@ -16,7 +16,7 @@ from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import regions
 from bridge.aws.core.records import Record, RecordKind, Records, Tag, public_fields, tag_dict, tag_list
 from bridge.aws.core.service import Call, Resource, Service
-from bridge.aws.kms.key_records import CONNECTED, STORE
+from bridge.aws.kms.model import CONNECTED, STORE
 
 _FILTER_ALIASES = {"cidr": "cidrblock"}  # filters whose name differs from their member's
 

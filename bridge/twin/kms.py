@@ -6,7 +6,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import NamedTuple
+from typing import Literal, NamedTuple, get_args
 
 from bridge.engine.keys.material import encode
 from bridge.twin.differences import Differences
@@ -22,7 +22,9 @@ _ALIAS = re.compile(r"alias/[a-zA-Z0-9/_-]{1,250}")
 
 _SYMMETRIC = "SYMMETRIC_DEFAULT"
 _ORIGINS = ("AWS_KMS", "EXTERNAL")
-_STATES = ("Enabled", "Disabled", "PendingDeletion", "PendingImport")
+
+_State = Literal["Enabled", "Disabled", "PendingDeletion", "PendingImport"]
+_STATES: tuple[_State, ...] = get_args(_State)
 
 _USAGES_BY_FIELD = {
     "EncapsulationAlgorithms": "ENCAPSULATE_DECAPSULATE",
@@ -81,7 +83,7 @@ class KeyArn(NamedTuple):
 
 
 @dataclass(frozen=True)
-class KmsKey:
+class PlannedKmsKey:
     """A KMS key of a twin. Spec, usage, origin and state have the values of AWS's API.
 
     Attributes:
@@ -94,7 +96,7 @@ class KmsKey:
     spec: str = _SYMMETRIC
     usage: str = "ENCRYPT_DECRYPT"
     origin: str = "AWS_KMS"
-    state: str = "Enabled"
+    state: _State = "Enabled"
     description: str = ""
     aliases: tuple[str, ...] = ()
     primary_region: str = ""
@@ -104,13 +106,13 @@ class KmsKey:
 
 def planned_kms_keys(
     described: Sequence[Node], aliases: Sequence[Node], given: Sequence[GivenKey], differences: Differences
-) -> list[KmsKey]:
+) -> list[PlannedKmsKey]:
     """Return the keys that are described, or that an alias or a multi-Region key names.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for an entry without its ARN, and if two key files disagree.
     """
-    keys: dict[KeyArn, KmsKey] = {}
+    keys: dict[KeyArn, PlannedKmsKey] = {}
     for node in _latest(described, differences):
         key = _described_key(node, differences)
         keys[key.arn] = key
@@ -121,7 +123,7 @@ def planned_kms_keys(
     for arn, names in _aliases_by_key(aliases, places, differences).items():
         if arn not in keys:
             differences.add("KMS keys are symmetric if no output of `describe-key` has them", names[0])
-        keys[arn] = replace(keys.get(arn, KmsKey(arn)), aliases=tuple(names))
+        keys[arn] = replace(keys.get(arn, PlannedKmsKey(arn)), aliases=tuple(names))
 
     for node in described:
         key = keys[_arn_of(node)]
@@ -132,10 +134,11 @@ def planned_kms_keys(
     return _with_files(_with_one_primary(list(keys.values())), given)
 
 
-def main_place(keys: Sequence[KmsKey]) -> tuple[str, str]:
+def main_place(keys: Sequence[PlannedKmsKey]) -> tuple[str, str]:
     """Return the account and the region in which most of the keys were described."""
     described = [key for key in keys if not key.is_only_related]
-    ((place, _),) = Counter((key.arn.account, key.arn.region) for key in described).most_common(1)
+    counts = Counter((key.arn.account, key.arn.region) for key in described)
+    place, _ = counts.most_common(1)[0]
     return place
 
 
@@ -178,9 +181,9 @@ def _related(node: Node) -> list[KeyArn]:
     return [_arn_of(entry) for entry in entries if entry]
 
 
-def _described_key(node: Node, differences: Differences) -> KmsKey:
+def _described_key(node: Node, differences: Differences) -> PlannedKmsKey:
     differences.add_unknown(node, _FIELDS)
-    key = KmsKey(_arn_of(node))
+    key = PlannedKmsKey(_arn_of(node))
     identifier = key.arn.identifier
 
     spec = node.text("KeySpec") or node.text("CustomerMasterKeySpec")
@@ -192,17 +195,15 @@ def _described_key(node: Node, differences: Differences) -> KmsKey:
         differences.add(f"KMS keys of the origin {origin} are ordinary ones, outside any custom key store", identifier)
         origin = key.origin
 
-    state = node.text("KeyState") or ("Disabled" if node.get("Enabled") is False else key.state)
-    if node.get("KeyState") is None and node.get("Enabled") is None:
-        differences.add("KMS keys are enabled if their output has no 'KeyState'", identifier)
-    if state not in _STATES:
-        replacement = "Enabled" if state in ("Creating", "Updating") else "Disabled"
-        differences.add(f"KMS keys in the state {state} are {replacement}", identifier)
-        state = replacement
+    state = _state(node, identifier, differences)
     if node.get("ValidTo") is not None:
         differences.add("the imported material of KMS keys does not expire", identifier)
 
     primary = node.child("MultiRegionConfiguration").child("PrimaryKey")
+    primary_region = ""
+    if primary:
+        primary_region = _arn_of(primary).region
+
     return replace(
         key,
         spec=spec or key.spec,
@@ -210,8 +211,26 @@ def _described_key(node: Node, differences: Differences) -> KmsKey:
         origin=origin,
         state=state,
         description=node.text("Description"),
-        primary_region=_arn_of(primary).region if primary else "",
+        primary_region=primary_region,
     )
+
+
+def _state(node: Node, identifier: str, differences: Differences) -> _State:
+    """Return the state of a described key, or the nearest one that a twin can have."""
+    state = node.text("KeyState")
+    if node.get("KeyState") is None and node.get("Enabled") is None:
+        differences.add("KMS keys are enabled if their output has no 'KeyState'", identifier)
+
+    if not state:
+        if node.get("Enabled") is False:
+            return "Disabled"
+        return "Enabled"
+    if state in _STATES:
+        return state
+
+    replacement: _State = "Enabled" if state in ("Creating", "Updating") else "Disabled"
+    differences.add(f"KMS keys in the state {state} are {replacement}", identifier)
+    return replacement
 
 
 def _implied_usage(node: Node, spec: str, differences: Differences) -> str:
@@ -263,9 +282,9 @@ def _place_of_alias(node: Node, places: set[tuple[str, str]], differences: Diffe
     return arn["account"], arn["region"]
 
 
-def _with_one_primary(keys: Sequence[KmsKey]) -> list[KmsKey]:
+def _with_one_primary(keys: Sequence[PlannedKmsKey]) -> list[PlannedKmsKey]:
     """Make related multi-Region keys agree on their primary key and their kind, also if the outputs leave that out."""
-    first: dict[tuple[str, str], KmsKey] = {}
+    first: dict[tuple[str, str], PlannedKmsKey] = {}
     for key in keys:
         first.setdefault((key.arn.account, key.arn.identifier), key)
 
@@ -282,7 +301,7 @@ def _with_one_primary(keys: Sequence[KmsKey]) -> list[KmsKey]:
     return agreeing
 
 
-def _with_files(keys: Sequence[KmsKey], given: Sequence[GivenKey]) -> list[KmsKey]:
+def _with_files(keys: Sequence[PlannedKmsKey], given: Sequence[GivenKey]) -> list[PlannedKmsKey]:
     """Give keys the files that name them. Related multi-Region keys have one identifier, and so one material."""
     identifiers = defaultdict[str, set[str]](set)
     for key in keys:
@@ -291,8 +310,9 @@ def _with_files(keys: Sequence[KmsKey], given: Sequence[GivenKey]) -> list[KmsKe
 
     by_identifier: dict[str, GivenKey] = {}
     for file_key in given:
-        named = (identifiers.get(name.removeprefix("alias/").lower()) for name in file_key.names)
-        for identifier in next(filter(None, named), ()):
+        matches = (identifiers.get(name.removeprefix("alias/").lower()) for name in file_key.names)
+        first_match = next(filter(None, matches), ())
+        for identifier in first_match:
             earlier = by_identifier.setdefault(identifier, file_key)
             if encode(earlier.value) != encode(file_key.value):
                 raise file_key.error(f"is for the KMS key {identifier}, as the {earlier} is, but differs: remove one")

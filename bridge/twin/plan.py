@@ -22,7 +22,7 @@ from bridge.twin.differences import Differences
 from bridge.twin.files import read_outputs
 from bridge.twin.key_files import given_keys
 from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys
-from bridge.twin.kms import KmsKey, planned_kms_keys
+from bridge.twin.kms import PlannedKmsKey, planned_kms_keys
 from bridge.twin.material import entries_for, with_material, without_listed
 from bridge.twin.outputs import Outputs, give_owners
 from bridge.twin.pages import listed_keys
@@ -56,7 +56,7 @@ class Plan:
     users: Sequence[Actor] = ()
     keys: Sequence[PlannedKey] = ()
     certificates: Sequence[Certificate] = ()
-    kms_keys: Sequence[KmsKey] = ()
+    kms_keys: Sequence[PlannedKmsKey] = ()
     notes: Sequence[str] = ()
     production: Production | None = None
     is_twin: bool = False
@@ -104,7 +104,7 @@ def plan_of(
     )
 
 
-def _keys(outputs: Outputs, differences: Differences) -> tuple[list[PlannedKey], list[KmsKey]]:
+def _keys(outputs: Outputs, differences: Differences) -> tuple[list[PlannedKey], list[PlannedKmsKey]]:
     """Return the keys of the cluster and of KMS.
 
     A key file goes to a listed key that it fits, else to a KMS key. Without a list, the others become new keys.

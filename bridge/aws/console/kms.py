@@ -30,18 +30,22 @@ def _list(visit: Visit) -> Mapping[str, Any]:
         with suppress(AwsError):  # the key's policy may deny this user
             key = visit.call("kms", "DescribeKey", KeyId=key["KeyId"])["KeyMetadata"]
         keys.append(key)
+
     return {"keys": keys, "aliases": _aliases(visit), "uses": _USES, "after": found.get("NextMarker")}
 
 
 def _aliases(visit: Visit, key: str | None = None) -> Mapping[str, Sequence[str]]:
     """Return the aliases of one key, or of all keys, by key ID."""
-    names = defaultdict[str, list[str]](list)
-    page = dict[str, Any](Truncated=True)
-    while page["Truncated"]:
-        page = dict(visit.call("kms", "ListAliases", KeyId=key, Limit=100, Marker=page.get("NextMarker")))
+    names: defaultdict[str, list[str]] = defaultdict(list)
+    marker = None
+    while True:
+        page = visit.call("kms", "ListAliases", KeyId=key, Limit=100, Marker=marker)
         for alias in page["Aliases"]:
             names[alias.get("TargetKeyId", "")].append(alias["AliasName"].removeprefix("alias/"))
-    return names
+
+        if not page["Truncated"]:
+            return names
+        marker = page["NextMarker"]
 
 
 def _show_create_form(visit: Visit) -> Mapping[str, Any]:
@@ -52,7 +56,7 @@ def _show_create_form(visit: Visit) -> Mapping[str, Any]:
 def _create(visit: Visit) -> Done:
     usage, _, spec = visit.field("kind").partition(" ")
     origin, _, store = visit.field("store").partition(" ")
-    key = visit.call(
+    response = visit.call(
         "kms",
         "CreateKey",
         KeySpec=spec,
@@ -61,7 +65,9 @@ def _create(visit: Visit) -> Done:
         Origin=origin,
         CustomKeyStoreId=store,
         XksKeyId=visit.field("external"),
-    )["KeyMetadata"]["KeyId"]
+    )
+    key = response["KeyMetadata"]["KeyId"]
+
     notice = "You created this key."
     if visit.field("alias"):
         try:
@@ -84,11 +90,14 @@ def _show(visit: Visit) -> Mapping[str, Any]:
         if error.code != "NotFoundException":
             raise
         raise AwsError(error.code, f"There is no KMS key {name} in {visit.region}.", 404) from None
+
     rotation = None
-    if (key["KeySpec"], key["Origin"]) == (SYMMETRIC, "AWS_KMS"):
+    if key["KeySpec"] == SYMMETRIC and key["Origin"] == "AWS_KMS":
         with suppress(AwsError):  # a user who may describe a key may lack this permission
             rotation = visit.call("kms", "GetKeyRotationStatus", KeyId=name)
-    return {"key": key, "aliases": _aliases(visit, key["KeyId"])[key["KeyId"]], "uses": _USES, "rotation": rotation}
+
+    aliases = _aliases(visit, key["KeyId"])
+    return {"key": key, "aliases": aliases[key["KeyId"]], "uses": _USES, "rotation": rotation}
 
 
 def _add_alias(visit: Visit) -> Done:

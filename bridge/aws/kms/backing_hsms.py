@@ -8,12 +8,12 @@ from contextlib import closing
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
-from typing import Any, cast
+from typing import Any, Literal, cast
 
 from bridge.aws.cloudhsm import Homes
-from bridge.aws.core.records import Record
 from bridge.aws.core.service import Call
 from bridge.aws.kms.key_specs import BackingKey, Spec, usage_attributes
+from bridge.aws.kms.model import KeyStore, StoreBackend
 from bridge.aws.kms.quotas import MAX_HSM_KEYS
 from bridge.aws.kms.xks_client import Proxy
 from bridge.cluster import Cluster
@@ -38,11 +38,17 @@ class BackingHsm:
     """A cluster to which KMS is logged in. It is thread-safe, and its methods raise HsmError."""
 
     def __init__(
-        self, home: Path, passphrase: Passphrase, user: str, password: bytes, profiles: Any = PROFILES
+        self,
+        home: Path,
+        passphrase: Passphrase,
+        user: str,
+        password: bytes,
+        profiles: Mapping[HsmType, Profile] = PROFILES,
     ) -> None:
         self._cluster = Cluster(home, passphrase, profiles=profiles)
         self.session = self._cluster.open_session(_RULES)
         self._handles: dict[tuple[str, ObjectClass], int] = {}
+
         try:
             self.session.login(Role.CRYPTO_USER, user, password)
         except BaseException:
@@ -58,7 +64,11 @@ class BackingHsm:
             self.session.generate_key(spec.generation, {**public, **private})
 
     def use(self, operation: str, key: BackingKey, kind: ObjectClass, *arguments: Any) -> Any:
-        """Call a method of :class:`bridge.engine.Session` with the key's handle, followed by the arguments."""
+        """Call a method of :class:`bridge.engine.Session` with the key's handle, followed by the arguments.
+
+        Raises:
+            HsmError: ``OBJECT_HANDLE_INVALID`` if the cluster does not have the key; else as the method does.
+        """
         try:
             return getattr(self.session, operation)(self._handle(key, kind), *arguments)
         except HsmError as error:
@@ -73,7 +83,8 @@ class BackingHsm:
             if not found:
                 message = f"There is no key with the label {key.label} and the ID 0x{key.identifier} in the cluster."
                 raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, message)
-            handle = self._handles[key.identifier, kind] = found[0]
+            handle = found[0]
+            self._handles[key.identifier, kind] = handle
         return handle
 
     def has_key(self, key: BackingKey) -> bool:
@@ -114,8 +125,8 @@ class BackingHsms:
         self._clusters = clusters
         self._passphrase = clusters.passphrase
         self._lock = threading.Lock()
-        self.opened: dict[str, BackingHsm] = {}
-        self._locked_out: dict[str, HsmError] = {}
+        self.opened: dict[str, BackingHsm] = {}  # by region, or by the ID of a key store
+        self._locked_out: dict[str, HsmError] = {}  # refused logins, by the ID of a key store
 
     @cached_property
     def _sealer(self) -> Sealer:
@@ -126,6 +137,11 @@ class BackingHsms:
         return self._sealer.seal(store.encode(), 0, b"", password).hex()
 
     def unseal(self, store: str, sealed: str) -> bytes:
+        """Undo :meth:`seal`.
+
+        Raises:
+            SealBroken: if the text was changed, or was sealed for another store or key.
+        """
         return self._sealer.open(store.encode(), 0, b"", bytes.fromhex(sealed))
 
     def region_hsm(self, region: str) -> BackingHsm:
@@ -133,26 +149,40 @@ class BackingHsms:
         found = self.opened.get(region)
         if found is not None:
             return found
+
         with self._lock:
             if region not in self.opened:
-                home = self._folder / region
-                admin, own = (self._sealer.derive(f"{name} {region}".encode()).hex()[:32].encode() for name in "ac")
-                if not (home / DATABASE).exists():
-                    create_home(
-                        home,
-                        admin_password=admin,
-                        user=_SERVICE,
-                        password=own,
-                        passphrase=self._passphrase(),
-                        random_passwords=True,
-                    )
-                opened = BackingHsm(home, self._passphrase, _SERVICE, own, _REGION_PROFILES)
-                opened.allow_agreement(admin)
-                self.opened[region] = opened
+                self.opened[region] = self._open_region_hsm(region)
             return self.opened[region]
 
-    def store_hsm(self, store: Record) -> BackingHsm:
-        """Return the cluster of a connected custom key store."""
+    def _open_region_hsm(self, region: str) -> BackingHsm:
+        home = self._folder / region
+        admin_password = self._derive_password(f"a {region}")
+        user_password = self._derive_password(f"c {region}")
+        if not (home / DATABASE).exists():
+            create_home(
+                home,
+                admin_password=admin_password,
+                user=_SERVICE,
+                password=user_password,
+                passphrase=self._passphrase(),
+                random_passwords=True,
+            )
+
+        hsm = BackingHsm(home, self._passphrase, _SERVICE, user_password, _REGION_PROFILES)
+        hsm.allow_agreement(admin_password)
+        return hsm
+
+    def _derive_password(self, purpose: str) -> bytes:
+        """Return a password that need not be stored. Existing homes depend on the exact text of ``purpose``."""
+        return self._sealer.derive(purpose.encode()).hex()[:32].encode()
+
+    def store_hsm(self, store: KeyStore) -> BackingHsm:
+        """Return the cluster of a connected custom key store.
+
+        Raises:
+            HsmError: as :meth:`log_in` does. A refused password is not tried again before :meth:`set_login`.
+        """
         name = store["CustomKeyStoreId"]
         found = self.opened.get(name)
         if found is not None:
@@ -160,6 +190,7 @@ class BackingHsms:
                 return found
             # The last HSM was deleted, but the open session would keep working.
             self.log_out(name, found)
+
         with self._lock:
             if name in self._locked_out:
                 raise self._locked_out[name]
@@ -173,17 +204,25 @@ class BackingHsms:
                     raise
             return self.opened[name]
 
-    def log_in(self, store: Record, member: str = "_password") -> BackingHsm:
-        """Log in to a store's cluster with the password in the field ``member`` of its record."""
+    def log_in(self, store: KeyStore, member: Literal["_password", "_next"] = "_password") -> BackingHsm:
+        """Log in to a store's cluster with the password in the field ``member`` of its record.
+
+        Raises:
+            HsmError: ``TOKEN_NOT_PRESENT`` if the cluster has no HSM, ``PIN_INCORRECT`` or ``PIN_LOCKED`` if it refuses
+                ``kmsuser``.
+        """
         cluster = store["CloudHsmClusterId"]
         home = self._clusters.folder(cluster)
         if not home.exists():
             raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{cluster} has no HSM: create one.")
-        return BackingHsm(home, self._passphrase, KMSUSER, self.unseal(store["CustomKeyStoreId"], store[member]))
 
-    def proxy(self, store: Record, region: str, call: Call | None) -> Proxy:
-        secret = self.unseal(store["CustomKeyStoreId"], store["_password"]).decode()
-        return Proxy(self._clusters, store["XksProxyConfiguration"], secret, region, call)
+        password = self.unseal(store["CustomKeyStoreId"], store[member])
+        return BackingHsm(home, self._passphrase, KMSUSER, password)
+
+    def proxy(self, store: str, backend: StoreBackend, region: str, call: Call | None) -> Proxy:
+        """Return the proxy of the external key store with the ID ``store``. ``call`` is None for KMS's own checks."""
+        secret = self.unseal(store, backend["_password"]).decode()
+        return Proxy(self._clusters, backend["XksProxyConfiguration"], secret, region, call)
 
     def all_have_user(self, cluster: str) -> bool:
         """Return whether each reachable HSM of a customer's cluster has ``kmsuser``, as KMS requires to connect."""
@@ -191,6 +230,7 @@ class BackingHsms:
             return all(hsm.has_user(Role.CRYPTO_USER, KMSUSER) for hsm in opened.reachable_hsms())
 
     def set_login(self, store: str, backing: BackingHsm) -> None:
+        """Replace the login of a key store, and forget that an earlier one was refused."""
         self.log_out(store)
         self._locked_out.pop(store, None)
         self.opened[store] = backing
@@ -198,7 +238,10 @@ class BackingHsms:
     def log_out(self, store: str, failed: BackingHsm | None = None) -> None:
         """Log out of a store's cluster. With ``failed``, keep a newer login that another thread has made."""
         with self._lock:
-            found = self.opened.pop(store, None) if failed in (None, self.opened.get(store)) else None
+            if failed is not None and failed is not self.opened.get(store):
+                return
+            found = self.opened.pop(store, None)
+
         if found is not None:
             found.close()
 

@@ -15,15 +15,32 @@ from bridge.aws.kms.errors import invalid_ciphertext
 _VERSION = bytes.fromhex("0102020078")  # In Base64 it starts with AQICAH, by which programs recognize KMS.
 
 _MULTI_REGION = "mrk-"
-_MATERIAL_BYTES = 32
-_KEY_BYTES = 16
-_IV_BYTES = 12
-_HEADER = len(_VERSION) + _MATERIAL_BYTES + 1 + _KEY_BYTES
+_SINGLE_REGION_KEY = b"\x01"
+_MULTI_REGION_KEY = b"\x02"
 
-_ENCRYPTED_DATA = bytes.fromhex("06092a864886f70d010706")
-_DATA = bytes.fromhex("06092a864886f70d010701")
-_AES_256_GCM = bytes.fromhex("060960864801650304012e")
-_TAG_BYTES = bytes.fromhex("020110")
+# The header has the version, the material's ID, the kind of key, and the key's UUID.
+_MATERIAL_START = len(_VERSION)
+_KIND_START = _MATERIAL_START + 32
+_KEY_START = _KIND_START + 1
+_HEADER_BYTES = _KEY_START + 16
+
+_IV_BYTES = 12
+
+# DER's tags
+_INTEGER = 0x02
+_OCTET_STRING = 0x04
+_SEQUENCE = 0x30
+_IMPLICIT_0 = 0x80
+_EXPLICIT_0 = 0xA0
+
+_LONG_FORM = 0x80  # in the first byte of a length: the other bits count the bytes that follow
+
+# Constant parts, in DER
+_ENCRYPTED_DATA = bytes.fromhex("06092a864886f70d010706")  # 1.2.840.113549.1.7.6
+_DATA = bytes.fromhex("06092a864886f70d010701")  # 1.2.840.113549.1.7.1
+_AES_256_GCM = bytes.fromhex("060960864801650304012e")  # 2.16.840.1.101.3.4.1.46
+_TAG_LENGTH = bytes.fromhex("020110")  # 16 bytes
+_BEFORE_IV = _AES_256_GCM + bytes.fromhex("3011040c")  # the tags and lengths of GCMParameters and its nonce
 
 
 class Ciphertext(NamedTuple):
@@ -37,36 +54,55 @@ class Ciphertext(NamedTuple):
         """Return the ``CiphertextBlob``."""
         iv = self.sealed[:_IV_BYTES]
         data = self.sealed[_IV_BYTES:]
-        algorithm = _der(0x30, _AES_256_GCM, _der(0x30, _der(0x04, iv), _TAG_BYTES))
-        content = _der(0x30, _DATA, algorithm, _der(0x80, data))
-        cms = _der(0x30, _ENCRYPTED_DATA, _der(0xA0, _der(0x30, _der(0x02, b"\0"), content)))
-        kind = b"\x02" if self.key.startswith(_MULTI_REGION) else b"\x01"
-        header = _VERSION + bytes.fromhex(self.material) + kind + uuid.UUID(self.key.removeprefix(_MULTI_REGION)).bytes
+        gcm_parameters = _der(_SEQUENCE, _der(_OCTET_STRING, iv), _TAG_LENGTH)
+        algorithm = _der(_SEQUENCE, _AES_256_GCM, gcm_parameters)
+        content = _der(_SEQUENCE, _DATA, algorithm, _der(_IMPLICIT_0, data))
+        version = _der(_INTEGER, b"\0")
+        encrypted_data = _der(_SEQUENCE, version, content)
+        cms = _der(_SEQUENCE, _ENCRYPTED_DATA, _der(_EXPLICIT_0, encrypted_data))
+
+        kind = _MULTI_REGION_KEY if self.key.startswith(_MULTI_REGION) else _SINGLE_REGION_KEY
+        key_uuid = uuid.UUID(self.key.removeprefix(_MULTI_REGION))
+        header = _VERSION + bytes.fromhex(self.material) + kind + key_uuid.bytes
         return header + len(cms).to_bytes(4, "big") + cms
 
 
 def _der(tag: int, *parts: bytes) -> bytes:
     content = b"".join(parts)
     size = len(content)
-    if size < 0x80:
+    if size < _LONG_FORM:
         return bytes((tag, size)) + content
+
     length = size.to_bytes((size.bit_length() + 7) // 8, "big")
-    return bytes((tag, 0x80 | len(length))) + length + content
+    return bytes((tag, _LONG_FORM | len(length))) + length + content
 
 
 def decode_ciphertext(blob: bytes) -> Ciphertext:
-    """Parse a ``CiphertextBlob``; raises ``InvalidCiphertextException``."""
-    key = uuid.UUID(bytes=blob[_HEADER - _KEY_BYTES : _HEADER]) if len(blob) >= _HEADER else None
-    _, found, rest = blob[_HEADER:].partition(_der(0x06, _AES_256_GCM[2:]) + bytes.fromhex("3011040c"))
+    """Parse a ``CiphertextBlob``.
+
+    Raises:
+        AwsError: ``InvalidCiphertextException`` unless it is exactly what :meth:`Ciphertext.encode` writes.
+    """
+    _, found, rest = blob[_HEADER_BYTES:].partition(_BEFORE_IV)
     iv = rest[:_IV_BYTES]
-    data = rest[_IV_BYTES + len(_TAG_BYTES) :]
-    if key is not None and found and len(data) > 1:
-        length = data[1] & 0x7F if data[1] & 0x80 else 0
-        name = _MULTI_REGION + key.hex if blob[_HEADER - _KEY_BYTES - 1] == 2 else str(key)
-        parsed = Ciphertext(name, blob[len(_VERSION) :][:_MATERIAL_BYTES].hex(), iv + data[2 + length :])
-        if parsed.encode() == blob:  # rejects any change outside the encrypted data
-            return parsed
-    raise invalid_ciphertext()
+    content = rest[_IV_BYTES + len(_TAG_LENGTH) :]
+    if not found or len(content) < 2:
+        raise invalid_ciphertext()
+
+    data_start = 2  # after DER's tag and the first byte of the length
+    if content[1] & _LONG_FORM:
+        data_start += content[1] - _LONG_FORM
+
+    key_uuid = uuid.UUID(bytes=blob[_KEY_START:_HEADER_BYTES])
+    if blob[_KIND_START:_KEY_START] == _MULTI_REGION_KEY:
+        key = _MULTI_REGION + key_uuid.hex
+    else:
+        key = str(key_uuid)
+
+    parsed = Ciphertext(key, blob[_MATERIAL_START:_KIND_START].hex(), iv + content[data_start:])
+    if parsed.encode() != blob:  # rejects any change outside the encrypted data
+        raise invalid_ciphertext()
+    return parsed
 
 
 def context_aad(context: Mapping[str, str] | None) -> bytes:

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any
+from typing import Any, get_args
 
-from bridge.aws.core.records import Record
 from bridge.aws.core.service import Call
 from bridge.aws.kms.key_deletion import DEFAULT_DELETION_DAYS
+from bridge.aws.kms.key_records import multi_region_role
 from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC
+from bridge.aws.kms.model import ConstraintField, GrantConstraints, KeyKind, KmsKey, MultiRegionRole
 
 Conditions = dict[str, str | list[str]]
 
@@ -24,6 +25,7 @@ _CONDITION_NAMES = {
     "Operations": "GrantOperations",
     "PendingWindowInDays": "ScheduleKeyDeletionPendingWindowInDays",
 }
+_CONSTRAINTS: tuple[ConstraintField, ...] = get_args(ConstraintField)
 
 # Conditions also see the defaults of omitted parameters.
 _DEFAULTS = (
@@ -37,13 +39,17 @@ _DEFAULTS = (
 
 
 def call_conditions(call: Call, context: Mapping[str, str] | None) -> Conditions:
-    """Return the condition keys for the parameters of a call."""
+    """Return the condition keys for the parameters of a call, and for an encryption context if it has one."""
     params = call.params
     conditions = Conditions({"kms:CallerAccount": call.caller.account})
-    conditions |= {f"kms:{name}": value for operations, name, value in _DEFAULTS if call.operation in operations}
+    for operations, name, default in _DEFAULTS:
+        if call.operation in operations:
+            conditions[f"kms:{name}"] = default
+
     for member, name in _CONDITION_NAMES.items():
         if params.get(member) is not None:
             conditions[f"kms:{name}"] = _condition_value(params[member])
+
     if call.operation == "CreateGrant":
         conditions |= constraint_conditions(constraints_of(params))
     return {**conditions, **context_conditions(context), **alias_conditions(params.get("KeyId"))}
@@ -59,9 +65,10 @@ def alias_conditions(name: str | None) -> Conditions:
 
 def context_conditions(context: Mapping[str, str] | None) -> Conditions:
     """Return the condition keys for an encryption context."""
-    pairs = {f"kms:EncryptionContext:{name}": value for name, value in (context or {}).items()}
     if not context:
         return {}
+
+    pairs = {f"kms:EncryptionContext:{name}": value for name, value in context.items()}
     return {"kms:EncryptionContextKeys": list(context), **pairs}
 
 
@@ -76,24 +83,38 @@ def constraint_conditions(constraints: Mapping[str, Any]) -> Conditions:
     return conditions
 
 
-def constraints_of(params: Mapping[str, Any]) -> Mapping[str, Mapping[str, str]]:
+def constraints_of(params: Mapping[str, Any]) -> GrantConstraints:
     """Return the constraints of a CreateGrant request. Terraform sends both kinds, one of them empty."""
-    both = params.get("Constraints") or {}
-    return {name: wanted for name, wanted in both.items() if wanted or len(both) == 1}
+    requested: GrantConstraints = params.get("Constraints") or GrantConstraints()
+    constraints = requested.copy()
+    if len(requested) > 1:
+        for name in _CONSTRAINTS:
+            if name in requested and not requested[name]:
+                del constraints[name]
+    return constraints
 
 
-def key_conditions(key: Record) -> Conditions:
-    """Return the condition keys for an existing or requested key."""
-    conditions = Conditions(
-        {"kms:KeySpec": key["KeySpec"], "kms:KeyUsage": key["KeyUsage"], "kms:KeyOrigin": key["Origin"]}
-    )
-    conditions |= {"kms:CustomerMasterKeySpec": key["KeySpec"], "kms:CustomerMasterKeyUsage": key["KeyUsage"]}
-    related = key.get("MultiRegionConfiguration")
-    conditions["kms:MultiRegion"] = str(related is not None).lower()
-    if related is not None:
-        conditions["kms:MultiRegionKeyType"] = related["MultiRegionKeyType"]
-    if aliases := key.get("_aliases"):
-        conditions["kms:ResourceAliases"] = aliases
+def key_conditions(key: KmsKey) -> Conditions:
+    """Return the condition keys for an existing key."""
+    return kind_conditions(key, multi_region_role(key), key["_aliases"])
+
+
+def kind_conditions(kind: KeyKind, role: MultiRegionRole | None = None, aliases: Sequence[str] = ()) -> Conditions:
+    """Return the condition keys for a key that need not exist yet. ``role`` is None for a single-Region key."""
+    conditions: Conditions = {
+        "kms:KeySpec": kind["KeySpec"],
+        "kms:KeyUsage": kind["KeyUsage"],
+        "kms:KeyOrigin": kind["Origin"],
+        "kms:CustomerMasterKeySpec": kind["KeySpec"],
+        "kms:CustomerMasterKeyUsage": kind["KeyUsage"],
+        "kms:MultiRegion": "false",
+    }
+
+    if role is not None:
+        conditions["kms:MultiRegion"] = "true"
+        conditions["kms:MultiRegionKeyType"] = role
+    if aliases:
+        conditions["kms:ResourceAliases"] = list(aliases)
     return conditions
 
 

@@ -13,8 +13,9 @@ from bridge.aws.iam.authorization import concealed_denial
 from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.ciphertexts import Ciphertext, context_aad, decode_ciphertext
 from bridge.aws.kms.errors import invalid_ciphertext, invalid_input, invalid_state, wrong_origin
-from bridge.aws.kms.key_records import INNER, KEY, backing_key, with_event, without
+from bridge.aws.kms.key_records import backing_key, event_resources, with_event, without
 from bridge.aws.kms.key_specs import ENCRYPT, OAEP, SPECS, SYMMETRIC, generate_pair, require_algorithm
+from bridge.aws.kms.model import KEY, KmsKey
 from bridge.engine import MechanismType
 from bridge.engine.keys.material import encode
 from bridge.engine.mechanisms.parameters import Gcm, Parameter
@@ -22,6 +23,8 @@ from bridge.engine.mechanisms.parameters import Gcm, Parameter
 Context = Mapping[str, str] | None  # an encryption context
 
 _DATA_KEY_BYTES = {"AES_128": 16, "AES_256": 32}
+_OAEP_PADDING_BYTES = {"RSAES_OAEP_SHA_1": 42, "RSAES_OAEP_SHA_256": 66}  # RFC 8017, section 7.1.1
+_MAX_CONTEXT_TEXT_BYTES = 0xFFFF  # context_aad writes each length in two bytes
 
 
 class Encryption(KmsBase):
@@ -34,43 +37,50 @@ class Encryption(KmsBase):
         blob = self._encrypt(call, key, params["Plaintext"], params.get("EncryptionContext"), algorithm)
         return with_event(key, {"CiphertextBlob": blob, "KeyId": key["Arn"], "EncryptionAlgorithm": algorithm})
 
-    def _encrypt(self, call: Call, key: Record, data: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
+    def _encrypt(self, call: Call, key: KmsKey, data: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
         require_algorithm(key, algorithm)
-        if algorithm in OAEP:  # RFC 8017, section 7.1.1
-            spec = key["KeySpec"]
-            padding = 42 if algorithm.endswith("SHA_1") else 66
-            if len(data) > (limit := int(spec[len("RSA_") :]) // 8 - padding):
-                message = f"Algorithm {algorithm} and key spec {spec} cannot encrypt data larger than {limit} bytes."
-                raise invalid_input(message)
+        if algorithm in OAEP:
+            _require_oaep_size(key["KeySpec"], algorithm, data)
         _require_values(context)
+
         number, parameter = _mechanism(algorithm, context)
         if "XksKeyConfiguration" in key:
             return self._encrypt_external(call, key, data, context)
+
         sealed: bytes = self.use(key, "encrypt", number, data, parameter)
         if algorithm != SYMMETRIC:
             return sealed
         return Ciphertext(key["KeyId"], backing_key(key).identifier, sealed).encode()
 
-    def _encrypt_external(self, call: Call, key: Record, plaintext: bytes, context: Context) -> bytes:
+    def _encrypt_external(self, call: Call, key: KmsKey, plaintext: bytes, context: Context) -> bytes:
         """Encrypt with KMS's own material, and then with the external key (developer guide, "keystore-external")."""
-        if INNER not in key["_materials"][-1]:
-            new = secrets.token_hex(32)
-            self.hsm_of(key).generate(SPECS[SYMMETRIC], ENCRYPT, backing_key(key, new))
-            with self.records.transaction():
-                key = self.reload(key)
-                key["_materials"].append({"id": new, INNER: True})
-                self.save(key)
+        if "inner" not in key["_materials"][-1]:
+            key = self._add_inner_layer(key)
+
         material = backing_key(key).identifier
         number, parameter = _mechanism(SYMMETRIC, context)
         inner = self.use(key, "encrypt", number, plaintext, parameter)
         sealed = self.external_key(call, key).use("encrypt", key["Arn"], inner, _outer_aad(material, context))
         return Ciphertext(key["KeyId"], material, sealed).encode()
 
-    def _decrypt_external(self, call: Call, key: Record, source: Ciphertext, context: Context) -> bytes:
+    def _add_inner_layer(self, key: KmsKey) -> KmsKey:
+        """Give an external key from before version 0.3.0 its material in KMS's own HSM, and return the changed key."""
+        material = secrets.token_hex(32)
+        self.hsm_of(key).generate(SPECS[SYMMETRIC], ENCRYPT, backing_key(key, material))
+
+        with self.records.transaction():
+            key = self.reload(key)
+            key["_materials"].append({"id": material, "inner": True})
+            self.save(key)
+        return key
+
+    def _decrypt_external(self, call: Call, key: KmsKey, source: Ciphertext, context: Context) -> bytes:
         """Decrypt with the external key, and then with KMS's own material if the ciphertext has that layer."""
         external = self.external_key(call, key)
-        if not any(each["id"] == source.material and INNER in each for each in key["_materials"]):
+        has_inner_layer = any(each["id"] == source.material and "inner" in each for each in key["_materials"])
+        if not has_inner_layer:
             return external.use("decrypt", key["Arn"], source.sealed, context_aad(context))
+
         inner = external.use("decrypt", key["Arn"], source.sealed, _outer_aad(source.material, context))
         number, parameter = _mechanism(SYMMETRIC, context)
         try:
@@ -78,46 +88,61 @@ class Encryption(KmsBase):
         except AwsError:
             raise invalid_state("The proxy returned other data than KMS sent.") from None
 
-    def resolve_ciphertext(self, call: Call, name: str | None, algorithm: str | None) -> tuple[Record, Ciphertext]:
-        """Return the KMS key of a call's ciphertext, and the ciphertext's parts."""
+    def resolve_ciphertext(self, call: Call, name: str | None, algorithm: str | None) -> tuple[KmsKey, Ciphertext]:
+        """Return the KMS key of a call's ciphertext, and the ciphertext's parts.
+
+        Args:
+            name: the key that the request names. A symmetric ciphertext needs none, because its header names it.
+            algorithm: None means symmetric encryption.
+
+        Raises:
+            AwsError: ``InvalidCiphertextException`` for a damaged ciphertext, ``IncorrectKeyException`` if ``name`` is
+                another key, ``AccessDeniedException`` if the region does not have the ciphertext's key,
+                ``ValidationException`` for a missing parameter; see also :meth:`find`.
+        """
         blob = call.params.get("CiphertextBlob")
-        ignored = bool(call.params.get("DryRun")) and "IGNORE_CIPHERTEXT" in (call.params.get("DryRunModifiers") or ())
-        if ignored or algorithm not in (None, SYMMETRIC):
+        modifiers = call.params.get("DryRunModifiers") or ()
+        is_ignored = call.params.get("DryRun") and "IGNORE_CIPHERTEXT" in modifiers
+        if is_ignored or algorithm not in (None, SYMMETRIC):
             if name is None:
                 raise invalid_input("KeyId must not be null")
             named = self.find(call, name, alias=True)
             return named, Ciphertext(named["KeyId"], backing_key(named).identifier, blob or b"")
+
         if blob is None:
             raise invalid_input("CiphertextBlob is required.")
         parsed = decode_ciphertext(blob)
         key = self.records.get(KEY, call.place, parsed.key) or self._find_in_other_accounts(call, parsed)
         if not _has_material(key, parsed.material):
             raise invalid_ciphertext()
+
         if name is not None and self.find(call, name, alias=True)["Arn"] != key["Arn"]:
             message = "The key ID in the request does not identify a CMK that can perform this operation."
             raise AwsError("IncorrectKeyException", message)
         return key, parsed
 
-    def _find_in_other_accounts(self, call: Call, parsed: Ciphertext) -> Record:
+    def _find_in_other_accounts(self, call: Call, parsed: Ciphertext) -> KmsKey:
         keys = [key for place, _, key in self.records.scan(KEY) if place.region == call.place.region]
         for key in keys:
             if key["KeyId"] == parsed.key:
                 return key
+
         if any(_has_material(key, parsed.material) for key in keys):
             raise invalid_ciphertext()  # the key ID in the header was changed
         action = "kms:Decrypt" if call.operation == "Decrypt" else "kms:ReEncryptFrom"
         raise AwsError("AccessDeniedException", concealed_denial(call, action))
 
-    def _decrypt(self, call: Call, key: Record, source: Ciphertext, context: Context, algorithm: str) -> bytes:
+    def _decrypt(self, call: Call, key: KmsKey, source: Ciphertext, context: Context, algorithm: str) -> bytes:
         self.begin_use(call, key, ENCRYPT)
         require_algorithm(key, algorithm)
+
         number, parameter = _mechanism(algorithm, context)
         try:
             if "XksKeyConfiguration" in key:
                 return self._decrypt_external(call, key, source, context)
             return bytes(self.use(key, "decrypt", number, source.sealed, parameter, material=source.material))
         except AwsError:
-            _require_values(context)  # not earlier, because commit 062df20 encrypted with empty values
+            _require_values(context)  # not earlier, because versions before 0.2.0 encrypted with empty values
             raise
 
     def decrypt(self, call: Call) -> Record:
@@ -125,6 +150,7 @@ class Encryption(KmsBase):
         algorithm = params.get("EncryptionAlgorithm") or SYMMETRIC
         key, source = self.resolve_ciphertext(call, params.get("KeyId"), algorithm)
         plaintext = self._decrypt(call, key, source, params.get("EncryptionContext"), algorithm)
+
         result = {"KeyId": key["Arn"], "Plaintext": plaintext, "EncryptionAlgorithm": algorithm}
         return with_event(key, result | _material_field(key, "KeyMaterialId", source.material), source.material)
 
@@ -135,9 +161,12 @@ class Encryption(KmsBase):
         key, source = self.resolve_ciphertext(call, params.get("SourceKeyId"), before)
         target = self.find(call, params["DestinationKeyId"], alias=True)
         self.require_usable(call, target, ENCRYPT)
+
         plaintext = self._decrypt(call, key, source, params.get("SourceEncryptionContext"), before)
+        blob = self._encrypt(call, target, plaintext, params.get("DestinationEncryptionContext"), after)
+
         result = {
-            "CiphertextBlob": self._encrypt(call, target, plaintext, params.get("DestinationEncryptionContext"), after),
+            "CiphertextBlob": blob,
             "SourceKeyId": key["Arn"],
             "KeyId": target["Arn"],
             "SourceEncryptionAlgorithm": before,
@@ -146,16 +175,18 @@ class Encryption(KmsBase):
             **_material_field(target, "DestinationKeyMaterialId"),
         }
         response = with_event(target, result)
-        response[EVENT]["resources"] += with_event(key, {})[EVENT]["resources"]
+        response[EVENT]["resources"] += event_resources(key)
         return response
 
     def generate_data_key(self, call: Call) -> Record:
         params = call.params
-        if ("KeySpec" in params) is ("NumberOfBytes" in params):
+        if ("KeySpec" in params) == ("NumberOfBytes" in params):
             raise invalid_input("Please specify either number of bytes or key spec.")
+
         key = self.find_and_use(call, ENCRYPT)
         plaintext = secrets.token_bytes(params.get("NumberOfBytes") or _DATA_KEY_BYTES[params["KeySpec"]])
         blob = self._encrypt(call, key, plaintext, params.get("EncryptionContext"))
+
         result = {"Plaintext": plaintext, "CiphertextBlob": blob, "KeyId": key["Arn"]}
         return with_event(key, result | _material_field(key, "KeyMaterialId"))
 
@@ -164,25 +195,34 @@ class Encryption(KmsBase):
 
     def generate_data_key_pair(self, call: Call) -> Record:
         params = call.params
-        name = call.params["KeyPairSpec"]
         key = self.find(call, params["KeyId"], alias=True)
         if "CustomKeyStoreId" in key:
             raise wrong_origin(key)
         self.begin_use(call, key, ENCRYPT)
-        pair = generate_pair(name)
+
+        pair = generate_pair(params["KeyPairSpec"])
         private = encode(pair)
+        blob = self._encrypt(call, key, private, params.get("EncryptionContext"))
+
         result = {
             "PrivateKeyPlaintext": private,
-            "PrivateKeyCiphertextBlob": self._encrypt(call, key, private, params.get("EncryptionContext")),
+            "PrivateKeyCiphertextBlob": blob,
             "PublicKey": encode(pair.public_key()),
             "KeyId": key["Arn"],
-            "KeyPairSpec": name,
+            "KeyPairSpec": params["KeyPairSpec"],
             **_material_field(key, "KeyMaterialId"),
         }
         return with_event(key, result)
 
     def generate_data_key_pair_without_plaintext(self, call: Call) -> Record:
         return without(self.generate_data_key_pair(call), "PrivateKeyPlaintext")
+
+
+def _require_oaep_size(spec: str, algorithm: str, data: bytes) -> None:
+    modulus_bytes = int(spec.removeprefix("RSA_")) // 8
+    limit = modulus_bytes - _OAEP_PADDING_BYTES[algorithm]
+    if len(data) > limit:
+        raise invalid_input(f"Algorithm {algorithm} and key spec {spec} cannot encrypt data larger than {limit} bytes.")
 
 
 def _require_values(context: Context) -> None:
@@ -195,22 +235,24 @@ def _outer_aad(material: str, context: Context) -> bytes:
     return hashlib.sha256(bytes.fromhex(material) + context_aad(context)).digest()
 
 
-def _material_field(key: Record, member: str, material: str = "") -> Record:
+def _material_field(key: KmsKey, member: str, material: str = "") -> Record:
     """Return the response field with the material ID. Only symmetric keys in KMS's own HSM have it."""
     if "CurrentKeyMaterialId" not in key:
         return {}
     return {member: material or backing_key(key).identifier}
 
 
-def _has_material(key: Record, material: str) -> bool:
+def _has_material(key: KmsKey, material: str) -> bool:
     return any(each["id"] == material for each in key["_materials"])
 
 
 def _mechanism(algorithm: str, context: Context) -> tuple[MechanismType, Parameter]:
     if algorithm == SYMMETRIC:
-        if any(len(text.encode()) > 0xFFFF for pair in (context or {}).items() for text in pair):
-            raise invalid_input("A name or a value of an EncryptionContext can have at most 65535 bytes.")
+        for name, value in (context or {}).items():
+            if len(name.encode()) > _MAX_CONTEXT_TEXT_BYTES or len(value.encode()) > _MAX_CONTEXT_TEXT_BYTES:
+                raise invalid_input("A name or a value of an EncryptionContext can have at most 65535 bytes.")
         return MechanismType.CLOUDHSM_AES_GCM, Gcm(b"", context_aad(context))
+
     if context:
         raise invalid_input("Asymmetric keys do not support an encryption context.")
     return MechanismType.RSA_PKCS_OAEP, OAEP[algorithm]

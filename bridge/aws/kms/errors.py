@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from bridge.aws.core.errors import AwsError
-from bridge.aws.core.records import Record
+from bridge.aws.kms.model import KmsKey
 
 invalid_input = partial(AwsError, "ValidationException")
 invalid_state = partial(AwsError, "KMSInvalidStateException")
@@ -15,6 +15,6 @@ unsupported = partial(AwsError, "UnsupportedOperationException")
 invalid_ciphertext = partial(AwsError, "InvalidCiphertextException", "")  # AWS never gives a reason
 
 
-def wrong_origin(key: Record) -> AwsError:
+def wrong_origin(key: KmsKey) -> AwsError:
     """Return the error for an operation that keys of this origin do not support."""
     return unsupported(f"{key['Arn']} origin is {key['Origin']} which is not valid for this operation.")

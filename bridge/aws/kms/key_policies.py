@@ -25,26 +25,35 @@ from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.condition_keys import call_conditions
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
 from bridge.aws.kms.key_sharing import share_statements
+from bridge.aws.kms.model import KmsKey
 from bridge.aws.kms.quotas import MAX_POLICY_SIZE
 
 _DEFAULT = "default"
 _RAM_POLICY = "AWS_RAM"
+_MALFORMED = "MalformedPolicyDocumentException"
+_malformed = partial(AwsError, _MALFORMED)
+
+FIRST_POLICY_FORMAT = 1  # before version 0.2.0
 
 
 @lru_cache(maxsize=1024)
 def parse_key_policy(policy: str, form: int = POLICY_FORMAT) -> Mapping[str, Any]:
     """Parse a stored key policy, and drop the statements that have no effect.
 
-    In format 1 (commit 062df20) a statement without a resource had an effect. It still has, so its key stays usable.
+    In the first format, a statement without a resource had an effect. It still has, so that its key stays usable.
     """
     found = json.loads(policy)
-    statements = [each for each in as_list(found["Statement"]) if form == 1 or _has_effect(each)]
+    statements = list(as_list(found["Statement"]))
+    if form != FIRST_POLICY_FORMAT:
+        statements = [statement for statement in statements if _has_effect(statement)]
     return upgrade_policy({**found, "Statement": statements}, form)
 
 
 def _has_effect(statement: Mapping[str, Any]) -> bool:
     """KMS accepts a statement without an action or a resource, but ignores it (guide, "key-policy-elements")."""
-    return all({element, f"Not{element}"} & statement.keys() for element in ("Action", "Resource"))
+    has_action = "Action" in statement or "NotAction" in statement
+    has_resource = "Resource" in statement or "NotResource" in statement
+    return has_action and has_resource
 
 
 def default_policy(place: Place) -> str:
@@ -54,24 +63,40 @@ def default_policy(place: Place) -> str:
 
 
 def requested_policy(call: Call, key: str = "") -> str:
-    """Validate and return the key policy of a call, or the default policy."""
+    """Validate and return the key policy of a call, or the default policy.
+
+    Args:
+        key: the ID of the key that gets the policy; empty for a new key.
+
+    Raises:
+        AwsError: ``LimitExceededException`` if it is too long. ``MalformedPolicyDocumentException`` if it is invalid,
+            names an unknown principal, or would keep the caller from changing it again.
+    """
     text = call.params.get("Policy")
     if text is None:
         return default_policy(call.place)
-    if (size := policy_size(text)) > MAX_POLICY_SIZE:
-        limit = f"Keys support only policies up to {MAX_POLICY_SIZE} characters long in this region."
-        raise limit_exceeded(f"{limit} The supplied policy was {size} characters long.")
+
+    size = policy_size(text)
+    if size > MAX_POLICY_SIZE:
+        raise limit_exceeded(
+            f"Keys support only policies up to {MAX_POLICY_SIZE} characters long in this region. "
+            f"The supplied policy was {size} characters long."
+        )
+
     try:
         policy = read_policy(text, KEY_POLICY)
     except AwsError as error:
         raise _malformed(error.message) from None
+
     for _, name in principals_of(policy):
         if not call.principal_exists(name):
             call.additions.check_unknown_principal(name, _MALFORMED, KEY_POLICY.wrong_principal)
+
     context = call_conditions(call._replace(operation="PutKeyPolicy", params={}), None)
     resource = Resource(call.place.arn("kms", f"key/{key}"), policy=parse_key_policy(text), context=context)
     if not call.params.get("BypassPolicyLockoutSafetyCheck") and not is_permitted(call, "kms:PutKeyPolicy", resource):
         raise _malformed("The new key policy will not allow you to update the key policy in the future.")
+
     return _with_account_arns(text, policy)
 
 
@@ -79,14 +104,23 @@ def _with_account_arns(text: str, policy: Mapping[str, Any]) -> str:
     """Replace account numbers in principals by ARNs, as KMS does."""
     if not any(name.isdecimal() for _, name in principals_of(policy)):
         return text
-    for principal in (each["Principal"] for each in as_list(policy["Statement"]) if "AWS" in each["Principal"]):
-        arns = [f"arn:aws:iam::{name}:root" if name.isdecimal() else name for name in as_list(principal["AWS"])]
-        principal["AWS"] = arns if isinstance(principal["AWS"], list) else arns[0]
+
+    for statement in as_list(policy["Statement"]):
+        principal = statement["Principal"]
+        if "AWS" not in principal:
+            continue
+        if isinstance(principal["AWS"], list):
+            principal["AWS"] = [_principal_arn(name) for name in principal["AWS"]]
+        else:
+            principal["AWS"] = _principal_arn(principal["AWS"])
+
     return json.dumps(policy, indent=2, ensure_ascii=False)
 
 
-_MALFORMED = "MalformedPolicyDocumentException"
-_malformed = partial(AwsError, _MALFORMED)
+def _principal_arn(name: str) -> str:
+    if name.isdecimal():
+        return f"arn:aws:iam::{name}:root"
+    return name
 
 
 def _allow(place: Place, actions: str | list[str], principal: str = "") -> Record:
@@ -110,25 +144,34 @@ class KeyPolicies(KmsBase):
 
     def get_key_policy(self, call: Call) -> Record:
         name = call.params.get("PolicyName", _DEFAULT)
-        if not (policy := _policies(self.find(call, call.params["KeyId"])).get(name)):
+        key = self.find(call, call.params["KeyId"])
+        policy = _policies(key).get(name)
+        if not policy:
             raise not_found("No such policy exists")
         return {"Policy": policy, "PolicyName": name}
 
     def put_key_policy(self, call: Call) -> None:
-        if (name := call.params.get("PolicyName", _DEFAULT)) == _RAM_POLICY:
+        name = call.params.get("PolicyName", _DEFAULT)
+        if name == _RAM_POLICY:
             raise invalid_input("The AWS_RAM policy can only be managed by the RAM service.")
         if name != _DEFAULT:
             raise invalid_input("Invalid policy name")
+
         with self.records.transaction():
             key = self.find(call, call.params["KeyId"])
-            self.save(key | {"_policy": requested_policy(call, key["KeyId"]), "_policy_form": POLICY_FORMAT})
+            key["_policy"] = requested_policy(call, key["KeyId"])
+            key["_policy_form"] = POLICY_FORMAT
+            self.save(key)
 
     def list_key_policies(self, call: Call) -> Record:
-        names = [{"Name": name} for name in _policies(self.find(call, call.params["KeyId"]))]
+        key = self.find(call, call.params["KeyId"])
+        names = [{"Name": name} for name in _policies(key)]
         page = kms_page("PolicyNames", names, call.params, "Name")
         return page | {"PolicyNames": [each["Name"] for each in page["PolicyNames"]]}
 
 
-def _policies(key: Record) -> dict[str, str]:
-    shared = key.get("_shared_with") and json.dumps({"Version": "2012-10-17", "Statement": share_statements(key)})
-    return {_DEFAULT: key["_policy"], **({_RAM_POLICY: shared} if shared else {})}
+def _policies(key: KmsKey) -> dict[str, str]:
+    policies = {_DEFAULT: key["_policy"]}
+    if key.get("_shared_with"):
+        policies[_RAM_POLICY] = json.dumps({"Version": "2012-10-17", "Statement": share_statements(key)})
+    return policies

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from bridge.aws.core.errors import AwsError
-from bridge.aws.core.records import Record
 from bridge.aws.kms.errors import invalid_input, unsupported
+from bridge.aws.kms.model import IMPORTED, AlgorithmField, Algorithms, KeyKind, KmsKey
 from bridge.engine import Attribute, MechanismType, ObjectClass
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.curves import curve_named
@@ -23,11 +23,13 @@ ENCAPSULATE = "ENCAPSULATE_DECAPSULATE"
 SYMMETRIC = "SYMMETRIC_DEFAULT"
 
 DATA_KEY_OPERATIONS = {
-    *("GenerateDataKey", "GenerateDataKeyWithoutPlaintext"),
-    *("GenerateDataKeyPair", "GenerateDataKeyPairWithoutPlaintext"),
+    "GenerateDataKey",
+    "GenerateDataKeyWithoutPlaintext",
+    "GenerateDataKeyPair",
+    "GenerateDataKeyPairWithoutPlaintext",
 }
 
-ALGORITHM_FIELDS = {
+ALGORITHM_FIELDS: Mapping[str, AlgorithmField] = {
     ENCRYPT: "EncryptionAlgorithms",
     SIGN: "SigningAlgorithms",
     MAC: "MacAlgorithms",
@@ -47,17 +49,37 @@ class Spec(NamedTuple):
     def is_pair(self) -> bool:
         return self.generation not in (MechanismType.AES_KEY_GEN, MechanismType.GENERIC_SECRET_KEY_GEN)
 
+    def algorithms_for(self, usage: str) -> Algorithms:
+        """Return the field that lists the algorithms of a key with this usage."""
+        fields: Algorithms = {}
+        fields[ALGORITHM_FIELDS[usage]] = list(self.algorithms[usage])
+        return fields
+
 
 OAEP = {
     "RSAES_OAEP_SHA_1": Oaep(MechanismType.SHA_1, MechanismType.SHA_1),
     "RSAES_OAEP_SHA_256": Oaep(MechanismType.SHA256, MechanismType.SHA256),
 }
 
-_RSA = tuple(f"RSASSA_{padding}_SHA_{bits}" for padding in ("PKCS1_V1_5", "PSS") for bits in (256, 384, 512))
+_RSA_SIGNATURES = (
+    "RSASSA_PKCS1_V1_5_SHA_256",
+    "RSASSA_PKCS1_V1_5_SHA_384",
+    "RSASSA_PKCS1_V1_5_SHA_512",
+    "RSASSA_PSS_SHA_256",
+    "RSASSA_PSS_SHA_384",
+    "RSASSA_PSS_SHA_512",
+)
 
 
-def _ec_spec(name: str, bits: int) -> Spec:
-    algorithms = {SIGN: (f"ECDSA_SHA_{bits}",), **({} if name == "secp256k1" else {AGREE: ("ECDH",)})}
+def _rsa_spec(bits: int) -> Spec:
+    algorithms = {ENCRYPT: tuple(OAEP), SIGN: _RSA_SIGNATURES}
+    return Spec(algorithms, MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: bits})
+
+
+def _ec_spec(name: str, hash_bits: int) -> Spec:
+    algorithms = {SIGN: (f"ECDSA_SHA_{hash_bits}",)}
+    if name != "secp256k1":
+        algorithms[AGREE] = ("ECDH",)
     return Spec(algorithms, MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: curve_named(name).params})
 
 
@@ -66,14 +88,21 @@ def _hmac_spec(bits: int) -> Spec:
     return Spec({MAC: (f"HMAC_SHA_{bits}",)}, MechanismType.GENERIC_SECRET_KEY_GEN, template)
 
 
+def _ml_dsa_spec(parameter_set: int) -> Spec:
+    template = {Attribute.PARAMETER_SET: parameter_set}
+    return Spec({SIGN: ("ML_DSA_SHAKE_256",)}, MechanismType.ML_DSA_KEY_PAIR_GEN, template)
+
+
+def _ml_kem_spec(parameter_set: int) -> Spec:
+    template = {Attribute.PARAMETER_SET: parameter_set}
+    return Spec({ENCAPSULATE: ("ML_KEM",)}, MechanismType.ML_KEM_KEY_PAIR_GEN, template)
+
+
 SPECS: Mapping[str, Spec] = {
     SYMMETRIC: Spec({ENCRYPT: (SYMMETRIC,)}, MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32}),
-    **{
-        f"RSA_{bits}": Spec(
-            {ENCRYPT: tuple(OAEP), SIGN: _RSA}, MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: bits}
-        )
-        for bits in (2048, 3072, 4096)
-    },
+    "RSA_2048": _rsa_spec(2048),
+    "RSA_3072": _rsa_spec(3072),
+    "RSA_4096": _rsa_spec(4096),
     "ECC_NIST_P256": _ec_spec("secp256r1", 256),
     "ECC_NIST_P384": _ec_spec("secp384r1", 384),
     "ECC_NIST_P521": _ec_spec("secp521r1", 512),
@@ -81,17 +110,15 @@ SPECS: Mapping[str, Spec] = {
     "ECC_NIST_EDWARDS25519": Spec(
         {SIGN: ("ED25519_SHA_512", "ED25519_PH_SHA_512")}, MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}
     ),
-    **{f"HMAC_{bits}": _hmac_spec(bits) for bits in (224, 256, 384, 512)},
-    **{
-        f"ML_DSA_{name}": Spec(
-            {SIGN: ("ML_DSA_SHAKE_256",)}, MechanismType.ML_DSA_KEY_PAIR_GEN, {Attribute.PARAMETER_SET: number}
-        )
-        for number, name in enumerate((44, 65, 87), 1)
-    },
-    **{
-        name: Spec({ENCAPSULATE: ("ML_KEM",)}, MechanismType.ML_KEM_KEY_PAIR_GEN, {Attribute.PARAMETER_SET: number})
-        for number, name in enumerate(("ML_KEM_768", "ML_KEM_1024"), 2)
-    },
+    "HMAC_224": _hmac_spec(224),
+    "HMAC_256": _hmac_spec(256),
+    "HMAC_384": _hmac_spec(384),
+    "HMAC_512": _hmac_spec(512),
+    "ML_DSA_44": _ml_dsa_spec(parameter_set=1),
+    "ML_DSA_65": _ml_dsa_spec(parameter_set=2),
+    "ML_DSA_87": _ml_dsa_spec(parameter_set=3),
+    "ML_KEM_768": _ml_kem_spec(parameter_set=2),
+    "ML_KEM_1024": _ml_kem_spec(parameter_set=3),
 }
 
 
@@ -110,6 +137,7 @@ def usage_attributes(usage: str) -> tuple[Attributes, Attributes]:
     """Return the HSM attributes of the public and the private key for a usage. A secret key has both sets."""
     encrypts = usage in (ENCRYPT, ENCAPSULATE)
     signs = usage in (SIGN, MAC)
+
     public: Attributes = {Attribute.ENCRYPT: encrypts, Attribute.VERIFY: signs, Attribute.WRAP: False}
     private: Attributes = {
         Attribute.DECRYPT: encrypts,
@@ -123,15 +151,23 @@ def usage_attributes(usage: str) -> tuple[Attributes, Attributes]:
 
 
 def generate_pair(name: str) -> PrivateKey:
-    """Generate a key pair outside the HSM."""
+    """Generate a key pair outside the HSM.
+
+    Raises:
+        AwsError: ``UnsupportedOperationException`` for a spec that hsmbridge does not have.
+    """
     spec = _find_spec(name)
     generate = mechanism(spec.generation).generate_pair
     assert generate  # noqa: S101 - for mypy
     return generate(spec.template)
 
 
-def parse_key_type(params: Mapping[str, Any]) -> dict[str, str]:
-    """Return the KeySpec, KeyUsage and Origin of a CreateKey request, with their defaults."""
+def parse_key_type(params: Mapping[str, Any]) -> KeyKind:
+    """Return the KeySpec, KeyUsage and Origin of a CreateKey request, with their defaults.
+
+    Raises:
+        AwsError: ``ValidationException`` if it has the spec under both of its names, or lacks a required usage.
+    """
     old = params.get("CustomerMasterKeySpec")
     new = params.get("KeySpec")
     if old and new:
@@ -139,29 +175,36 @@ def parse_key_type(params: Mapping[str, Any]) -> dict[str, str]:
             "You cannot specify KeySpec and CustomerMasterKeySpec in the same request. "
             "CustomerMasterKeySpec is deprecated."
         )
+
     spec = new or old or SYMMETRIC
     if spec != SYMMETRIC and not params.get("KeyUsage"):
         message = "You must specify a KeyUsage value for all KMS keys except for symmetric encryption keys."
         raise invalid_input(message)
+
     return {"KeySpec": spec, "KeyUsage": params.get("KeyUsage") or ENCRYPT, "Origin": params.get("Origin") or "AWS_KMS"}
 
 
 def validate_spec(name: str, usage: str, origin: str) -> Spec:
-    """Return the spec of a new key. Reject an unsupported spec, or one that does not fit the usage or origin."""
+    """Return the spec of a new key.
+
+    Raises:
+        AwsError: ``UnsupportedOperationException`` for a spec that hsmbridge does not have, ``ValidationException``
+            for one that does not fit the usage or origin.
+    """
     spec = _find_spec(name)
     if usage not in spec.algorithms:
         raise invalid_input(f"KeyUsage {usage} is not compatible with KeySpec {name}")
-    if origin == "EXTERNAL" and name.startswith("ML_"):  # developer guide, "importing-keys"
+    if origin == IMPORTED and name.startswith("ML_"):  # developer guide, "importing-keys"
         raise invalid_input(f"KeySpec {name} is not supported for Origin {origin}")
     return spec
 
 
 def _find_spec(name: str) -> Spec:
-    spec = SPECS.get(name)
-    if spec is None:
-        remedy = ": use ML_KEM_768 or ML_KEM_1024" if name.startswith("ML_KEM") else ""
-        raise unsupported(f"AWS has {name} keys, but hsmbridge does not{remedy}.")
-    return spec
+    if name in SPECS:
+        return SPECS[name]
+    if name.startswith("ML_KEM"):
+        raise unsupported(f"AWS has {name} keys, but hsmbridge does not: use ML_KEM_768 or ML_KEM_1024.")
+    raise unsupported(f"AWS has {name} keys, but hsmbridge does not.")
 
 
 def key_class(spec: str, *, public: bool = False) -> ObjectClass:
@@ -173,8 +216,13 @@ def key_class(spec: str, *, public: bool = False) -> ObjectClass:
     return ObjectClass.PRIVATE_KEY
 
 
-def require_algorithm(key: Record, algorithm: str) -> None:
-    """Reject an algorithm that the key does not support."""
-    if algorithm not in key[ALGORITHM_FIELDS[key["KeyUsage"]]]:
+def require_algorithm(key: KmsKey, algorithm: str) -> None:
+    """Check that a key supports an algorithm.
+
+    Raises:
+        AwsError: ``InvalidKeyUsageException`` if it does not.
+    """
+    field = ALGORITHM_FIELDS[key["KeyUsage"]]
+    if algorithm not in key[field]:
         message = f"Algorithm {algorithm} is incompatible with key spec {key['KeySpec']}."
         raise AwsError("InvalidKeyUsageException", message)

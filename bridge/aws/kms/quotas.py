@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bridge.aws.core.records import Record
 from bridge.aws.core.service import Call
 from bridge.aws.kms.key_specs import ENCAPSULATE
+from bridge.aws.kms.model import KmsKey
 
 MAX_ALIASES_PER_KEY = 50
 MAX_GRANTS_PER_KEY = 50_000
@@ -41,18 +41,33 @@ _KEY_STORE_RATE = 1800
 
 
 def count_request(call: Call, name: str) -> None:
-    """Count a call against its quota, if it has one. With AWS's limits, this may raise ``ThrottlingException``."""
+    """Count a call against the quota with this name, if there is one.
+
+    Raises:
+        AwsError: ``ThrottlingException`` above the quota, if the strict mode enforces AWS's limits.
+    """
     if name in _RATES:
         call.additions.count("kms-rate", call.operation, (call.place, name), _RATES[name])
 
 
-def count_use(call: Call, key: Record) -> None:
-    """Count a cryptographic operation with a key or a key store; see :func:`count_request`."""
+def count_use(call: Call, key: KmsKey) -> None:
+    """Count a cryptographic operation with a key; see :func:`count_request`."""
     if store := key.get("CustomKeyStoreId"):
-        check_store_ready(call, store)
-        call.additions.count("key-store-rate", call.operation, store, _KEY_STORE_RATE)
+        count_store_use(call, store)
+        return
+
+    if key["KeyUsage"] == ENCAPSULATE:
+        quota = "ML_KEM"
     else:
-        count_request(call, "ML_KEM" if key["KeyUsage"] == ENCAPSULATE else key["KeySpec"].partition("_")[0])
+        quota = key["KeySpec"].partition("_")[0]
+    count_request(call, quota)
+    call.additions.tally.counter("KMS", call.operation)[0] += 1
+
+
+def count_store_use(call: Call, store: str) -> None:
+    """Count a cryptographic operation in the key store with this ID; see :func:`count_request`."""
+    check_store_ready(call, store)
+    call.additions.count("key-store-rate", call.operation, store, _KEY_STORE_RATE)
     call.additions.tally.counter("KMS", call.operation)[0] += 1
 
 

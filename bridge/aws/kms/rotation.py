@@ -9,15 +9,16 @@ from bridge.aws.core.records import Record, public_fields
 from bridge.aws.core.service import Call
 from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.errors import invalid_state, limit_exceeded, unsupported, wrong_origin
-from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas
+from bridge.aws.kms.key_records import DAY, backing_key, import_info, is_present, is_replica, replicas
 from bridge.aws.kms.key_specs import ENCRYPT, SPECS, SYMMETRIC
 from bridge.aws.kms.key_state_checks import PENDING_DELETION, require_enabled
+from bridge.aws.kms.model import IMPORTED, KmsKey, Material, RotationSchedule, RotationType
 from bridge.aws.kms.quotas import MAX_ROTATIONS_ON_DEMAND
 
 _DEFAULT_PERIOD = 365
 
 
-def new_rotation(now: float, days: int = _DEFAULT_PERIOD) -> Record:
+def new_rotation(now: float, days: int = _DEFAULT_PERIOD) -> RotationSchedule:
     """Return an automatic rotation schedule that starts now."""
     return {"days": days, "next": now + days * DAY}
 
@@ -25,7 +26,7 @@ def new_rotation(now: float, days: int = _DEFAULT_PERIOD) -> Record:
 class Rotation(KmsBase):
     """The operations on rotation."""
 
-    def _find_rotatable(self, call: Call, *origins: str) -> Record:
+    def _find_rotatable(self, call: Call, *origins: str) -> KmsKey:
         key = self.find(call, call.params["KeyId"])
         if key["Origin"] not in origins:
             raise wrong_origin(key)
@@ -53,71 +54,95 @@ class Rotation(KmsBase):
         key = self.find(call, call.params["KeyId"])
         if key["Origin"] != "AWS_KMS":
             raise wrong_origin(key)
-        rotation = key.get("_rotation") if key["KeyState"] not in PENDING_DELETION else None
-        shown = {"RotationPeriodInDays": rotation["days"], "NextRotationDate": rotation["next"]} if rotation else {}
-        return {"KeyId": key["Arn"], "KeyRotationEnabled": bool(rotation), **shown}
+
+        rotation = key.get("_rotation")
+        if rotation is None or key["KeyState"] in PENDING_DELETION:
+            return {"KeyId": key["Arn"], "KeyRotationEnabled": False}
+
+        return {
+            "KeyId": key["Arn"],
+            "KeyRotationEnabled": True,
+            "RotationPeriodInDays": rotation["days"],
+            "NextRotationDate": rotation["next"],
+        }
 
     def rotate_key_on_demand(self, call: Call) -> Record:
         key = self._find_rotatable(call, "AWS_KMS", IMPORTED)
-        if sum(each.get("type") == "ON_DEMAND" for each in key["_materials"]) >= MAX_ROTATIONS_ON_DEMAND:
+        earlier = [material for material in key["_materials"] if material.get("type") == "ON_DEMAND"]
+        if len(earlier) >= MAX_ROTATIONS_ON_DEMAND:
             raise limit_exceeded(
-                "The on-demand rotations limit has been reached for the given keyId. No more on-demand rotations can "
-                f"be performed for this key: {key['Arn']}"
+                "The on-demand rotations limit has been reached for the given keyId. "
+                f"No more on-demand rotations can be performed for this key: {key['Arn']}"
             )
+
         self.rotate(key, call.now, "ON_DEMAND")
         return {"KeyId": key["Arn"]}
 
-    def rotate(self, key: Record, now: float, kind: str = "AUTOMATIC") -> None:
-        """Rotate a key to newly generated material, or to the imported material that is pending."""
+    def rotate(self, key: KmsKey, now: float, kind: RotationType = "AUTOMATIC") -> None:
+        """Rotate a key to newly generated material, or to the imported material that is pending.
+
+        Raises:
+            AwsError: ``KMSInvalidStateException`` if an imported key or one of its replicas lacks the new material.
+        """
         new = secrets.token_hex(32)
         if key["Origin"] != IMPORTED:
             self.hsm_of(key).generate(SPECS[SYMMETRIC], ENCRYPT, backing_key(key, new))
+
         with self.records.transaction():
             key = self.reload(key)
             if key["Origin"] == IMPORTED and self._pending_state(key) != "PENDING_ROTATION":
                 raise invalid_state(f"No available key material pending rotation for the key: {key['Arn']}.")
-            if kind == "AUTOMATIC" and (rotation := key.get("_rotation")):
-                key["_rotation"] = new_rotation(now, rotation["days"])
-            key["_materials"].append({"id": key.pop("_next", new), "date": now, "type": kind})
+
+            if kind == "AUTOMATIC" and "_rotation" in key:
+                key["_rotation"] = new_rotation(now, key["_rotation"]["days"])
+            material = key.pop("_next", new)
+            key["_materials"].append({"id": material, "date": now, "type": kind})
             self.save(key)
 
-    def _pending_state(self, key: Record) -> str:
+    def _pending_state(self, key: KmsKey) -> str:
         """Return the state of the material that is pending rotation. Every replica must have it too."""
-        info = [import_info(each).get(key.get("_next", ""), {}) for each in (key, *map(self.reload, replicas(key)))]
-        here = all("ExpirationModel" in each for each in info)
-        if here:
+        pending = key.get("_next", "")
+        family = [key] + [self.load(replica["Arn"]) for replica in replicas(key)]
+        if all(is_present(import_info(member), pending) for member in family):
             return "PENDING_ROTATION"
         return "PENDING_MULTI_REGION_IMPORT_AND_ROTATION"
 
     def list_key_rotations(self, call: Call) -> Record:
         key = self.find(call, call.params["KeyId"])
         _require_symmetric(key)
-        whole = call.params.get("IncludeKeyMaterial") == "ALL_KEY_MATERIAL"
-        needed = key["_materials"]
-        states = [*["NON_CURRENT"] * (len(needed) - 1), "CURRENT", self._pending_state(key)]
-        listed = [
-            {
-                "KeyId": key["KeyId"],
-                "KeyMaterialId": each["id"],
-                "KeyMaterialState": state,
-                **({"RotationDate": each["date"], "RotationType": each["type"]} if "type" in each else {}),
-                **_import_fields(key, each["id"]),
-                "_number": f"{number:06}",
-            }
-            for number, (each, state) in enumerate(zip([*needed, {"id": key.get("_next")}], states, strict=True))
-            if each["id"] and (whole or "type" in each)
-        ]
-        return dict(public_fields(kms_page("Rotations", listed, call.params, "_number")))
+
+        *older, current = key["_materials"]
+        pending: Material = {"id": key.get("_next", "")}
+        states = [(material, "NON_CURRENT") for material in older]
+        states.append((current, "CURRENT"))
+        states.append((pending, self._pending_state(key)))
+
+        wants_all = call.params.get("IncludeKeyMaterial") == "ALL_KEY_MATERIAL"
+        listed = []
+        for number, (material, state) in enumerate(states):
+            if material["id"] and (wants_all or "type" in material):
+                entry = _describe_material(key, material, state)
+                entry["_number"] = f"{number:06}"  # pages are sorted by text
+                listed.append(entry)
+
+        page = kms_page("Rotations", listed, call.params, "_number")
+        return dict(public_fields(page))
 
 
-def _import_fields(key: Record, material: str) -> Record:
-    info = import_info(key).get(material, {})
-    state = "IMPORTED" if "ExpirationModel" in info else "PENDING_IMPORT"
-    if key["Origin"] != IMPORTED:
-        return {}
-    return {"ImportState": state, **info}
+def _describe_material(key: KmsKey, material: Material, state: str) -> Record:
+    """Return an entry of ListKeyRotations."""
+    entry: Record = {"KeyId": key["KeyId"], "KeyMaterialId": material["id"], "KeyMaterialState": state}
+    if "type" in material:
+        entry["RotationDate"] = material["date"]
+        entry["RotationType"] = material["type"]
+
+    if key["Origin"] == IMPORTED:
+        imports = import_info(key)
+        entry["ImportState"] = "IMPORTED" if is_present(imports, material["id"]) else "PENDING_IMPORT"
+        entry.update(imports.get(material["id"], {}))
+    return entry
 
 
-def _require_symmetric(key: Record) -> None:
+def _require_symmetric(key: KmsKey) -> None:
     if key["KeySpec"] != SYMMETRIC or "CustomKeyStoreId" in key:
         raise unsupported("")

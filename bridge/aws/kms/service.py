@@ -6,20 +6,21 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bridge.aws.core.errors import AwsError
-from bridge.aws.core.records import Place, Record
+from bridge.aws.core.records import Place
 from bridge.aws.core.service import Call, Resource, Service
 from bridge.aws.iam.policies import upgrade_policy
 from bridge.aws.kms.aliases import Aliases
-from bridge.aws.kms.condition_keys import Conditions, alias_conditions, call_conditions, key_conditions
+from bridge.aws.kms.condition_keys import Conditions, alias_conditions, call_conditions, key_conditions, kind_conditions
 from bridge.aws.kms.encryption import Encryption
 from bridge.aws.kms.grants import Grants, parse_grant_token
 from bridge.aws.kms.key_deletion import KeyDeletion
 from bridge.aws.kms.key_import import KeyImport
-from bridge.aws.kms.key_policies import KeyPolicies, parse_key_policy
-from bridge.aws.kms.key_records import ALIAS, DAY, DISCARDED, EXTERNAL, IMPORTED, KEY, STORE
+from bridge.aws.kms.key_policies import FIRST_POLICY_FORMAT, KeyPolicies, parse_key_policy
+from bridge.aws.kms.key_records import DAY
 from bridge.aws.kms.key_sharing import share_statements
 from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC, parse_key_type
 from bridge.aws.kms.key_store_connections import KeyStoreConnections
+from bridge.aws.kms.model import ALIAS, DISCARDED, EXTERNAL, IMPORTED, KEY, STORE, KmsKey, MultiRegionRole
 from bridge.aws.kms.multi_region import MultiRegion
 from bridge.aws.kms.quotas import count_request
 from bridge.aws.kms.random_bytes import RandomBytes
@@ -30,8 +31,17 @@ from bridge.engine import HsmError
 
 _WITH_CONTEXT = DATA_KEY_OPERATIONS | {"Encrypt"}
 _ACCEPT_ALIAS = _WITH_CONTEXT | {
-    *("DescribeKey", "Decrypt", "ReEncrypt", "GetPublicKey", "DeriveSharedSecret"),
-    *("Sign", "Verify", "GenerateMac", "VerifyMac", "Encapsulate", "Decapsulate"),
+    "Decapsulate",
+    "Decrypt",
+    "DeriveSharedSecret",
+    "DescribeKey",
+    "Encapsulate",
+    "GenerateMac",
+    "GetPublicKey",
+    "ReEncrypt",
+    "Sign",
+    "Verify",
+    "VerifyMac",
 }
 # For all other operations, a key policy that allows another account has no effect.
 _CROSS_ACCOUNT = _ACCEPT_ALIAS | {"CreateGrant", "GetKeyRotationStatus", "ListGrants", "RevokeGrant"}
@@ -59,17 +69,23 @@ class Kms(
     _started = False
 
     def run_due_tasks(self, now: float) -> None:
-        if self._started and not any(True for kind in (STORE, KEY, DISCARDED) for _ in self.records.due(kind, now)):
+        if self._started and not self._has_due_tasks(now):
             return
+
         with self._keys_lock:
             if not self._started:
                 self.restore_logins()
                 self._started = True
             self.process_due(DISCARDED, self.clean_up, now)
             self.process_due(KEY, self._change_due_key, now)
+
         self.update_connections(None, now, 0)  # a cluster or proxy that hangs blocks only one caller
 
-    def _change_due_key(self, place: Place, key: Record, now: float) -> None:
+    def _has_due_tasks(self, now: float) -> bool:
+        records = self.records
+        return any(records.due(STORE, now)) or any(records.due(KEY, now)) or any(records.due(DISCARDED, now))
+
+    def _change_due_key(self, place: Place, key: KmsKey, now: float) -> None:
         if key["KeyState"] == "PendingDeletion":
             self.delete_key(place, key)
         elif key["Origin"] == IMPORTED:
@@ -77,7 +93,7 @@ class Kms(
         elif key["KeyState"] == "Enabled":
             self.rotate(key, now)
         else:
-            self.save(key)  # commit 062df20 scheduled disabled keys for each day
+            self.save(key)  # versions before 0.2.0 scheduled disabled keys for each day
 
     def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """Yield the actions and resources of the service authorization reference.
@@ -87,54 +103,71 @@ class Kms(
         params = call.params
         operation = call.operation
         action = f"kms:{operation}"
-        context = params.get("EncryptionContext") or {}
         for token in params.get("GrantTokens") or ():
             parse_grant_token(token)  # validate it even if no grant is needed
+
         if operation == "ReEncrypt":
-            algorithm = params.get("SourceEncryptionAlgorithm")
-            name = params.get("SourceKeyId")
-            source = self.resolve_ciphertext(call, name, algorithm)[0]
-            target = self.find(call, params["DestinationKeyId"], alias=True)
-            same = str(source["Arn"] == target["Arn"]).lower()
-            for end, side, key in (("From", "Source", source), ("To", "Destination", target)):
-                more = {
-                    "kms:EncryptionAlgorithm": params.get(f"{side}EncryptionAlgorithm") or SYMMETRIC,
-                    "kms:ReEncryptOnSameKey": same,
-                    **alias_conditions(params.get(f"{side}KeyId")),
-                }
-                found = self._key_resource(call, key, params.get(f"{side}EncryptionContext") or {})
-                yield f"kms:ReEncrypt{end}", found._replace(context={**found.context, **more})
+            yield from self._re_encrypt_permissions(call)
         elif operation == "Decrypt":
-            key = self.resolve_ciphertext(call, params.get("KeyId"), params.get("EncryptionAlgorithm"))[0]
-            yield action, self._key_resource(call, key, context)
+            key, _ = self.resolve_ciphertext(call, params.get("KeyId"), params.get("EncryptionAlgorithm"))
+            yield action, self._key_resource(call, key, params.get("EncryptionContext") or {})
         elif operation == "RetireGrant":
             return  # the grant decides, so the operation checks it itself
         elif "AliasName" in params:
             yield from self._alias_permissions(call, action)
         elif "KeyId" in params and operation != "ListAliases":
-            key = self.find(call, params["KeyId"], alias=operation in _ACCEPT_ALIAS)
-            found = self._key_resource(call, key, context if operation in _WITH_CONTEXT else None)
-            if operation in _WITH_USAGE_CONDITION:
-                found = found._replace(context={**found.context, **self._usage_condition(call)})
-            at_home = key["AWSAccountId"] == call.caller.account
-            yield action, found if at_home or operation in _CROSS_ACCOUNT else found._replace(policy=_EMPTY_POLICY)
-            if operation == "ReplicateKey":
-                yield from self._new_key_permissions(call, key, "REPLICA")
-            elif operation == "UpdatePrimaryRegion":
-                yield action, self._key_resource(call, self.find_new_primary(call))
+            yield from self._key_permissions(call, action)
         elif operation == "CreateKey":
-            role = "PRIMARY" if params.get("MultiRegion") else ""
-            yield from self._new_key_permissions(call, parse_key_type(params), role)
+            role: MultiRegionRole | None = "PRIMARY" if params.get("MultiRegion") else None
+            yield from self._new_key_permissions(call, kind_conditions(parse_key_type(params), role))
         else:
             yield action, Resource(context=call_conditions(call, None))
             if operation == "CreateCustomKeyStore" and params.get("CustomKeyStoreType") != EXTERNAL:
                 yield "cloudhsm:DescribeClusters", Resource()
 
-    def _key_resource(self, call: Call, key: Record, context: Mapping[str, str] | None = None) -> Resource:
-        stored_format = key.get("_policy_form", 1)
+    def _re_encrypt_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        params = call.params
+        source, _ = self.resolve_ciphertext(call, params.get("SourceKeyId"), params.get("SourceEncryptionAlgorithm"))
+        target = self.find(call, params["DestinationKeyId"], alias=True)
+        is_same_key = source["Arn"] == target["Arn"]
+
+        for action, side, key in (("kms:ReEncryptFrom", "Source", source), ("kms:ReEncryptTo", "Destination", target)):
+            resource = self._key_resource(call, key, params.get(f"{side}EncryptionContext") or {})
+            conditions = {
+                **resource.context,
+                "kms:EncryptionAlgorithm": params.get(f"{side}EncryptionAlgorithm") or SYMMETRIC,
+                "kms:ReEncryptOnSameKey": str(is_same_key).lower(),
+                **alias_conditions(params.get(f"{side}KeyId")),
+            }
+            yield action, resource._replace(context=conditions)
+
+    def _key_permissions(self, call: Call, action: str) -> Iterable[tuple[str, Resource]]:
+        """Yield the permissions for an operation on the key in the parameter ``KeyId``."""
+        operation = call.operation
+        key = self.find(call, call.params["KeyId"], alias=operation in _ACCEPT_ALIAS)
+        context = None
+        if operation in _WITH_CONTEXT:
+            context = call.params.get("EncryptionContext") or {}
+
+        resource = self._key_resource(call, key, context)
+        if operation in _WITH_USAGE_CONDITION:
+            resource = resource._replace(context={**resource.context, **self._usage_condition(call)})
+        if key["AWSAccountId"] != call.caller.account and operation not in _CROSS_ACCOUNT:
+            resource = resource._replace(policy=_EMPTY_POLICY)
+        yield action, resource
+
+        if operation == "ReplicateKey":
+            yield from self._new_key_permissions(call, kind_conditions(key, "REPLICA", key["_aliases"]))
+        elif operation == "UpdatePrimaryRegion":
+            yield action, self._key_resource(call, self.find_new_primary(call))
+
+    def _key_resource(self, call: Call, key: KmsKey, context: Mapping[str, str] | None = None) -> Resource:
+        """Return a key as policies see it. ``context`` is None for an operation without an encryption context."""
+        stored_format = key.get("_policy_form", FIRST_POLICY_FORMAT)
         policy = parse_key_policy(key["_policy"], stored_format)
         if key.get("_shared_with"):
             policy = upgrade_policy({**policy, "Statement": policy["Statement"] + share_statements(key)}, stored_format)
+
         return Resource(
             key["Arn"],
             key["_tags"],
@@ -148,18 +181,19 @@ class Kms(
         """A change of an alias requires the permission on the alias, and on its old and new key."""
         name = call.params["AliasName"]
         yield action, Resource(call.place.arn("kms", name), context=call_conditions(call, None))
-        alias = self.records.get(ALIAS, call.place, name)
-        for key in (call.params.get("TargetKeyId"), alias and alias["TargetKeyId"]):
-            if key:
-                yield action, self._key_resource(call, self.find(call, key))
 
-    def _new_key_permissions(self, call: Call, key: Record, role: str) -> Iterable[tuple[str, Resource]]:
-        if role:
-            key = key | {"MultiRegionConfiguration": {"MultiRegionKeyType": role}}
+        alias = self.records.get(ALIAS, call.place, name)
+        if new_target := call.params.get("TargetKeyId"):
+            yield action, self._key_resource(call, self.find(call, new_target))
+        if alias is not None:
+            yield action, self._key_resource(call, self.find(call, alias["TargetKeyId"]))
+
+    def _new_key_permissions(self, call: Call, about_key: Conditions) -> Iterable[tuple[str, Resource]]:
         new = requested_tags(call.params)
         region = call.params.get("ReplicaRegion", call.place.region)
-        context = call_conditions(call, None) | key_conditions(key) | {"aws:RequestedRegion": region}
+        context = call_conditions(call, None) | about_key | {"aws:RequestedRegion": region}
         resource = Resource(tags=new, new_tags=new, context=context)
+
         yield "kms:CreateKey", resource
         if new:
             yield "kms:TagResource", resource

@@ -28,7 +28,7 @@ class Tags(KmsBase):
     def list_resource_tags(self, call: Call) -> Record:
         tags = self.find(call, call.params["KeyId"])["_tags"]
         listed = [{"TagKey": name, "TagValue": value} for name, value in tags.items()]
-        return kms_page("Tags", listed, call.params, "TagKey", 50)
+        return kms_page("Tags", listed, call.params, "TagKey", default_size=50)
 
 
 def requested_tags(params: Mapping[str, Any]) -> dict[str, str]:
@@ -37,12 +37,18 @@ def requested_tags(params: Mapping[str, Any]) -> dict[str, str]:
 
 
 def merge_tags(known: dict[str, str], params: Mapping[str, Any]) -> dict[str, str]:
-    """Add a request's tags to existing ones. Reject duplicates, reserved names, and too many tags."""
+    """Return existing tags together with those of a request.
+
+    Raises:
+        AwsError: ``TagException`` for a reserved name, a name that the request has twice, or too many tags.
+    """
     tags = requested_tags(params)
     if any(name.lower().startswith("aws:") for name in tags):
         raise AwsError("TagException", "Tags beginning with aws: are reserved")
     if len(tags) < len(params.get("Tags") or ()):
         raise AwsError("TagException", "Duplicate tag keys")
-    if len(together := known | tags) > MAX_TAGS:
+
+    together = known | tags
+    if len(together) > MAX_TAGS:
         raise AwsError("TagException", "Too many tags")
     return together

@@ -9,7 +9,7 @@ from contextlib import closing
 from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.cloudtrail import TrailFile
-from bridge.aws.core.records import Place, Record, Records
+from bridge.aws.core.records import Place, Records
 from bridge.aws.http.server_files import TRAIL, aws_folder
 from bridge.aws.iam.identities import Identities, set_first_place
 from bridge.aws.iam.policies import POLICY_FORMAT
@@ -17,24 +17,31 @@ from bridge.aws.kms.base import KmsBase
 from bridge.aws.kms.key_deletion import DEFAULT_DELETION_DAYS
 from bridge.aws.kms.key_import import store_material
 from bridge.aws.kms.key_policies import default_policy, service_policy
-from bridge.aws.kms.key_records import ALIAS, DAY, IMPORTED, KEY, backing_key, origin_arn, place_of
-from bridge.aws.kms.key_specs import ALGORITHM_FIELDS, SPECS, Spec
+from bridge.aws.kms.key_records import DAY, backing_key, origin_arn, place_of
+from bridge.aws.kms.key_specs import SPECS, Spec
+from bridge.aws.kms.model import ALIAS, IMPORTED, KEY, Alias, KmsKey, Lifecycle, RelatedKey, Replication, StoreLink
+from bridge.aws.kms.multi_region import primary_fields
 from bridge.aws.kms.rotation import new_rotation
 from bridge.engine import Attribute
 from bridge.engine.keys.material import Key, describe
 from bridge.engine.mechanisms import mechanism
 from bridge.twin.differences import Differences
-from bridge.twin.kms import SERVICE_ALIAS, KmsKey, main_place
+from bridge.twin.kms import SERVICE_ALIAS, KeyArn, PlannedKmsKey, main_place
 from bridge.twin.material import kind_name
 from bridge.twin.summary import log_line
 from bridge.twin.values import new_value
 
 
-def require_fitting_files(keys: Sequence[KmsKey]) -> None:
-    """Raise ``ARGUMENTS_BAD`` if a key file does not have the spec of its KMS key. Call it before anything is made."""
+def require_fitting_files(keys: Sequence[PlannedKmsKey]) -> None:
+    """Check the key files of a twin's KMS keys. Call it before anything is made.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if a file's key does not have the spec of its KMS key.
+    """
     for key in filter(_is_supported, keys):
         if key.given is None:
             continue
+
         spec = SPECS[key.spec]
         (key_type,) = mechanism(spec.generation).key_types
         facts = describe(key.given.value, key.given.secret_type)
@@ -46,11 +53,14 @@ def require_fitting_files(keys: Sequence[KmsKey]) -> None:
             )
 
 
-def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[KmsKey]) -> None:
+def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[PlannedKmsKey]) -> None:
     """Add the keys and aliases that the server does not have yet, and log what differs from the plan.
 
     A server without users and clusters takes their account and region as its first, so that aliases and identifiers
-    work without an ARN. Raises HsmError if the disk fails.
+    work without an ARN.
+
+    Raises:
+        HsmError: if the disk fails.
     """
     if not keys:
         return
@@ -59,12 +69,14 @@ def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[KmsKey]) -> Non
     _move_first_place(clusters, Place(*main_place(keys)), differences)
     for key in keys:
         if not _is_supported(key):
-            kind = f"{key.spec} keys for {key.usage}"
-            differences.add(f"KMS keys are left out because hsmbridge has no {kind}", key.arn.identifier)
+            differences.add(
+                f"KMS keys are left out because hsmbridge has no {key.spec} keys for {key.usage}", key.arn.identifier
+            )
 
-    families: dict[tuple[str, str, str], list[KmsKey]] = {}
+    families: dict[KeyArn, list[PlannedKmsKey]] = {}  # by their primary keys
     for key in filter(_is_supported, keys):
-        families.setdefault((key.arn.account, key.primary_region or key.arn.region, key.arn.identifier), []).append(key)
+        primary = key.arn._replace(region=key.primary_region or key.arn.region)
+        families.setdefault(primary, []).append(key)
 
     records = clusters.records
     with closing(TrailFile(aws_folder(clusters.homes.home) / TRAIL)) as trail:
@@ -78,15 +90,15 @@ def add_twin_keys(clusters: CloudHsm, now: float, keys: Sequence[KmsKey]) -> Non
         log_line(sentence)
 
 
-def _is_supported(key: KmsKey) -> bool:
+def _is_supported(key: PlannedKmsKey) -> bool:
     return key.spec in SPECS and key.usage in SPECS[key.spec].algorithms
 
 
-def _place(key: KmsKey) -> Place:
+def _place(key: PlannedKmsKey) -> Place:
     return Place(key.arn.account, key.arn.region)
 
 
-def _arn(key: KmsKey) -> str:
+def _arn(key: PlannedKmsKey) -> str:
     return _place(key).arn("kms", f"key/{key.arn.identifier}")
 
 
@@ -103,15 +115,17 @@ def _move_first_place(clusters: CloudHsm, place: Place, differences: Differences
         )
 
 
-def _add_family(kms: KmsBase, now: float, family: Sequence[KmsKey], differences: Differences) -> None:
+def _add_family(kms: KmsBase, now: float, family: Sequence[PlannedKmsKey], differences: Differences) -> None:
     """Add a key, or a multi-Region key with its replicas."""
     primary = next(key for key in family if key.primary_region in ("", key.arn.region))
     spec = SPECS[primary.spec]
     shared = _shared_fields(primary, family)
-    new = [_record(kms.records, now, key, differences) | shared for key in family]
+    new = [_record(kms.records, now, key, shared, differences) for key in family]
 
-    value = primary.given.value if primary.given else None
-    if value is None and primary.origin == IMPORTED:
+    value = None
+    if primary.given:
+        value = primary.given.value
+    elif primary.origin == IMPORTED:
         (key_type,) = mechanism(spec.generation).key_types
         value = new_value({Attribute.KEY_TYPE: key_type, **spec.template})
 
@@ -134,23 +148,20 @@ def _add_family(kms: KmsBase, now: float, family: Sequence[KmsKey], differences:
         kms.save(next(record for record in new if record["Arn"] == _arn(primary)))
 
 
-def _shared_fields(primary: KmsKey, family: Sequence[KmsKey]) -> Record:
+def _shared_fields(primary: PlannedKmsKey, family: Sequence[PlannedKmsKey]) -> Replication:
     """Return the fields of multi-Region keys as their primary key has them."""
     if not primary.primary_region:
         return {"MultiRegion": False}
 
-    related = {
-        "MultiRegionKeyType": "PRIMARY",
-        "PrimaryKey": {"Arn": _arn(primary), "Region": primary.arn.region},
-        "ReplicaKeys": [{"Arn": _arn(key), "Region": key.arn.region} for key in family if key is not primary],
-    }
-    fields: Record = {"MultiRegion": True, "MultiRegionConfiguration": related}
-    if primary.origin != IMPORTED:
-        fields["_origin"] = _arn(primary)
-    return fields
+    replica_keys = [_related_key(key) for key in family if key is not primary]
+    return primary_fields(_related_key(primary), replica_keys, primary.origin)
 
 
-def _record(records: Records, now: float, key: KmsKey, differences: Differences) -> Record:
+def _related_key(key: PlannedKmsKey) -> RelatedKey:
+    return {"Arn": _arn(key), "Region": key.arn.region}
+
+
+def _record(records: Records, now: float, key: PlannedKmsKey, shared: Replication, differences: Differences) -> KmsKey:
     """Return the record of a key without its material."""
     place = _place(key)
     aliases = []
@@ -160,7 +171,7 @@ def _record(records: Records, now: float, key: KmsKey, differences: Differences)
         else:
             aliases.append(name)
 
-    record: Record = {
+    record: KmsKey = {
         "AWSAccountId": place.account,
         "KeyId": key.arn.identifier,
         "Arn": _arn(key),
@@ -172,14 +183,20 @@ def _record(records: Records, now: float, key: KmsKey, differences: Differences)
         "KeyUsage": key.usage,
         "Origin": key.origin,
         "CustomerMasterKeySpec": key.spec,
-        ALGORITHM_FIELDS[key.usage]: list(SPECS[key.spec].algorithms[key.usage]),
+        **SPECS[key.spec].algorithms_for(key.usage),
         "_policy": default_policy(place),
         "_policy_form": POLICY_FORMAT,
         "_tags": {},
         "_aliases": aliases,
+        **shared,
+        "_materials": [],
+        **StoreLink(),  # a twin has no custom key stores
+        **Lifecycle(),  # none yet
     }
+
     if key.state == "PendingDeletion":
         record["DeletionDate"] = now + DEFAULT_DELETION_DAYS * DAY
+
     for name in aliases:
         if name.startswith(SERVICE_ALIAS):
             record["KeyManager"] = "AWS"
@@ -188,7 +205,7 @@ def _record(records: Records, now: float, key: KmsKey, differences: Differences)
     return record
 
 
-def _add_material(kms: KmsBase, record: Record, spec: Spec, value: Key | None) -> str:
+def _add_material(kms: KmsBase, record: KmsKey, spec: Spec, value: Key | None) -> str:
     """Put a key's value, or a new one, into its HSM. Return the material's ID, which a given value decides."""
     hsm = kms.hsm_of(record)
     if value is not None:
@@ -199,7 +216,7 @@ def _add_material(kms: KmsBase, record: Record, spec: Spec, value: Key | None) -
     return material
 
 
-def _alias(record: Record, name: str, now: float) -> Record:
+def _alias(record: KmsKey, name: str, now: float) -> Alias:
     return {
         "AliasName": name,
         "AliasArn": place_of(record).arn("kms", name),

@@ -9,7 +9,7 @@ from base64 import b64encode
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cache, partial
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
@@ -21,6 +21,7 @@ from bridge.aws.cloudhsm import Homes
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.service import Call
 from bridge.aws.kms.errors import invalid_state
+from bridge.aws.kms.model import ProxyConfiguration
 from bridge.aws.xks import errors
 from bridge.aws.xks.fields import Fields
 from bridge.aws.xks.operations import SPEC, TAG_BYTES, Sealed, parse_sealed
@@ -31,7 +32,8 @@ from bridge.engine.mechanisms.gcm import IV_BYTES
 
 _Found = TypeVar("_Found")
 
-_TIMEOUT, _AWS_TIMEOUT = 5, 0.25  # seconds; a busy test machine needs more time than AWS allows
+_AWS_TIMEOUT = 0.25  # seconds
+_TIMEOUT = 5  # seconds; a busy test machine needs more time than AWS allows
 
 
 class _Failure(NamedTuple):
@@ -76,38 +78,54 @@ class Proxy(NamedTuple):
     """A store's proxy, which must be ``hsmbridge xks`` on this machine. ``call`` is None for KMS's own checks."""
 
     homes: Homes
-    configuration: Mapping[str, str]
+    configuration: ProxyConfiguration
     secret: str
     region: str
     call: Call | None
 
     def check(self) -> None:
-        """Run a health check; raises ProxyError."""
+        """Run a health check; see :meth:`send`."""
         self.send("health", {}, lambda found: found.text("xksProxyVendor"))
 
     def send(self, target: str, fields: Mapping[str, Any], read: Callable[[Fields], _Found], key: str = "") -> _Found:
-        """Send a request to the path ``target``, and return the response as parsed by ``read``; raises ProxyError.
+        """Send a request, and return the response as parsed by ``read``.
 
-        Bytes in ``fields`` are sent in Base64. ``key`` is the ARN of the KMS key, if there is one.
+        Args:
+            target: the path below the store's ``UriPath``.
+            fields: the request's JSON. Bytes are sent in Base64.
+            key: the ARN of the KMS key, if there is one.
+
+        Raises:
+            ProxyError: if the proxy cannot be reached, refuses the request, or sends an invalid response.
         """
-        endpoint, path, key_id = (self.configuration[name] for name in ("UriEndpoint", "UriPath", "AccessKeyId"))
+        endpoint = self.configuration["UriEndpoint"]
+        url = f"{endpoint}{self.configuration['UriPath']}/{target}"
         content = {"requestMetadata": _metadata(self.call, key), **fields}
         body = json.dumps(content, default=lambda data: b64encode(data).decode()).encode()
-        request = AWSRequest("POST", f"{endpoint}{path}/{target}", {"Content-Type": "application/json"}, body)
-        SigV4Auth(Credentials(key_id, self.secret), SERVICE, self.region).add_auth(request)
+        request = AWSRequest("POST", url, {"Content-Type": "application/json"}, body)
+
+        credentials = Credentials(self.configuration["AccessKeyId"], self.secret)
+        SigV4Auth(credentials, SERVICE, self.region).add_auth(request)
+
         try:
             response = _connections(self._ca_file(endpoint)).send(request.prepare())
             found = Fields.parse(response.content)
             if response.status_code == 200:
                 return read(found)
+
             name = found.text("errorName")
-            message = f"The external key store proxy rejected the request. {name}: "
-            raise ProxyError(_FAILURES.get(name, _UNREADABLE), message + found.optional_text("errorMessage"))
+            reason = found.optional_text("errorMessage")
+            raise ProxyError(
+                _FAILURES.get(name, _UNREADABLE), f"The external key store proxy rejected the request. {name}: {reason}"
+            )
         except errors.XksError as error:
             raise ProxyError(_UNREADABLE, f"{_CANNOT_INTERPRET} {error.message}") from None
         except SSLError:
-            message = "AWS KMS cannot establish a TLS connection to the external key store proxy."
-            raise ProxyError(_NO_TLS, f"{message} Verify the TLS configuration, including its certificate.") from None
+            raise ProxyError(
+                _NO_TLS,
+                "AWS KMS cannot establish a TLS connection to the external key store proxy. "
+                "Verify the TLS configuration, including its certificate.",
+            ) from None
         except ReadTimeoutError:
             message = f"The external key store proxy did not respond to the request in the time allotted, {_TIMEOUT} s."
             raise ProxyError(_TIMED_OUT, message) from None
@@ -122,8 +140,12 @@ class Proxy(NamedTuple):
                 variables = json.loads(record_of(self.homes.folder(cluster)).read_bytes())["variables"]
                 if variables["XKS_PROXY_URI_ENDPOINT"] == endpoint:
                     return str(variables.get("XKS_PROXY_CA", ""))
-        message = f"No `hsmbridge xks` of this home is at {endpoint}: start it and `hsmbridge aws` with the same --home"
-        raise ProxyError(_UNREACHABLE, f"{_CANNOT_COMMUNICATE} {message}.")
+
+        raise ProxyError(
+            _UNREACHABLE,
+            f"{_CANNOT_COMMUNICATE} "
+            f"No `hsmbridge xks` of this home is at {endpoint}: start it and `hsmbridge aws` with the same --home.",
+        )
 
 
 @cache
@@ -135,8 +157,11 @@ def _connections(authority: str) -> URLLib3Session:
 def _metadata(call: Call | None, key: str) -> Mapping[str, str]:
     if call is None:
         return {"kmsOperation": "KmsHealthCheck", "kmsRequestId": str(uuid.uuid4())}
-    found = {"awsPrincipalArn": call.caller.arn, "kmsOperation": call.operation, "kmsRequestId": call.request_id}
-    return found | ({"kmsKeyArn": key} if key else {})
+
+    metadata = {"awsPrincipalArn": call.caller.arn, "kmsOperation": call.operation, "kmsRequestId": call.request_id}
+    if key:
+        metadata["kmsKeyArn"] = key
+    return metadata
 
 
 class ExternalKey(NamedTuple):
@@ -146,42 +171,64 @@ class ExternalKey(NamedTuple):
     name: str
 
     def require_usable(self) -> None:
-        """Reject an external key that does not exist or that KMS cannot use."""
+        """Check that KMS can use the external key.
+
+        Raises:
+            AwsError: ``XksKeyNotFoundException`` if it does not exist, ``XksKeyInvalidConfigurationException`` if it
+                is unfit, ``CustomKeyStoreInvalidStateException`` if the proxy fails.
+        """
         try:
             usable = self.proxy.send(f"keys/{self.name}/metadata", {}, _is_usable)
         except ProxyError as error:
             raise AwsError(error.failure.key, str(error)) from None
+
         if not usable:
             message = f"The external key {self.name} is not an enabled {SPEC} key that encrypts and decrypts."
             raise AwsError("XksKeyInvalidConfigurationException", message)
 
-    def use(self, operation: str, key: str, data: bytes, aad: bytes) -> bytes:
-        """Encrypt or decrypt with AES-GCM, for the KMS key with an ARN; raises ``KMSInvalidStateException``."""
-        work = self._encrypt if operation == "encrypt" else self._decrypt
+    def use(self, operation: Literal["encrypt", "decrypt"], key: str, data: bytes, aad: bytes) -> bytes:
+        """Encrypt or decrypt with AES-GCM, for the KMS key with the ARN ``key``.
+
+        Raises:
+            AwsError: ``KMSInvalidStateException`` if the proxy fails or refuses, or if it is slower than AWS allows and
+                the strict mode enforces AWS's limits.
+        """
         call = self.proxy.call
         start = call.additions.clock() if call else 0
+
         try:
-            result = work(key, data, aad)
+            if operation == "encrypt":
+                result = self._encrypt(key, data, aad)
+            else:
+                result = self._decrypt(key, data, aad)
         except ProxyError as error:
             raise invalid_state(str(error)) from None
+
         if call and call.additions.clock() - start > _AWS_TIMEOUT:
             call.additions.use("slow-xks-proxy", call.operation, "KMSInvalidStateException")
         return result
 
     def _encrypt(self, key: str, plaintext: bytes, aad: bytes) -> bytes:
         """Return IV, ciphertext and tag, then the metadata and their length."""
-        params = {"plaintext": plaintext, "additionalAuthenticatedData": aad, "encryptionAlgorithm": "AES_GCM"}
-        params["ciphertextDataIntegrityValueAlgorithm"] = "SHA_256"
+        params = {
+            "plaintext": plaintext,
+            "additionalAuthenticatedData": aad,
+            "encryptionAlgorithm": "AES_GCM",
+            "ciphertextDataIntegrityValueAlgorithm": "SHA_256",
+        }
         sealed = self.proxy.send(f"keys/{self.name}/encrypt", params, partial(_parse_ciphertext, aad), key)
         return sealed.iv + sealed.ciphertext + sealed.tag + sealed.metadata + bytes([len(sealed.metadata)])
 
     def _decrypt(self, key: str, data: bytes, aad: bytes) -> bytes:
-        end = len(data) - 1 - data[-1]
+        metadata_length = data[-1]
+        metadata_start = len(data) - 1 - metadata_length
+        tag_start = metadata_start - TAG_BYTES
+
         params = {
             "initializationVector": data[:IV_BYTES],
-            "ciphertext": data[IV_BYTES : end - TAG_BYTES],
-            "authenticationTag": data[end - TAG_BYTES : end],
-            "ciphertextMetadata": data[end:-1],
+            "ciphertext": data[IV_BYTES:tag_start],
+            "authenticationTag": data[tag_start:metadata_start],
+            "ciphertextMetadata": data[metadata_start:-1],
             "additionalAuthenticatedData": aad,
             "encryptionAlgorithm": "AES_GCM",
         }
@@ -189,8 +236,9 @@ class ExternalKey(NamedTuple):
 
 
 def _is_usable(found: Fields) -> bool:
-    description = found.text("keySpec"), found.text("keyStatus")
-    return description == (SPEC, "ENABLED") and {"ENCRYPT", "DECRYPT"} <= set(found.texts("keyUsage"))
+    spec = found.text("keySpec")
+    status = found.text("keyStatus")
+    return spec == SPEC and status == "ENABLED" and {"ENCRYPT", "DECRYPT"} <= set(found.texts("keyUsage"))
 
 
 def _parse_ciphertext(aad: bytes, found: Fields) -> Sealed:
