@@ -34,7 +34,9 @@ class Uncopyable(Exception):
 def label_of(attributes: Node) -> str:
     """Return the label of a key, also if its other attributes cannot be read."""
     label = attributes.get("label")
-    return "" if label is None else _text(label)
+    if label is None:
+        return ""
+    return _text(label)
 
 
 def read_attributes(node: Node, differences: Differences) -> dict[Attribute, Value]:
@@ -49,6 +51,7 @@ def read_attributes(node: Node, differences: Differences) -> dict[Attribute, Val
     for name, given in node.items():
         if name not in FIELDS or given is None:
             continue
+
         attribute = FIELDS[name].attribute
         value = _value(node, name, differences)
         if value is not None:
@@ -74,9 +77,9 @@ def _problem(given: object) -> str:
 
 
 def _text(given: object) -> str:
-    # jq and spreadsheets write whole numbers with a fraction.
     if isinstance(given, str):
         return given
+    # jq and spreadsheets write whole numbers with a fraction.
     return json.dumps(given).removesuffix(".0")
 
 
@@ -98,8 +101,10 @@ def _template(node: Node, differences: Differences) -> Template:
     template: dict[Attribute, Value] = {}
     for name in node:
         field = FIELDS.get(name)
-        is_allowed = field and field.parse and RULES[field.attribute].origin is not Origin.ENGINE
-        value = _value(node, name, differences) if is_allowed else None
+        value = None
+        if field and field.parse and RULES[field.attribute].origin is not Origin.ENGINE:
+            value = _value(node, name, differences)
+
         if field is None or value is None:
             differences.add("templates are without attributes that hsmbridge cannot put there", name)
         else:
@@ -110,10 +115,16 @@ def _template(node: Node, differences: Differences) -> Template:
 def complete_attributes(given: Attributes, facts: Attributes) -> Attributes:
     """Return all attributes that do not depend on the value: those given that the class has, and defaults.
 
-    ``facts`` are the class, the type and the size. Raises HsmError for a label that no HSM takes.
+    Args:
+        facts: the class, the type and the size.
+
+    Raises:
+        HsmError: for a label that no HSM takes.
     """
     object_class = ObjectClass(number(facts, Attribute.CLASS))
-    fixed = (Attribute.PRIVATE, Attribute.DERIVE) if object_class is PUBLIC else (Attribute.PRIVATE,)
+    fixed = {Attribute.PRIVATE}
+    if object_class is PUBLIC:
+        fixed.add(Attribute.DERIVE)
     applicable = [name for name in CHOSEN if object_class in RULES[name].classes and name not in fixed]
     template = {name: given[name] for name in applicable if name in given}
 

@@ -67,15 +67,19 @@ def described_cluster(clusters: Sequence[Node], lists: Sequence[Node], differenc
     if len(found) == 1:
         return found[0]
 
-    last = found[-1].node if found else [*clusters, *lists][-1]
+    if found:
+        last = found[-1].node
+    else:
+        last = [*clusters, *lists][-1]
+
     identifiers = {each.node.text("ClusterId") for each in found}
     if len(identifiers) == 1 and identifiers != {""}:
         raise last.error_at(
             f"This cluster has another type, mode or number of HSMs at {found[0].node.place()}: keep the newer output."
         )
     raise last.error_at(
-        f"The files describe {len(found)} clusters, and a twin is one: save what "
-        "`aws cloudhsmv2 describe-clusters --filters clusterIds=ID` prints in the cluster's region."
+        f"The files describe {len(found)} clusters, and a twin is one: "
+        "save what `aws cloudhsmv2 describe-clusters --filters clusterIds=ID` prints in the cluster's region."
     )
 
 
@@ -87,8 +91,12 @@ def _joined(first: Description, second: Description) -> Description | None:
         if None not in (one, other) and one != other:
             return None
 
-    node = first.node if first.node.text("ClusterId") else second.node
-    hsms = second.hsms if first.hsms is None else first.hsms
+    node = first.node
+    if not node.text("ClusterId"):
+        node = second.node
+    hsms = first.hsms
+    if hsms is None:
+        hsms = second.hsms
     return Description(node, first.hsm_type or second.hsm_type, first.mode or second.mode, hsms)
 
 
@@ -131,11 +139,20 @@ def _count_hsms(cluster: Node, name: str) -> int | None:
     hsms = cluster.get(name)
     if not isinstance(hsms, list):
         return cluster.number(name)
-    states = [hsm.get("State") if isinstance(hsm, Node) else hsm for hsm in hsms]
-    return sum(state not in ("DELETE_IN_PROGRESS", "DELETED") for state in states)
+    return len([hsm for hsm in hsms if not _is_deleted(hsm)])
+
+
+def _is_deleted(hsm: object) -> bool:
+    state = hsm  # a query may have left only that
+    if isinstance(hsm, Node):
+        state = hsm.get("State")
+    return state in ("DELETE_IN_PROGRESS", "DELETED")
 
 
 def _field(node: Node, names: Sequence[str]) -> str:
     """Return the object's own spelling of the first of these fields that it has; empty if it has none."""
     spellings = {plain(name): name for name, value in node.items() if value is not None}
-    return next((spellings[plain(name)] for name in names if plain(name) in spellings), "")
+    for name in map(plain, names):
+        if name in spellings:
+            return spellings[name]
+    return ""

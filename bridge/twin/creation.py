@@ -33,7 +33,12 @@ _PROGRESS_SECONDS = 10
 def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login: Any) -> None:
     """Create a home from a plan, completely or not at all.
 
-    ``login`` has the user, passwords and passphrase for :func:`create_home`. The user is added if the plan lacks it.
+    Args:
+        progress: None logs long work instead.
+        login: the user, passwords and passphrase for :func:`create_home`. The user is added if the plan lacks it.
+
+    Raises:
+        HsmError: ``DEVICE_MEMORY`` if the users do not fit into an HSM; see also :func:`create_home`.
     """
     if not plan.is_twin and (plan.hsms or 1) == 1:
         create_home(home, mode=plan.mode, hsm_type=plan.hsm_type, **login)
@@ -48,16 +53,22 @@ def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login:
 
 
 def require_room_for_users(plan: Plan, user: str) -> None:
-    """Raise ``DEVICE_MEMORY`` unless an HSM holds a plan's users beside its first ones, of whom ``user`` is one."""
+    """Check that an HSM holds a plan's users beside its first ones, of whom ``user`` is one.
+
+    Raises:
+        HsmError: ``DEVICE_MEMORY`` if they are too many.
+    """
     appliance_users = 1
     users = {*plan.users, Actor(Role.ADMIN, FIRST_ADMIN), Actor(Role.CRYPTO_USER, user.lower())}
     count = len(users) + appliance_users
+
     limit = PROFILES[plan.hsm_type].users
     if count > limit:
         raise HsmError(
             ReturnCode.DEVICE_MEMORY,
-            f"An {plan.hsm_type} has at most {limit:,} users. With {FIRST_ADMIN!r}, {user!r} and the service's own "
-            f"user, the twin would have {count:,}: take some out of the files, or choose another type.",
+            f"An {plan.hsm_type} has at most {limit:,} users. "
+            f"With {FIRST_ADMIN!r}, {user!r} and the service's own user, the twin would have {count:,}: "
+            "take some out of the files, or choose another type.",
         )
 
 
@@ -78,10 +89,13 @@ def fill(
     hsm = cluster.first()
     existing = {Actor(user.role, user.name): user for user in hsm.users()}
     (first_user,) = (user.name for user in existing if user.role is Role.CRYPTO_USER)
+
     users = _numbered_users(plan, existing, {Role.ADMIN: admin_password, Role.CRYPTO_USER: password})
     keys = _keys(hsm, plan, first_user, progress or _logged_progress())
-    certificates = [replace(each, handle=hsm.next_handle()) for each in plan.certificates]
-    objects: list[HsmObject | Certificate] = [*keys, *certificates]
+    objects: list[HsmObject | Certificate] = list(keys)
+    for certificate in plan.certificates:
+        handle = hsm.next_handle()
+        objects.append(replace(certificate, handle=handle))
 
     with hsm.transaction() as transaction:
         require_room(keys, hsm.count, hsm.profile)
@@ -91,6 +105,7 @@ def fill(
             if actor not in existing:
                 opcode = Opcode.CREATE_CO if user.role is Role.ADMIN else Opcode.CREATE_USER
                 transaction.audit(Event(opcode, hsm.now_us(), user=actor))
+
         for each in objects:
             transaction.put(each)
             transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=each.handle))
@@ -119,7 +134,8 @@ def _keys(hsm: Hsm, plan: Plan, first_user: str, progress: Progress) -> list[Hsm
     keys = []
     for key in keys_with_values(plan.keys, hsm.now_ms()):
         owner = key.owner or first_user
-        keys.append(replace(key, handle=hsm.next_handle(), owner=owner, shared_with=key.shared_with - {owner}))
+        handle = hsm.next_handle()
+        keys.append(replace(key, handle=handle, owner=owner, shared_with=key.shared_with - {owner}))
         progress("Making keys", len(keys), len(plan.keys))
     return keys
 

@@ -78,11 +78,19 @@ class _Reader:
                 has_output = True
             else:
                 self._differences.add(_LEFT_OUT, entry.name)
+
         if not has_output:
             raise _unreadable(folder, f"none of its files is an output, and folders in it are not read; {_EXPECTED}")
 
     def read_file(self, file: Path, *, may_be_other: bool) -> bool:
-        """Add a file's outputs or keys. Without any, return False if it ``may_be_other``, and refuse it otherwise."""
+        """Add a file's outputs or keys, and return whether it has any.
+
+        Args:
+            may_be_other: accept a file without any, unless it is empty or has the error of a command.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if the file cannot be read, is damaged, or lacks the outputs that it must have.
+        """
         try:
             data = file_bytes(file, MAX_FILE_BYTES)
         except OSError as error:
@@ -108,6 +116,7 @@ class _Reader:
         count = outputs.count
         outputs.failures.clear()
         outputs.others.clear()
+
         for value in read_transcript(file, text):
             self._collector.add(value)
         if outputs.count == count:

@@ -53,16 +53,24 @@ def given_keys(files: Sequence[Path], differences: Differences) -> list[GivenKey
             ``ARGUMENTS_BAD`` if a key comes with another key's certificate.
     """
     sources = {file: _read(file) for file in files}
-    certificates = [each for source in sources.values() for chain in source.chains.values() for each in chain]
+    certificates: list[Certificate] = []
+    for source in sources.values():
+        for chain in source.chains.values():
+            certificates += chain
 
     keys = []
     for file, source in sources.items():
         if source.is_unchecked:
             differences.add("keystores whose own password is not given were read without checking them", file.name)
         for entry in source.keys:
-            names = (entry.alias, file.stem) if len(source.keys) == 1 else (entry.alias,)
-            if (value := _value(entry, differences)) is not None:
-                keys.append(GivenKey(file, names, value, entry.key_type, _chain(file, entry, certificates)))
+            value = _value(entry, differences)
+            if value is None:
+                continue
+
+            names = [entry.alias]
+            if len(source.keys) == 1:
+                names.append(file.stem)
+            keys.append(GivenKey(file, tuple(names), value, entry.key_type, _chain(file, entry, certificates)))
 
     in_chains = {each for key in keys for each in key.chain}
     for file, source in sources.items():
@@ -88,7 +96,12 @@ def _read(file: Path) -> Source:
             if error.code is not ReturnCode.PIN_INCORRECT:
                 raise
             refusals.append(error)
-    raise next((refusal for refusal in refusals if isinstance(refusal, LockedKey)), refusals[0])
+
+    # A locked key says more than a locked file: one of the passwords has opened the file.
+    for refusal in refusals:
+        if isinstance(refusal, LockedKey):
+            raise refusal
+    raise refusals[0]
 
 
 def _value(entry: SourceKey, differences: Differences) -> Key | None:
@@ -123,4 +136,6 @@ def _chain(file: Path, entry: SourceKey, certificates: Sequence[Certificate]) ->
     leaves = entry.chain or [each for each in certificates if each.public_key == public_key]
     if not leaves:
         return ()
-    return chain_from(max(leaves, key=lambda leaf: leaf.expiry), by_subject(certificates))
+
+    newest = max(leaves, key=lambda leaf: leaf.expiry)
+    return chain_from(newest, by_subject(certificates))

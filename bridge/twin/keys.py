@@ -71,7 +71,11 @@ class PlannedKey:
 
 
 def planned_keys(entries: Sequence[Node], differences: Differences) -> list[PlannedKey]:
-    """Return the token keys of a list that hsmbridge can make. Raises ``ARGUMENTS_BAD`` for one without its size."""
+    """Return the token keys of a list that hsmbridge can make.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for a key without its size.
+    """
     keys = []
     for node in entries:
         try:
@@ -93,14 +97,21 @@ def is_possible(key: HsmObject, mode: Mode, profile: Profile) -> bool:
 def possible_keys(
     keys: Sequence[PlannedKey], mode: Mode, profile: Profile, differences: Differences
 ) -> list[PlannedKey]:
-    """Return the keys that HSMs of a mode and type have. Raises ``ARGUMENTS_BAD`` if they are too many."""
+    """Return the keys that HSMs of a mode and type have.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if they are more than such an HSM holds.
+    """
     possible = []
     for each in keys:
         if is_possible(each.key, mode, profile):
             possible.append(each)
         else:
-            kind = f"an {profile.hsm_type} in {mode.name} mode has no such {each.key.key_type.title} keys"
-            differences.add(f"keys are left out because {kind}", each.key.label)
+            differences.add(
+                "keys are left out because "
+                f"an {profile.hsm_type} in {mode.name} mode has no such {each.key.key_type.title} keys",
+                each.key.label,
+            )
 
     halves = [each for each in possible if each.key.object_class is not SECRET]
     _require_room(possible, profile.keys, f"An {profile.hsm_type} holds {profile.keys:,} keys")
@@ -146,8 +157,12 @@ def _keys_of(node: Node, differences: Differences) -> list[PlannedKey]:
         key = HsmObject(0, owner, attributes, b"")
         if object_class is not PUBLIC or classes == [PUBLIC]:
             key = replace(key, shared_with=shared_with, quorum=quorum)
-        has_defaults = any(name not in given for name in CHOSEN if name in attributes and RULES[name].kind is bool)
-        value = listed_public_key(given) if classes == [PUBLIC] else None
+
+        flags = [name for name in CHOSEN if name in attributes and RULES[name].kind is bool]
+        has_defaults = any(name not in given for name in flags)
+        value = None
+        if classes == [PUBLIC]:
+            value = listed_public_key(given)
         keys.append(PlannedKey(node, key, pair, marks, has_defaults, value))
 
     if len(keys) == 1:
@@ -157,7 +172,11 @@ def _keys_of(node: Node, differences: Differences) -> list[PlannedKey]:
 
 def _classes(given: Attributes) -> list[ObjectClass]:
     key_type = key_type_of(given)
-    possible = [PUBLIC, PRIVATE] if key_type in _SIZES else [SECRET]
+    if key_type in _SIZES:
+        possible = [PUBLIC, PRIVATE]
+    else:
+        possible = [SECRET]
+
     classes = [each for each in possible if given.get(Attribute.CLASS, each) == each]
     if not classes:
         raise Uncopyable(f"no key of the type {key_type.title} has their class")
@@ -167,7 +186,8 @@ def _classes(given: Attributes) -> list[ObjectClass]:
 def _type_and_size(node: Node, given: Attributes) -> Attributes:
     key_type = key_type_of(given)
     names = _SIZES.get(key_type, (Attribute.VALUE_LEN,))
-    size = {**_ONLY_SIZE.get(key_type, {}), **{name: given[name] for name in names if name in given}}
+    size = dict(_ONLY_SIZE.get(key_type, {}))
+    size |= {name: given[name] for name in names if name in given}
     if names[0] not in size:
         raise node.error_at(
             with_cli_names(f"The key has no {names[0].name}: keep all 'attributes' of `key list --verbose`.")
@@ -221,13 +241,16 @@ def _pair(node: Node, classes: Sequence[ObjectClass], marks: Attributes, facts: 
     is_half = classes in ([PUBLIC], [PRIVATE])
     if not is_half or not marks:
         return id(node)
-    return next(iter(marks.values())), *facts.items()
+
+    best_mark = next(iter(marks.values()))
+    return best_mark, *facts.items()
 
 
 def _compare_flags(given: Attributes, key: HsmObject, differences: Differences) -> None:
     for name, value in given.items():
         # cloudhsm-cli shows flags that a class does not have as false, but a public key as extractable.
-        if isinstance(value, bool) and key.attributes.get(name, name is Attribute.EXTRACTABLE) != value:
+        shown = key.attributes.get(name, name is Attribute.EXTRACTABLE)
+        if isinstance(value, bool) and shown != value:
             differences.add(with_cli_names(f"{name.name} cannot be {json.dumps(value)}"), key.label)
 
 
@@ -237,8 +260,11 @@ def keys_with_values(keys: Sequence[PlannedKey], now_ms: int) -> Iterator[HsmObj
     try:
         needed = {each.pair: each.key.attributes for each in keys if each.value is None}
         generated = {pair: pool.submit(new_value, attributes) for pair, attributes in needed.items()}
+
         for each in keys:
-            value = generated[each.pair].result() if each.value is None else each.value
+            value = each.value
+            if value is None:
+                value = generated[each.pair].result()
             if each.key.object_class is PUBLIC and isinstance(value, PrivateKey):
                 value = value.public_key()
 

@@ -31,8 +31,10 @@ def entries_for(given: Iterable[GivenKey]) -> list[Node]:
         attributes = Node(place)
         attributes.update({name: field.show(facts[field.attribute]) for name, field in fields.items()})
         attributes.update(label=key.names[0], local=False)
-        entries[key.names[0]] = Node(place)
-        entries[key.names[0]]["attributes"] = attributes
+
+        entry = Node(place)
+        entry["attributes"] = attributes
+        entries[key.names[0]] = entry
     return list(entries.values())
 
 
@@ -63,7 +65,7 @@ def with_material(keys: Sequence[PlannedKey], given: Sequence[GivenKey], differe
             if encode(earlier.value) != encode(key.value):
                 raise key.error(f"is for {each.key.label!r}, as the {earlier} is, but differs from it: remove one")
 
-    return [_with_value(each, by_pair[each.pair]) if each.pair in by_pair else each for each in keys]
+    return [_with_value(each, by_pair.get(each.pair)) for each in keys]
 
 
 def _by_label(keys: Sequence[PlannedKey]) -> dict[str, list[PlannedKey]]:
@@ -76,8 +78,11 @@ def _by_label(keys: Sequence[PlannedKey]) -> dict[str, list[PlannedKey]]:
 def _named(by_label: Mapping[str, list[PlannedKey]], key: GivenKey) -> list[PlannedKey]:
     """Return the keys with a given key's label; public ones only if no others have it."""
     for name in key.names:
-        # Java's keystores put aliases in lower case.
-        labels = [name] if name in by_label else [label for label in by_label if label.lower() == name.lower()]
+        labels = [name]
+        if name not in by_label:
+            # Java's keystores put aliases in lower case.
+            labels = [label for label in by_label if label.lower() == name.lower()]
+
         named = [each for label in labels for each in by_label[label]]
         if named:
             return [each for each in named if each.key.object_class is not PUBLIC] or named
@@ -118,6 +123,9 @@ def kind_name(attributes: Attributes) -> str:
     return kind
 
 
-def _with_value(planned: PlannedKey, key: GivenKey) -> PlannedKey:
+def _with_value(planned: PlannedKey, key: GivenKey | None) -> PlannedKey:
+    if key is None:
+        return planned
+
     chain = key.chain if planned.key.object_class is PRIVATE else ()
     return replace(planned, value=key.value, file=key.file, chain=chain)

@@ -33,7 +33,11 @@ class Place(NamedTuple):
 
 
 class Node(dict[str, Any]):
-    """A JSON object that begins at ``start``. A field with the value null counts as missing."""
+    """A JSON object that begins at ``start``. A field with the value null counts as missing.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` with the place, from each method that returns a field, if that has another type.
+    """
 
     def __init__(self, start: Place) -> None:
         self.start = start
@@ -51,7 +55,11 @@ class Node(dict[str, Any]):
 
     @contextmanager
     def locate_errors(self, name: str = "") -> Iterator[None]:
-        """Add the place to the engine's errors in the block, which must not read fields."""
+        """Add the place to the engine's errors in the block, which must not read fields.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD``, whatever the code of the error in the block.
+        """
         try:
             yield
         except HsmError as error:

@@ -67,7 +67,11 @@ class Collector:
         self._differences = differences
 
     def add(self, value: object) -> None:
-        """Add all that a value holds, at any depth; raises ``ARGUMENTS_BAD`` if a list has entries of a wrong type."""
+        """Add all that a value holds, at any depth.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if a list has entries of a wrong type.
+        """
         if isinstance(value, Failure):
             self.outputs.failures.append(value)
         elif isinstance(value, list):
@@ -145,13 +149,15 @@ class Collector:
         elif "attributes" in node or "key-reference" in node:
             self.outputs.pages.append(_page(node))
         elif "username" in node:
-            self.outputs.users.append(self._take_out_keys(node))
+            user = self._take_out_keys(node)
+            self.outputs.users.append(user)
         elif "AliasName" in node:
             self.outputs.aliases.append(node)
         elif len(node.keys() & _KMS_KEY_FIELDS) > 1:
             self.outputs.kms_keys.append(node)
         elif is_cluster(node):
-            self.outputs.clusters.append(self._take_out_keys(node))
+            cluster = self._take_out_keys(node)
+            self.outputs.clusters.append(cluster)
         else:
             return False
 

@@ -192,7 +192,9 @@ def _require_all_pages(pages: Sequence[_Page]) -> None:
     for page in pages:
         if page.is_whole:
             continue
-        present = public + max((seen[user] for user in page.listers or seen), default=0)
+
+        possible_listers = page.listers or set(seen)
+        present = public + max((seen[user] for user in possible_listers), default=0)
         if present + _removed_keys(page, filtered) < (page.total or 0):
             raise _missing_page(page, present)
 
@@ -209,7 +211,9 @@ def _removed_keys(page: _Page, filtered: Sequence[_Page]) -> int:
 
 
 def _may_be_one_list(first: _Page, second: _Page) -> bool:
-    return not (first.listers and second.listers) or bool(first.listers & second.listers)
+    if not first.listers or not second.listers:
+        return True
+    return bool(first.listers & second.listers)
 
 
 def _ends_list(last: _Page, page: _Page) -> bool:
@@ -223,8 +227,10 @@ def _ends_list(last: _Page, page: _Page) -> bool:
 
 
 def _missing_page(page: _Page, present: int) -> Exception:
+    field = "next_token" if page.token else "total_key_count"
     return page.node.error_at(
-        f"A page of this list is missing; the files have {present} of its keys. List all at once with "
-        "`--max-items 20000`. To do without the others, take 'total_key_count' and 'next_token' out.",
-        "next_token" if page.token else "total_key_count",
+        f"A page of this list is missing; the files have {present} of its keys. "
+        "List all at once with `--max-items 20000`. "
+        "To do without the others, take 'total_key_count' and 'next_token' out.",
+        field,
     )

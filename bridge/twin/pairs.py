@@ -37,9 +37,15 @@ def with_pairs(keys: Sequence[PlannedKey], differences: Differences) -> list[Pla
                 differences.add(f"keys form pairs by their IDs or labels, because {_NO_MARKS}", private.key.label)
     _note_possible_pairs(list(alone.values()), differences)
 
-    # A pair gets a new value, because nobody has the private half of the listed one.
-    # A public key without its private half keeps the listed value, which verifies real signatures.
-    return [replace(each, pair=joined[each.pair], value=None) if each.pair in joined else each for each in keys]
+    paired = []
+    for each in keys:
+        if each.pair in joined:
+            # A pair gets a new value, because nobody has the private half of the listed one.
+            paired.append(replace(each, pair=joined[each.pair], value=None))
+        else:
+            # A public key without its private half keeps the listed value, which verifies real signatures.
+            paired.append(each)
+    return paired
 
 
 def _check_value(half: PlannedKey) -> object:

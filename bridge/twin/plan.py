@@ -66,7 +66,12 @@ class Plan:
 def plan_of(
     files: Iterable[Path | str] = (), *, hsm_type: str | None = None, mode: str | None = None, hsms: int | None = None
 ) -> Plan:
-    """Read and check a plan; options override the files. Raises ``ARGUMENTS_BAD`` with the place of a mistake."""
+    """Read and check a plan. Options that are not None override the files.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for a wrong option, or with the place of a mistake in a file. ``PIN_INCORRECT`` or
+            ``DATA_INVALID`` for a key file that does not open.
+    """
     wanted_type = _option(HsmType, hsm_type)
     wanted_mode = _option(Mode, mode)
     paths = [Path(file) for file in files]
@@ -77,12 +82,18 @@ def plan_of(
     listed, kms_keys = _keys(outputs, differences)
     users = planned_users(outputs.users, listed, differences)
 
-    production = _production(cluster, wanted_type, wanted_mode, listed, differences) if cluster else None
-    if production:
+    production = None
+    is_mode_assumed = False
+    if cluster is not None:
+        production = _production(cluster, wanted_type, wanted_mode, listed, differences)
+        is_mode_assumed = cluster.mode is None and wanted_mode is None
         wanted_type = wanted_type or production.hsm_type
-        hsms = (production.hsms or None) if hsms is None else hsms
+        wanted_mode = wanted_mode or production.mode
+        if hsms is None and production.hsms:
+            hsms = production.hsms
+
     chosen_type = wanted_type or HsmType.HSM2M_MEDIUM
-    chosen_mode = mode_of(chosen_type, wanted_mode or (production.mode if production else None))
+    chosen_mode = mode_of(chosen_type, wanted_mode)
     if hsms is not None and not 1 <= hsms <= MAX_HSMS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {MAX_HSMS} HSMs, not {hsms}.")
 
@@ -100,7 +111,7 @@ def plan_of(
         notes=differences.sentences(),
         production=production,
         is_twin=bool(paths),
-        is_mode_assumed=cluster is not None and cluster.mode is None and wanted_mode is None,
+        is_mode_assumed=is_mode_assumed,
     )
 
 
@@ -145,8 +156,13 @@ def _production(
         differences.add(f"the type is {hsm_type}, the newest. If production has another, give it with `--hsm-type`")
 
     modes = PROFILES[hsm_type].modes
-    mode = cluster.mode or (modes[0] if len(modes) == 1 else wanted_mode)
-    if mode is None:
+    if cluster.mode is not None:
+        mode = cluster.mode
+    elif len(modes) == 1:
+        mode = modes[0]
+    elif wanted_mode is not None:
+        mode = wanted_mode
+    else:
         mode = _assumed_mode(hsm_type, keys, differences)
 
     with cluster.node.locate_errors():
@@ -165,6 +181,6 @@ def _assumed_mode(hsm_type: HsmType, keys: Sequence[PlannedKey], differences: Di
 
 def _default_user(users: Sequence[Actor], keys: Sequence[PlannedKey]) -> str | None:
     owned = Counter(each.key.owner for each in keys)
-    owned["kmsuser"] = -1
+    owned["kmsuser"] = -1  # KMS's own user comes last, however many keys it has
     names = [user.name for user in users if user.role is Role.CRYPTO_USER]
-    return max(names, key=owned.__getitem__, default=None)
+    return max(names, key=lambda name: owned[name], default=None)

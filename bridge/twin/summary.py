@@ -15,6 +15,7 @@ from bridge.twin.plan import Plan
 _log = logging.getLogger(__name__)
 
 _WIDTH = 100
+_NO_BREAK_SPACE = "\xa0"  # keeps each user in one line with the number of keys
 
 _IN_LOGS = "hsmbridge twin: "
 """Begins each line in a log. Java's ``TwinLog`` picks these lines from the output of a command or a container."""
@@ -33,8 +34,7 @@ def summary(plan: Plan, user: str | None) -> list[str]:
     lines = [f"Cluster: {_shape(plan.hsm_type, plan.mode, plan.hsms or 1)}."]
     for detail in filter(None, details):
         lines += textwrap.wrap(detail, _WIDTH, subsequent_indent="  ", break_on_hyphens=False)
-    # Spaces without a break keep each user beside the number of keys.
-    return [line.replace("\xa0", " ") for line in lines]
+    return [line.replace(_NO_BREAK_SPACE, " ") for line in lines]
 
 
 def log_summary(plan: Plan, user: str | None) -> None:
@@ -81,10 +81,13 @@ def _source_of_shape(plan: Plan) -> str:
 
 
 def _users_and_keys(plan: Plan, user: str) -> list[str]:
-    admins = dict.fromkeys([FIRST_ADMIN, *(each.name for each in plan.users if each.role is Role.ADMIN)])
-    crypto_users = dict.fromkeys([*(each.name for each in plan.users if each.role is Role.CRYPTO_USER), user])
+    planned_admins = [each.name for each in plan.users if each.role is Role.ADMIN]
+    planned_crypto_users = [each.name for each in plan.users if each.role is Role.CRYPTO_USER]
+    admins = dict.fromkeys([FIRST_ADMIN, *planned_admins])
+    crypto_users = dict.fromkeys([*planned_crypto_users, user])
+
     owned = Counter(each.key.owner or user for each in plan.keys)
-    with_keys = [f"{name} ({_count(owned[name], 'key')})".replace(" ", "\xa0") for name in crypto_users]
+    with_keys = [f"{name} ({_count(owned[name], 'key')})".replace(" ", _NO_BREAK_SPACE) for name in crypto_users]
     details = [f"Admins: {', '.join(admins)}.", f"Crypto users: {', '.join(with_keys)}."]
 
     if ownerless := sum(not each.key.owner for each in plan.keys):

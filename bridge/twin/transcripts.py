@@ -113,9 +113,11 @@ def read_transcript(file: Path, text: str) -> Iterator[Node | list[Any] | Failur
             continue
 
         end = text.find("\n", offset)
-        end = len(text) if end < 0 else end
+        if end < 0:
+            end = len(text)
         line = text[offset:end].lstrip()
         place = Place(file, text, end - len(line))
+
         if _FAILURE.match(line):
             yield Failure(place, line.strip())
         else:
@@ -149,11 +151,12 @@ def _read_value(start: Place) -> tuple[Node | list[Any], int]:
         if "}" not in start.text[error.pos :]:
             raise place.error("The file is cut: save all of it.") from None
         raise place.error(
-            f"This is not JSON: {json_mistake(error)}. The output may be cut, or mixed with other text, such as that "
-            "of a pager: redirect it to a file."
+            f"This is not JSON: {json_mistake(error)}. "
+            "The output may be cut, or mixed with other text, such as that of a pager: redirect it to a file."
         ) from None
     except ValueError as error:
         raise start.error(f"This output cannot be read: {error}.") from None
+
     return value, end
 
 
@@ -165,7 +168,12 @@ def _unwrapped(text: str) -> str:
 def _decoder(start: Place) -> json.JSONDecoder:
     """Return a decoder, for one use, whose objects know their places in the value that begins at ``start``."""
     offsets = iter(_object_starts(start))
-    return json_decoder(lambda pairs: _node(start._replace(offset=next(offsets)), pairs))
+
+    def next_node(pairs: list[tuple[str, Any]]) -> Node:
+        offset = next(offsets)
+        return _node(start._replace(offset=offset), pairs)
+
+    return json_decoder(next_node)
 
 
 def _object_starts(start: Place) -> list[int]:

@@ -31,6 +31,7 @@ def planned_users(entries: Sequence[Node], keys: Sequence[PlannedKey], differenc
         differences.add_unknown(node, _FIELDS)
         if name in with_role and not node.text("role"):
             continue
+
         role = _role(node, differences)
         _compare_state(node, differences)
         if role is not None:
@@ -65,9 +66,9 @@ def _role(node: Node, differences: Differences) -> Role | None:
 
     if role is Role.UNACTIVATED_ADMIN:
         differences.add("the admin is activated", name)
+    if role in (Role.ADMIN, Role.CRYPTO_USER):
+        return role
     if role is not None:
-        if role in (Role.ADMIN, Role.CRYPTO_USER):
-            return role
         return None
 
     if not text and name in _FIXED_ROLES:

@@ -25,7 +25,11 @@ _USUAL_EXPONENT = 65537
 
 
 def require_size(facts: Attributes) -> None:
-    """Raise :class:`Uncopyable` unless a value can be made for a key's type and size."""
+    """Check that a value can be made for a key's type and size.
+
+    Raises:
+        Uncopyable: with the rule that the size breaks.
+    """
     key_type = key_type_of(facts)
     if key_type is KeyType.RSA:
         _require_rsa_size(facts)
@@ -77,7 +81,9 @@ def _imported_rsa_key(bits: int, exponent: int) -> rsa.RSAPrivateKey:
     q = _prime(bits // 2, exponent)
     d = pow(exponent, -1, math.lcm(p - 1, q - 1))
     public = rsa.RSAPublicNumbers(exponent, p * q)
-    numbers = rsa.RSAPrivateNumbers(p, q, d, d % (p - 1), d % (q - 1), pow(q, -1, p), public)
+    numbers = rsa.RSAPrivateNumbers(
+        p, q, d, dmp1=d % (p - 1), dmq1=d % (q - 1), iqmp=pow(q, -1, p), public_numbers=public
+    )
     return numbers.private_key(unsafe_skip_rsa_key_validation=True)
 
 
