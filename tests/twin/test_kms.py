@@ -177,7 +177,8 @@ def test_a_pinned_public_key_verifies_the_twin_s_signature(aws, tmp_path):
 
 @pytest.mark.parametrize("command", [["init"], ["aws", "--ready"]])
 def test_a_key_file_of_another_spec_is_refused_and_leaves_nothing(tmp_path, command):
-    (folder := tmp_path / "production").mkdir()
+    folder = tmp_path / "production"
+    folder.mkdir()
     save_files(folder, *PRODUCTION)
     shell("openssl ecparam -name secp384r1 -genkey -noout -out signer.pem", folder)
 
@@ -204,7 +205,8 @@ def served(home: Path, *options, region: str = ""):
 
 
 def test_the_first_user_of_a_container_finds_the_keys(tmp_path):
-    (folder := tmp_path / "production").mkdir()
+    folder = tmp_path / "production"
+    folder.mkdir()
     save_files(folder, *PRODUCTION)
 
     with served(tmp_path / "home", "--ready", "--twin", folder) as kms:
@@ -307,7 +309,11 @@ def test_missing_field_follows_from_the_others_or_is_noted(tmp_path, fields, usa
 
     assert plan.kms_keys[0].usage == usage
     assert plan.kms_keys[0].state == state
-    assert [note in each for each in plan.notes] == ([True] if note else [])
+    if note:
+        assert len(plan.notes) == 1
+        assert note in plan.notes[0]
+    else:
+        assert plan.notes == ()
 
 
 def test_two_outputs_that_disagree_are_noted(tmp_path):

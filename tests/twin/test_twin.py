@@ -124,8 +124,11 @@ def test_missing_attributes_get_defaults(tmp_path):
     create(tmp_path / "home", plan, **QUICK)
     found = keys_of(tmp_path / "home", "alice")
     named = {each["attributes"]["label"]: each["attributes"] for each in found}
-    assert all(named["data"][name] for name in ("token", "encrypt", "decrypt", "local", "extractable"))
-    assert (named["signer"]["sign"], named["signer"]["derive"], named["signer:Public"]["verify"]) == (True,) * 3
+    for name in ("token", "encrypt", "decrypt", "local", "extractable"):
+        assert named["data"][name] is True, name
+    assert named["signer"]["sign"] is True
+    assert named["signer"]["derive"] is True
+    assert named["signer:Public"]["verify"] is True
     assert named["old"]["local"] is False
     assert named["old"]["always-sensitive"] is False
     assert without_values(found)[1] == [["ed", "ed"], ["signer", "signer:Public"]]

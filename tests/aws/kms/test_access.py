@@ -160,7 +160,8 @@ def test_a_grant_is_revoked_with_its_own_key(kms):
 
 
 def test_constraints_ignore_the_case_of_keys(kms, guest):
-    given = grant_to("guest", key := new_key(kms), "Encrypt")
+    key = new_key(kms)
+    given = grant_to("guest", key, "Encrypt")
     kms.create_grant(**given, Constraints={"EncryptionContextEquals": {"Team": "x" * 384}})
     encrypt(guest, key, EncryptionContext={"team": "x" * 384})
     for context in ({"team": "X" * 384}, {"team": "x" * 384, "more": "x"}, {"team": "x" * 384, "TEAM": "x" * 384}):
@@ -215,7 +216,7 @@ def test_creating_an_aws_managed_key_requires_describe_key(region, kms):
 
 
 def test_a_key_whose_policy_names_no_resource_stays_usable(region, kms):
-    """In commit 062df20 such a statement had an effect."""
+    """Before version 0.2.0, such a statement had an effect."""
     owner = {"Effect": "Allow", "Principal": user("root"), "Action": "kms:*"}
     key = new_key(kms)
     place, _, record = next(found for found in region.records.scan("kms-key") if found[1] == key)

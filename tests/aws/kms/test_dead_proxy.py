@@ -87,8 +87,9 @@ def fake_proxy(dead: Dead, answer: bytes | None, tls: bool) -> Iterator[None]:
             except OSError:
                 return
             with suppress(OSError), plain, context.wrap_socket(plain, server_side=True) if tls else plain as peer:
-                while (data := peer.recv(65536)) and tls and not data.endswith(b"}"):
-                    pass
+                while data := peer.recv(65536):
+                    if not tls or data.endswith(b"}"):
+                        break
                 peer.sendall(answer)
 
     with socket.create_server(("127.0.0.1", int(dead.given["XksProxyUriEndpoint"].rpartition(":")[2]))) as listener:

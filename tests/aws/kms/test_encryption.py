@@ -29,7 +29,7 @@ def test_decryption_requires_the_same_context(kms):
 
 
 def test_a_ciphertext_with_an_empty_context_value_still_decrypts(kms, monkeypatch):
-    """Commit 062df20 allowed such values."""
+    """Versions before 0.2.0 allowed such values."""
     key = new_key(kms)
     empty = {"purpose": ""}
     with monkeypatch.context() as patch:

@@ -108,7 +108,7 @@ def test_the_proxy_sees_no_plaintext_no_data_key_and_no_context(kms, key, traffi
     assert not any(secret in data for data in traffic for secret in (b"card 4111", made["Plaintext"], b"Team"))
 
 
-def test_a_key_of_commit_56060f1_still_decrypts_and_now_encrypts_twice(region, kms, store, proxy, traffic):
+def test_a_key_from_before_0_3_0_still_decrypts_and_now_encrypts_twice(region, kms, store, proxy, traffic):
     """It had no material in KMS's HSM, and gave the proxy the plaintext and the context."""
     proxy.add_key("old")
     service = region.service

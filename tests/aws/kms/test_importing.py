@@ -198,7 +198,7 @@ def test_one_of_two_concurrent_rotations_fails(region, kms, monkeypatch):
     assert encrypt(kms, key)
 
 
-def test_an_imported_key_of_commit_062df20_expires_and_rotates(region, kms):
+def test_an_imported_key_from_before_0_2_0_expires_and_rotates(region, kms):
     """It stored the expiration in the key, not with the material."""
     key = new_key(kms, Origin="EXTERNAL")
     until = region.clock.now + DAY

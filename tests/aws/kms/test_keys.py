@@ -222,7 +222,8 @@ def test_lists_have_pages(region):
     for key in keys:
         for number in range(18):
             there.create_alias(AliasName=f"alias/{key}-{number}", TargetKeyId=key)
-    assert [len(there.list_aliases(**given)["Aliases"]) for given in ({}, {"Limit": 1000})] == [50, 100]
+    assert len(there.list_aliases()["Aliases"]) == 50
+    assert len(there.list_aliases(Limit=1000)["Aliases"]) == 100
 
 
 def test_every_operation_of_the_model_exists():

@@ -76,7 +76,8 @@ def test_access_keys_can_be_added_and_removed_while_it_runs(proxy):
     kept = first.with_name("copy")
     kept.write_bytes(first.read_bytes())
     proxy.run("remove-key", first.stem)
-    assert [proxy.ask("health", HEALTH, key).status_code for key in (kept, second)] == [401, 200]
+    assert proxy.ask("health", HEALTH, kept).status_code == 401
+    assert proxy.ask("health", HEALTH, second).status_code == 200
     assert "no access key" in run(proxy.home, {}, "xks", "remove-key", "../serve").stderr
 
 
