@@ -9,12 +9,14 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager
 from pathlib import Path
 from types import MappingProxyType
+from typing import NamedTuple
 
 from bridge.engine.errors import HsmError
 from bridge.engine.hsm import Hsm
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.state.membership import HANDLES_PER_HSM, Membership
 from bridge.engine.state.storage import Encoded, Masker
+from bridge.quoting import message_line
 from bridge.store.database.database import Database
 from bridge.store.database.ledger import Ledger
 from bridge.store.database.schema import INSERT, migrate
@@ -34,6 +36,14 @@ from bridge.store.home.presence import HomePresence
 _FIRST_HANDLE = 0x40000  # as in CloudHSM; lower numbers belong to the HSM itself
 
 
+class _NewHome(NamedTuple):
+    """An empty folder that will become a home, with its master key and its identifier."""
+
+    folder: Path
+    key: bytes
+    home_id: bytes
+
+
 def create_home(
     home: Path,
     *,
@@ -47,11 +57,17 @@ def create_home(
 ) -> None:
     """Create a home with an HSM, its admin and its first crypto user.
 
-    The folder must be missing or empty. Without a passphrase, only the file mode 0600 protects the master key. Raises
-    ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if the folder cannot be written, and as :func:`require_no_home` and
-    :meth:`Hsm.initialize`, which explains the other arguments.
+    :meth:`Hsm.initialize` explains the other arguments.
+
+    Args:
+        home: a missing or empty folder.
+        passphrase: protects the master key; with None, only the file mode 0600 does.
+
+    Raises:
+        HsmError: ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if the folder cannot be written; and as
+            :func:`require_no_home` and :meth:`Hsm.initialize`.
     """
-    with _new_home(home, passphrase) as new, _new_hsm(*new) as hsm:
+    with _new_home(home, passphrase) as new, _new_hsm(new) as hsm:
         hsm.initialize(admin_password, user, password, mode, hsm_type, random_passwords=random_passwords)
 
 
@@ -68,17 +84,17 @@ def create_unactivated_home(
 
     ``membership`` is None for a single HSM. See :func:`restore_home` for ``files``, :func:`create_home` for the rest.
     """
-    with _new_home(home, passphrase, files) as new, _new_hsm(*new) as hsm:
+    with _new_home(home, passphrase, files) as new, _new_hsm(new) as hsm:
         hsm.initialize_unactivated(mode, hsm_type)
         if membership is not None:
             with hsm.transaction() as transaction:
                 transaction.put(membership)
 
 
-def _new_hsm(folder: Path, key: bytes, home_id: bytes) -> closing[Hsm]:
-    _write_empty_hsm(folder, Sealer(key, home_id), MaskingKey.new())
-    warn_unless_local(folder)
-    return closing(open_hsm(folder, key, HomePresence(folder)))
+def _new_hsm(new: _NewHome) -> closing[Hsm]:
+    _write_empty_hsm(new.folder, Sealer(new.key, new.home_id), MaskingKey.new())
+    warn_unless_local(new.folder)
+    return closing(open_hsm(new.folder, new.key, HomePresence(new.folder)))
 
 
 def restore_home(
@@ -92,22 +108,24 @@ def restore_home(
 ) -> None:
     """Create a home with a copy of another HSM; see :func:`write_copy` and :func:`create_home`.
 
-    ``files`` are further files of the home by relative path; paths of folders end with a slash.
+    Args:
+        files: further files of the home, by relative path; paths of folders end with a slash.
     """
     with _new_home(home, passphrase, files) as new:
-        write_copy(*new, masking, records, membership)
+        write_copy(new.folder, new.key, new.home_id, masking, records, membership)
 
 
 @contextmanager
 def _new_home(
     home: Path, passphrase: str | None, files: Mapping[str, bytes] = MappingProxyType({})
-) -> Iterator[tuple[Path, bytes, bytes]]:
+) -> Iterator[_NewHome]:
     """Yield an empty folder, a new master key and a new identifier; the folder becomes the home after the block."""
     with staged_home(home) as draft:
         draft.mkdir(mode=0o700)
         key = secrets.token_bytes(KEY_BYTES)
         home_id = secrets.token_bytes(16)
-        yield draft, key, home_id
+        yield _NewHome(draft, key, home_id)
+
         # Secrets come last: a process that is killed earlier leaves only encrypted data.
         for name, content in files.items():
             if name.endswith("/"):
@@ -125,16 +143,18 @@ def staged_home(home: Path) -> Iterator[Path]:
     with translate_errors(home), tentative_folders(home):
         home = home.resolve()
         home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+
         with draft_folder(home) as draft:
             # Not the draft itself, which is locked: a cluster locks its folder too.
             staged = draft / "home"
             try:
                 yield staged
             except HsmError as error:
-                if str(staged) not in error.message:
-                    raise
                 # The user has never seen the temporary path.
-                raise HsmError(error.code, error.message.replace(str(staged), str(home))) from None
+                error.message = message_line(error.message.replace(str(staged), str(home)))
+                error.args = (error.message,)
+                raise
+
             _move_home(staged, home)
             draft.rmdir()
 
@@ -158,24 +178,30 @@ def _copy_home(draft: Path, home: Path) -> None:
     written: list[Path] = []
     try:
         for entry in sorted(draft.iterdir(), key=lambda entry: entry.name == MASTER_KEY):
-            written.append(home / entry.name)
+            target = home / entry.name
+            written.append(target)
             if entry.is_dir():
-                shutil.copytree(entry, written[-1])
+                shutil.copytree(entry, target)
             else:
-                write_new(written[-1], entry.read_bytes())
-    except OSError as error:
-        is_taken = isinstance(error, FileExistsError)
-        # Keep a file that another process has created meanwhile.
-        for path in written[: -1 if is_taken else None]:
-            if path.is_dir():
-                shutil.rmtree(path)
-            else:
-                path.unlink(missing_ok=True)
-        if is_taken:
-            raise not_empty_error(home) from None
+                write_new(target, entry.read_bytes())
+    except FileExistsError:
+        # Keep the last one, which another process has created meanwhile.
+        _remove_all(written[:-1])
+        raise not_empty_error(home) from None
+    except OSError:
+        _remove_all(written)
         raise
+
     sync(home)
     shutil.rmtree(draft)
+
+
+def _remove_all(paths: Iterable[Path]) -> None:
+    for path in paths:
+        if path.is_dir():
+            shutil.rmtree(path)
+        else:
+            path.unlink(missing_ok=True)
 
 
 def write_copy(
@@ -193,13 +219,19 @@ def write_copy(
 
 def _write_empty_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int = 0) -> None:
     file = folder / DATABASE
-    first = number * HANDLES_PER_HSM + _FIRST_HANDLE
     # SQLite gives its other files the mode of this one.
     write_new(file, b"")
-    records = ((SERIAL_NAME, secrets.token_bytes(16), b""), (CLUSTER_NAME, masking.lineage, masking.key))
+
+    records = (
+        (SERIAL_NAME, secrets.token_bytes(16), b""),
+        (CLUSTER_NAME, masking.lineage, masking.key),
+    )
     with closing(Database(file)) as database, database.write_transaction() as connection:
         migrate(connection, folder)
         for name, readable_part, secret in records:
-            connection.execute(INSERT, (name, 1, readable_part, sealer.seal(name, 1, readable_part, secret)))
-        ledger = Ledger(sealer).seal(1, first, {name: 1 for name, _, _ in records})
-        connection.execute("INSERT INTO hsm VALUES (?, ?, ?, ?)", (sealer.home_id, 1, first, ledger))
+            sealed = sealer.seal(name, 1, readable_part, secret)
+            connection.execute(INSERT, (name, 1, readable_part, sealed))
+
+        first_handle = number * HANDLES_PER_HSM + _FIRST_HANDLE
+        ledger = Ledger(sealer).seal(1, first_handle, {name: 1 for name, _, _ in records})
+        connection.execute("INSERT INTO hsm VALUES (?, ?, ?, ?)", (sealer.home_id, 1, first_handle, ledger))
