@@ -27,7 +27,7 @@ from bridge.engine.strict_mode import Strictness
 _NOT_IN_PROTOCOL = {"admit", "check_use", "record_end", "enter", "logged_in", "make_iv", "token", "user_name"}
 """Methods that only the doors call, or that have their own form in :mod:`bridge.contract.request_dispatch`."""
 
-_PARAMETER_INDEX = 2  # in a request: after the key and the mechanism
+PARAMETER_INDEX = 2  # in a request: after the key and the mechanism
 
 
 class Codec(NamedTuple):
@@ -41,7 +41,12 @@ class Codec(NamedTuple):
     write: Callable[[Any], Any] | None = None
 
     def decode(self, value: object) -> Any:
-        """Return the engine's form of a received value; raises InvalidValue or HsmError."""
+        """Return the engine's form of a received value.
+
+        Raises:
+            InvalidValue: if it has the wrong type or form.
+            HsmError: if the engine refuses it, such as a template with an unknown attribute.
+        """
         if type(value) not in self.types:
             raise InvalidValue("A value is of another type than it should be.")
         if self.read is None:
@@ -62,7 +67,13 @@ def _convert_all(convert: Callable[[Any], Any], values: Iterable[object]) -> lis
 def _allow_none(convert: Callable[[Any], Any] | None) -> Callable[[Any], Any] | None:
     if convert is None:
         return None
-    return lambda value: None if value is None else convert(value)
+
+    def convert_optional(value: object) -> Any:
+        if value is None:
+            return None
+        return convert(value)
+
+    return convert_optional
 
 
 def _pair(values: tuple[object, ...]) -> tuple[int, int]:
@@ -101,7 +112,11 @@ _CODECS: Mapping[str, Codec] = {
 
 
 def codec_of(annotation: str) -> Codec:
-    """Return the codec of a type annotation."""
+    """Return the codec of a type annotation.
+
+    Raises:
+        KeyError: if the type has none.
+    """
     if annotation.endswith(" | None"):
         codec = codec_of(annotation.removesuffix(" | None"))
         return Codec((*codec.types, NoneType), _allow_none(codec.read), _allow_none(codec.write))
@@ -134,29 +149,37 @@ class Operation(NamedTuple):
     def encode_arguments(self, values: Mapping[str, Any]) -> list[object]:
         """Return the arguments of a request; newer ones are left out if they have their defaults, for older daemons."""
         encoded = [codec.encode(values[name]) for name, codec in self.arguments.items()]
-        for count in filter(None, (self.marks.later, self.marks.latest)):
+        for count in (self.marks.later, self.marks.latest):
+            if not count:
+                continue
             newer = list(self.arguments.items())[-count:]
-            if encoded[-count:] == [codec.encode(self.signature.parameters[name].default) for name, codec in newer]:
+            defaults = [codec.encode(self.signature.parameters[name].default) for name, codec in newer]
+            if encoded[-count:] == defaults:
                 return encoded[:-count]
+
         if self.switches:
             encoded.append({name: values[name] for name in self.switches if values[name] is not None})
         return encoded
 
 
 def _operation(name: str, member: Any) -> Operation:
-    function: Any = member.fget if isinstance(member, property) else member
+    is_property = isinstance(member, property)
+    function = member.fget if is_property else member
     marks = marks_of(function)
     signature = inspect.signature(function)
     parameters = list(signature.parameters.values())[1:]
+
     parameter = next((at for at, each in enumerate(parameters) if each.annotation == "Parameter | None"), None)
     if parameter is not None:
-        parameters.insert(_PARAMETER_INDEX, parameters.pop(parameter))
+        parameters.insert(PARAMETER_INDEX, parameters.pop(parameter))
+
     codecs = {each.name: codec_of(each.annotation) for each in parameters if each.kind is not each.KEYWORD_ONLY}
     switches = {each.name: codec_of(each.annotation) for each in parameters if each.kind is each.KEYWORD_ONLY}
+
     first, *others = name.split("_")
     method = marks.name or first + "".join(map(str.capitalize, others))
     result = codec_of(signature.return_annotation)
-    return Operation(name, method, signature, isinstance(member, property), marks, codecs, switches, parameter, result)
+    return Operation(name, method, signature, is_property, marks, codecs, switches, parameter, result)
 
 
 def operations_of(session: type) -> tuple[Operation, ...]:

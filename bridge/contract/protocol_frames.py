@@ -31,7 +31,11 @@ class MalformedFrame(Exception):
 
 
 def length_of(header: bytes | bytearray | memoryview, limit: int) -> int:
-    """Return the length from the first four bytes of a frame; raises MalformedFrame unless it is 1 to ``limit``."""
+    """Return the length from the first four bytes of a frame.
+
+    Raises:
+        MalformedFrame: unless it is 1 to ``limit`` bytes.
+    """
     length: int = _LENGTH.unpack_from(header)[0]
     if not 1 <= length <= limit:
         raise MalformedFrame(f"A frame has 1 to {limit} bytes here, not {length}.")
@@ -44,15 +48,21 @@ def encode_frame(body: bytes) -> bytes:
 
 
 def decode_request(frame: bytes | bytearray | memoryview) -> Request:
-    """Parse a request from a frame without its length; raises MalformedFrame."""
+    """Parse a request from a frame without its length.
+
+    Raises:
+        MalformedFrame: unless it is one array that begins with a number and a method's name.
+    """
     try:
         message = msgpack.unpackb(
             frame, use_list=False, ext_hook=_refuse_extension, max_array_len=MAX_ENTRIES, max_map_len=MAX_ENTRIES
         )
     except _UNPACK_ERRORS:
         raise MalformedFrame(_NO_VALUE) from None
+
     if type(message) is not tuple or len(message) < 2:
         raise MalformedFrame("A request is an array: its number, a method, arguments.")
+
     number, method = message[:2]
     if type(number) is not int or not 1 <= number <= _MAX_NUMBER or type(method) is not str:
         raise MalformedFrame(f"A request begins with a number from 1 to {_MAX_NUMBER} and the name of a method.")
@@ -60,7 +70,11 @@ def decode_request(frame: bytes | bytearray | memoryview) -> Request:
 
 
 def unpack(frame: bytes | bytearray | memoryview) -> Any:
-    """Return the value in a frame without its length, arrays as tuples; raises MalformedFrame."""
+    """Return the value in a frame without its length, with arrays as tuples.
+
+    Raises:
+        MalformedFrame: unless it is exactly one MessagePack value.
+    """
     try:
         return msgpack.unpackb(frame, use_list=False, ext_hook=_refuse_extension)
     except _UNPACK_ERRORS:
@@ -72,7 +86,11 @@ def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
 
 
 def encode_success(number: int, result: object) -> bytes:
-    """Return the frame of a response; raises ``DATA_LEN_RANGE`` if the result does not fit."""
+    """Return the frame of a response.
+
+    Raises:
+        HsmError: ``DATA_LEN_RANGE`` if the result does not fit.
+    """
     body: bytes = msgpack.Packer(buf_size=1024).pack((number, 0, result))
     if len(body) > MAX_FRAME:
         raise HsmError(

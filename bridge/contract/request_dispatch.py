@@ -9,7 +9,7 @@ from types import NoneType
 from typing import Any, NamedTuple
 
 from bridge import __version__
-from bridge.contract.operation_table import OPERATIONS, Codec, Operation, codec_of, operations_of
+from bridge.contract.operation_table import OPERATIONS, PARAMETER_INDEX, Codec, Operation, codec_of, operations_of
 from bridge.contract.protocol_frames import encode_refusal, encode_success
 from bridge.contract.value_encoding import InvalidValue, from_wire
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
@@ -20,6 +20,9 @@ from bridge.engine.strict_mode import Strictness, strictness_of
 from bridge.upgrades import explain_failure
 
 _log = logging.getLogger(__name__)
+
+_MECHANISM_INDEX = 1  # in a request: after the key
+_NEVER_QUICK = -1
 
 RULES = {
     "clear_extraction": bool,
@@ -41,11 +44,13 @@ def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
     fields = {**options, **others}
     if "extractable" in fields:
         fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
+
     switches = {name: fields.pop(name) for name in ClientSwitches._fields if name in fields}
     if fields.pop("component", None) is not None:
         fields["switches"] = ClientSwitches(**switches)
     elif "clear_extraction" in switches:
         fields["clear_extraction"] = switches["clear_extraction"]
+
     fields["as_aws"] = strictness_of(options.get("as_aws", "")).or_stricter(others.get("as_aws", Strictness.OFF))
     return SessionRules(**fields)
 
@@ -53,9 +58,10 @@ def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
 class Method(NamedTuple):
     """A method of the protocol, with all combinations of argument types that it accepts.
 
-    ``call`` takes the context and the arguments, and returns a value for MessagePack. If nothing needs converting, it
-    is the name of the session's method. The method is ``quick`` with up to that many arguments; never if that is
-    negative.
+    Attributes:
+        call: takes the context and the arguments, and returns a value for MessagePack. If nothing needs converting,
+            it is the name of the session's method.
+        quick: the method is quick with up to this many arguments; never if it is negative.
     """
 
     call: Callable[..., Any] | str
@@ -66,14 +72,21 @@ class Method(NamedTuple):
 def _method(
     call: Callable[..., Any] | str, codecs: Sequence[Codec], *, quick: bool = False, later: int = 0, latest: int = 0
 ) -> Method:
+    """Build a method that also accepts older requests, without the last ``later`` or ``latest`` arguments."""
     types = [codec.types for codec in codecs]
-    first = len(types) - later
+    oldest = types[: len(types) - later]
     middle = types[: len(types) - latest]
     if later - latest == 1:
         middle[-1] = tuple(kind for kind in middle[-1] if kind is not NoneType)  # it is left out if there is none
-    lists = (types[:first], middle, types if latest else middle)
-    signatures = frozenset(signature for each in lists for signature in itertools.product(*each))
-    return Method(call, signatures, first if quick else -1)
+
+    forms = [oldest, middle]
+    if latest:
+        forms.append(types)
+    signatures = frozenset(signature for form in forms for signature in itertools.product(*form))
+
+    if quick:
+        return Method(call, signatures, len(oldest))
+    return Method(call, signatures, _NEVER_QUICK)
 
 
 def method_of(operation: Operation) -> Method:
@@ -90,7 +103,9 @@ def method_of(operation: Operation) -> Method:
             if place < len(values):
                 values[place] = read(values[place])
         if at is not None:
-            values.insert(at, parameter_of(values[1], values.pop(2)))
+            encoded = values.pop(PARAMETER_INDEX)
+            values.insert(at, parameter_of(values[_MECHANISM_INDEX], encoded))
+
         result = getattr(context.session, name)(*values)
         if write is None:
             return result
@@ -101,17 +116,21 @@ def method_of(operation: Operation) -> Method:
             if switch not in operation.switches or value is None:
                 raise InvalidValue(f"{operation.method} changes only {', '.join(operation.switches)}.")
             operation.switches[switch].decode(value)
-        return operation.result.encode(getattr(context.session, name)(**changes))
+        result = getattr(context.session, name)(**changes)
+        return operation.result.encode(result)
 
+    def get(context: RequestContext) -> object:
+        return operation.result.encode(getattr(context.session, name))
+
+    marks = operation.marks
     if operation.is_property:
-        return _method(
-            lambda context: operation.result.encode(getattr(context.session, name)), (), quick=operation.marks.quick
-        )
+        return _method(get, (), quick=marks.quick)
     if operation.switches:
         return _method(change, [Codec((dict,))])
+
     is_plain = not reads and at is None and write is None
-    marks = operation.marks
-    return _method(name if is_plain else call, codecs, quick=marks.quick, later=marks.later, latest=marks.latest)
+    target = name if is_plain else call
+    return _method(target, codecs, quick=marks.quick, later=marks.later, latest=marks.latest)
 
 
 def _info(context: RequestContext) -> dict[str, str]:
@@ -172,8 +191,10 @@ class RequestContext(NamedTuple):
 class Interface(NamedTuple):
     """Another set of methods, which a connection chooses with ``hello``.
 
-    From the context and the options of ``hello``, ``begin`` creates the object that executes the requests. ``rules``
-    returns the rules of a new session for those options. ``reword`` is that of its clients outside a tree.
+    Attributes:
+        begin: creates the object that executes the requests, from the context and the options of ``hello``.
+        rules: returns the rules of a new session for those options.
+        reword: :attr:`RequestContext.reword` for its clients outside a tree.
     """
 
     methods: Mapping[str, Method]
@@ -184,7 +205,9 @@ class Interface(NamedTuple):
 
 def interface_of(cls: Callable[[RequestContext, Mapping[str, object]], Any]) -> Interface:
     """Return an interface with the public methods of a class, whose constructor is :attr:`Interface.begin`."""
-    return Interface({operation.method: method_of(operation) for operation in operations_of(cls)}, cls)  # type: ignore[arg-type]
+    operations = operations_of(cls)  # type: ignore[arg-type]
+    methods = {operation.method: method_of(operation) for operation in operations}
+    return Interface(methods, cls)
 
 
 def execute(number: int, name: str, context: RequestContext, arguments: tuple[object, ...]) -> tuple[bytes, bool]:
@@ -197,7 +220,11 @@ def execute(number: int, name: str, context: RequestContext, arguments: tuple[ob
             raise InvalidValue(
                 "The arguments have another number or other types than the method's; docs/protocol.md has the table."
             )
-        result = getattr(context.session, call)(*arguments) if isinstance(call, str) else call(context, *arguments)
+
+        if isinstance(call, str):
+            result = getattr(context.session, call)(*arguments)
+        else:
+            result = call(context, *arguments)
         return encode_success(number, result), False
     except Exception as error:
         code, message = refusal(name, error)
@@ -215,5 +242,6 @@ def refusal(name: str, error: Exception) -> tuple[ReturnCode, str]:
             ReturnCode.DEVICE_MEMORY,
             f"The system gives hsmbridge no memory for {name}: raise its limit (ulimit -v).",
         )
+
     _log.error("the engine failed", exc_info=error, extra={"method": name})
     return ReturnCode.GENERAL_ERROR, explain_failure(f"The engine failed in {name}", error)

@@ -25,7 +25,13 @@ class InvalidValue(ValueError):
 
 def attributes_to_wire(attributes: Iterable[tuple[Attribute, Value]]) -> dict[str, object]:
     """Return attributes, or a template, as a map of names."""
-    return {name.name: attributes_to_wire(value) if isinstance(value, tuple) else value for name, value in attributes}
+    encoded: dict[str, object] = {}
+    for attribute, value in attributes:
+        if isinstance(value, tuple):
+            encoded[attribute.name] = attributes_to_wire(value)
+        else:
+            encoded[attribute.name] = value
+    return encoded
 
 
 def to_wire(value: Any) -> object:
@@ -55,7 +61,12 @@ def _fields(kind: Any) -> Mapping[str, tuple[Any, bool]]:
 
 
 def from_wire(kind: type[_Record], value: object) -> _Record:
-    """Reverse :func:`to_wire`, ignoring unknown fields; arrays are tuples. Raises InvalidValue or HsmError."""
+    """Reverse :func:`to_wire`, ignoring unknown fields; arrays are tuples.
+
+    Raises:
+        InvalidValue: if a field is missing, or has the wrong type or an unknown value.
+        HsmError: if the engine refuses a value, such as an unknown attribute.
+    """
     result: _Record = _read(kind, value, kind.__name__)
     return result
 
@@ -67,10 +78,13 @@ def _read(kind: Any, value: object, where: str) -> Any:
             return None
         (kind,) = (each for each in get_args(kind) if each is not NoneType)
         return _read(kind, value, where)
+
     if origin in (tuple, frozenset):
-        return origin(_read(get_args(kind)[0], each, where) for each in _require_type(tuple, value, where))
+        items = _require_type(tuple, value, where)
+        return origin(_read(get_args(kind)[0], item, where) for item in items)
     if origin is Mapping:
         return parse(_require_type(dict, value, where))
+
     if kind in (bool, int, str, bytes):
         return _require_type(kind, value, where)
     if issubclass(kind, StrEnum):
@@ -78,6 +92,10 @@ def _read(kind: Any, value: object, where: str) -> Any:
         if text not in list(kind):
             raise InvalidValue(f"{text[:_MAX_QUOTED]!r} is not one of {', '.join(kind)}.")
         return kind(text)
+    return _read_record(kind, value, where)
+
+
+def _read_record(kind: type, value: object, where: str) -> object:
     fields = _require_type(dict, value, where)
     values = {}
     for name, (field, is_optional) in _fields(kind).items():
