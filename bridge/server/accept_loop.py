@@ -67,11 +67,13 @@ class Server:
         self._connections: set[Connection] = set()
         self._tcp_connections: set[Connection] = set()
         self._selector = selectors.DefaultSelector()
+
         descriptors, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
         self._capacity = min(_MAX_CONNECTIONS, descriptors - _OTHER_DESCRIPTORS)
         self._limit_text = f"The daemon accepts {self._capacity} connections"
         if self._capacity < _MAX_CONNECTIONS:
             self._limit_text += f", because the system lets it open {descriptors} files (ulimit -n, LimitNOFILE)"
+
         self._idle_since = time.monotonic()
         self._stopping = False
         self._traffic = 0
@@ -87,6 +89,7 @@ class Server:
         self.hsms.update()
         self.write_record()
         self._listen()
+
         check_at = 0.0
         while not self._stopping:
             if time.monotonic() >= check_at:
@@ -95,6 +98,7 @@ class Server:
                     pulse.send(b".")
                 if not self._run_checks():
                     break
+
             for key, _ in self._selector.select(max(0.0, check_at - time.monotonic())):
                 if key.fileobj is not pulse:
                     self._accept(key.fileobj)  # type: ignore[arg-type] # a listener
@@ -103,6 +107,7 @@ class Server:
                 else:
                     # The supervisor has exited. End the sessions too, so that clients move to the next daemon.
                     os._exit(os.EX_UNAVAILABLE)
+
         self._drain()
 
     def _listen(self) -> None:
@@ -121,22 +126,33 @@ class Server:
             # The client may be gone, or this process has no descriptor left until another connection ends.
             _log.warning("a connection could not be accepted", extra={"reason": error.strerror})
             return
+
         self.counters.add(Scalar.ACCEPTED)
-        unix = accepted.family == socket.AF_UNIX
-        if unix and uid_of(accepted) not in (os.getuid(), 0):
+        if not self._admit(accepted):
+            self.counters.add(Scalar.REFUSED)
+            accepted.close()
+
+    def _admit(self, accepted: socket.socket) -> bool:
+        """Serve a connection if it passes all checks; otherwise log the reason and return False."""
+        is_local = accepted.family == socket.AF_UNIX
+        if is_local and uid_of(accepted) not in (os.getuid(), 0):
             # The socket's mode normally keeps other users out, but it may have been changed.
             _log.warning("a connection of another user was refused")
-        elif len(self._connections) >= self._capacity:
+            return False
+        if len(self._connections) >= self._capacity:
             _log.warning("a connection was refused", extra={"connections": self._capacity, "reason": self._limit_text})
             self._refuse(accepted, f"{self._limit_text}, and all are in use; close others.")
-        elif not unix and not self._has_room_for_network():
+            return False
+        if is_local:
+            return self._serve(accepted, None)
+
+        if not self._has_room_for_network():
             _log.warning("a connection over TCP was refused: there are too many", extra={"reason": self._limit_text})
-        elif not unix and self.tls is None:
+            return False
+        if self.tls is None:
             _log.error("a connection cannot be served", extra={"reason": "there is no certificate"})
-        elif self._serve(accepted, None if unix else self.tls):
-            return
-        self.counters.add(Scalar.REFUSED)
-        accepted.close()
+            return False
+        return self._serve(accepted, self.tls)
 
     @staticmethod
     def _refuse(accepted: socket.socket, why: str) -> None:
@@ -155,6 +171,7 @@ class Server:
         if tls:
             self._tcp_connections.add(connection)
         self._update_gauges()
+
         try:
             self._threads.add(connection)
         except RuntimeError:
@@ -172,7 +189,8 @@ class Server:
 
     def _require_room(self, free_sessions: int) -> None:
         """Refuse a client's extra connection to reserve two for each free session, or fewer under a low file limit."""
-        if self._capacity - len(self._connections) <= 2 * free_sessions * self._capacity // _MAX_CONNECTIONS:
+        reserved = 2 * free_sessions * self._capacity // _MAX_CONNECTIONS
+        if self._capacity - len(self._connections) <= reserved:
             raise HsmError(ReturnCode.SESSION_COUNT, f"{self._limit_text}; the rest is kept for other clients.")
 
     def _has_room_for_network(self) -> bool:
@@ -180,11 +198,13 @@ class Server:
         over_tcp = list(self._tcp_connections)
         before_hello = [connection for connection in over_tcp if connection.served is None and not connection.dropped]
         is_full = len(over_tcp) >= self._capacity - _OWNER_CONNECTIONS
+
         if before_hello and (is_full or len(before_hello) >= _MAX_BEFORE_HELLO):
             # Real clients send hello at once; silent connections must not keep them out.
             _log.warning("a connection was ended before hello: too many are silent")
             self.counters.add(Scalar.REFUSED)
-            min(before_hello, key=lambda one: one.deadline).drop()
+            oldest = min(before_hello, key=lambda connection: connection.deadline)
+            oldest.drop()
             return True
         return not is_full
 
@@ -199,34 +219,47 @@ class Server:
         if limit is not None and not connections and now - self._idle_since >= limit and not self.is_needed():
             _log.info("stopping", extra={"reason": f"no connection for {limit:g} s"})
             return False
+
+        self._drop_overdue(connections, now)
+        self._update_tallies()
+        self.clusters.close_removed()
+        self._trim_heap_if_quiet()
+
+        if self.hsms.update():
+            self._listen()
+            self.write_record()
+        return True
+
+    def _drop_overdue(self, connections: Sequence[Connection], now: float) -> None:
         lacks_threads = self._threads.are_exhausted()
         for connection in connections:
             # A blocking socket ties up a thread that waits for the peer.
             if connection.deadline < now or (lacks_threads and connection.socket.gettimeout() is None):
                 if not connection.dropped:
                     _log.warning("a connection took too long", extra={"peer": peer_name(connection.identity)})
-                    self.counters.add(Scalar.REFUSED, connection.served is None)
+                    if connection.served is None:
+                        self.counters.add(Scalar.REFUSED)
                 connection.drop()
+
+    def _update_tallies(self) -> None:
         tallies = self._sessions.tally()
         self.counters.put(session_keys=sum(sum(tally.keys.values()) for tally in tallies.values()))
         if tallies != self._tallies:
             write_tallies(self.home, tallies)
             self._tallies = tallies
-        self.clusters.close_removed()
+
+    def _trim_heap_if_quiet(self) -> None:
         before = self._traffic
         self._traffic = self.counters.traffic()
         if self._traffic - before < _HIGH_TRAFFIC_BYTES:
             memory_release.trim_heap()
-        if self.hsms.update():
-            self._listen()
-            self.write_record()
-        return True
 
     def _drain(self) -> None:
         """Stop accepting connections, and wait a limited time for the pending requests."""
         _log.info("stopping", extra={"connections": len(self._connections)})
         for listener in self.listeners:
             listener.close()
+
         end = time.monotonic() + _DRAIN_SECONDS
         while self._connections and time.monotonic() < end:
             # Repeat it: a connection that is just starting TLS does not notice.

@@ -30,8 +30,11 @@ def open_log(folder: Path) -> int:
 def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO], None]) -> int:
     """Run a server in a process that outlives this one, and return its process id once it is ready.
 
-    ``run`` gets a function to call when it is ready, and a pipe that its child processes must close. Raises
-    ``FUNCTION_FAILED`` if it exits before that.
+    Args:
+        run: gets a function to call when it is ready, and a pipe that its child processes must close.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if the server exits before it is ready.
     """
     reader, writer = os.pipe()
     with open(reader, "rb") as from_server, open(writer, "wb", buffering=0) as to_caller:
@@ -47,9 +50,11 @@ def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO]
             except BaseException as error:
                 _log.exception("the daemon failed")
                 # Tell the caller too: the error may be that the log cannot be written.
-                _report_once(to_caller, error.message.encode() if isinstance(error, HsmError) else b"")
+                reason = error.message if isinstance(error, HsmError) else ""
+                _report_once(to_caller, reason.encode())
             finally:
                 os._exit(status)
+
         to_caller.close()
         # Read to the end, so that the server shares no pipe with the caller afterwards.
         report = from_server.read()
@@ -71,13 +76,18 @@ def _detach(folder: Path) -> None:
     os.setsid()
     os.chdir("/")
     os.environ.pop("NOTIFY_SOCKET", None)
+
     # Descriptors that Python opened are not inheritable.
     for name in os.listdir("/dev/fd"):
         with suppress(OSError):
             if int(name) > sys.stderr.fileno() and os.get_inheritable(int(name)):
                 os.close(int(name))
+
     null = os.open(os.devnull, os.O_RDWR)
-    for descriptor, target in ((null, 0), (null, 1), (open_log(folder), 2)):
-        os.dup2(descriptor, target)
+    log = open_log(folder)
+    os.dup2(null, 0)
+    os.dup2(null, 1)
+    os.dup2(log, 2)
+
     start_log(folder / LOG)
     warn_unless_local(folder)

@@ -58,27 +58,32 @@ class RemoteSession(ForwardingSession):
     @override
     def close(self) -> None:
         """End the session and destroy its session keys; closing twice, or when the connection is lost, does nothing."""
-        if not self._closed:
-            try:
-                super().close()
-            except HsmError as error:
-                if error.code not in (ReturnCode.DEVICE_REMOVED, ReturnCode.SESSION_CLOSED):
-                    raise
-            finally:
-                # The daemon ends the session with its only connection.
-                self._closed = True
-                self._link.logged_in = False
-                self._link.close()
+        if self._closed:
+            return
+
+        try:
+            super().close()
+        except HsmError as error:
+            if error.code not in (ReturnCode.DEVICE_REMOVED, ReturnCode.SESSION_CLOSED):
+                raise
+        finally:
+            # The daemon ends the session with its only connection.
+            self._closed = True
+            self._link.logged_in = False
+            self._link.close()
 
     @override
     def _run(self, name: str, /, *arguments: Any, **keywords: Any) -> Any:
         if name not in _OPERATIONS:
             raise AttributeError(f"A daemon does not offer {name}.")
+
         operation = _OPERATIONS[name]
         bound = operation.signature.bind(self, *arguments, **keywords)
         bound.apply_defaults()
         result = self._request(operation, operation.encode_arguments(bound.arguments))
-        if isinstance(data := bound.arguments.get("data"), memoryview):
+
+        data = bound.arguments.get("data")
+        if isinstance(data, memoryview):
             data[:] = result  # like the engine, which works in place on a memoryview
             return data
         return result
@@ -86,12 +91,14 @@ class RemoteSession(ForwardingSession):
     def _request(self, operation: Operation, arguments: list[object]) -> Any:
         if self._closed:
             raise session_closed()
+
         try:
             response = self._link.call(operation.method, *arguments)
         except HsmError as error:
             if operation.name.startswith("partial_") and lacks_method(error):
                 return []  # an older daemon does not report what some of its HSMs lack
             raise
+
         try:
             return operation.result.decode(response)
         except (InvalidValue, HsmError):
@@ -126,7 +133,9 @@ def connect(
             ``FUNCTION_NOT_SUPPORTED`` if it does not support one of the rules.
     """
     strictness_from_env()  # refuse a mistyped variable before anything else
-    link = Link(dial(endpoint, ca, certificate, key, timeout), endpoint, timeout)
+
+    connection = dial(endpoint, ca, certificate, key, timeout)
+    link = Link(connection, endpoint, timeout)
     try:
         return open_session(link, cluster=cluster, min_hsms=min_hsms, rules=rules)
     except HsmError as error:
@@ -142,12 +151,18 @@ def open_session(
     min_hsms: int | None = None,
     rules: Mapping[str, bool | str] | None = None,
 ) -> RemoteSession:
-    """Open a session over a new connection, or close that; arguments and errors are those of :func:`connect`."""
+    """Open a session over a new connection, or close that; :func:`connect` describes the arguments.
+
+    Raises:
+        HsmError: as :meth:`Link.call`; ``FUNCTION_NOT_SUPPORTED`` if the daemon does not support one of the rules.
+    """
     try:
-        if (as_aws := strictness_from_env()) is not Strictness.OFF:
+        as_aws = strictness_from_env()
+        if as_aws is not Strictness.OFF:
             rules = {"as_aws": as_aws.value, **(rules or {})}
         options = {"cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
         chosen_options = {name: value for name, value in options.items() if value is not None}
+
         response = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **chosen_options})
         if rules and not (isinstance(response, dict) and rules.items() <= response.items()):
             raise _older_daemon_error(link, rules)
@@ -164,5 +179,8 @@ def _older_daemon_error(link: Link, rules: Mapping[str, object]) -> HsmError:
         remedy = "update it, or test without --as-aws"
     else:
         remedy = "update it, or make the key with `hsmbridge key`"
-    problem = f"The daemon at {link.where} is of an older release, which ignores the rules ({', '.join(rules)})"
-    return HsmError(ReturnCode.FUNCTION_NOT_SUPPORTED, f"{problem}: {remedy}.")
+
+    return HsmError(
+        ReturnCode.FUNCTION_NOT_SUPPORTED,
+        f"The daemon at {link.where} is of an older release, which ignores the rules ({', '.join(rules)}): {remedy}.",
+    )

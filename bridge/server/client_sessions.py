@@ -62,11 +62,14 @@ class Sessions:
     def hello(self, identity: bytes, arguments: tuple[object, ...]) -> tuple[Entry, RequestContext, dict[str, object]]:
         """Open or join a session; return it, the connection's view of it, and the answer to ``hello``.
 
-        Raises ``ARGUMENTS_BAD``, ``FUNCTION_FAILED`` if there is no common version, ``SESSION_HANDLE_INVALID``,
-        ``SESSION_COUNT``, and the errors of :meth:`Clusters.find`.
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` for invalid arguments; ``FUNCTION_FAILED`` if there is no common version;
+                ``SESSION_HANDLE_INVALID`` if the session to join has ended; ``SESSION_COUNT`` if there is no room;
+                and as :meth:`Clusters.find`.
         """
         options = _parse_hello(arguments)
         interface = self._interface(options.get("interface"))
+
         answer: dict[str, object] = {"protocol": VERSION, "max_frame": MAX_FRAME, "max_data": MAX_DATA_BYTES}
         if options.get("session") is not None:
             token = _require_type("session", options["session"], bytes)
@@ -76,42 +79,58 @@ class Sessions:
             entry = self._open(identity, hashlib.sha256(token).digest(), options, interface)
             # Echo the rules, so that a client can detect an older daemon that ignores them.
             answer |= {name: options[name] for name in RULES if name in options}
+
         try:
-            return entry, _served_for(interface, entry.served, options, identity), answer | {"session": token}
+            served = _served_for(interface, entry.served, options, identity)
+            return entry, served, answer | {"session": token}
         except BaseException:
             self.leave(entry)
             raise
 
     def _open(self, identity: bytes, name: bytes, options: Mapping[str, object], interface: Interface | None) -> Entry:
-        identifier = _require_type("cluster", options["cluster"], str) if options.get("cluster") is not None else None
+        identifier = None
+        if options.get("cluster") is not None:
+            identifier = _require_type("cluster", options["cluster"], str)
+
         rules: dict[str, Any] = {
             key: _require_type(key, options[key], kind) for key, kind in RULES.items() if key in options
         }
         if interface is not None:
             rules |= {"repeats": True, **interface.rules(options)}
         reword = _rewording(rules.get("component"), interface)
-        client = options.get("client", "")
+
         door = door_of(identity)
-        client_name = client if isinstance(client, str) and _CLIENT_NAME.fullmatch(client) else "?"
-        # Other peers can reach only this home's cluster, whose address they called.
-        cluster = self.clusters.find(identifier if door.reveals_home else None)
+        if not door.reveals_home:
+            # Such a peer can reach only this home's cluster, whose address it called.
+            identifier = None
+        cluster = self.clusters.find(identifier)
         state = SessionState(cluster.presence)
         session = cluster.open_session(session_rules(rules, door=door, as_aws=self.as_aws), state)
+
+        client_name = _client_name(options)
         if len(self._entries) >= MAX_CLIENTS and door.is_owner:
             session.use_addition("clients")
         if client_name.startswith(_RECORDING_CLIENTS) and "program" not in rules:
             session.use_addition("older-client", client_name)
+
         served = RequestContext(session, str(cluster.home), client_name, reword=reword)
         entry = Entry(name, identity, cluster, state, served)
+        self._add(entry, is_owner=door.is_owner)
+        return entry
+
+    def _add(self, entry: Entry, *, is_owner: bool) -> None:
+        limit = MAX_CLIENTS
+        if is_owner:
+            limit += OWNER_SESSIONS
+
         with self._lock:
-            if MAX_CLIENTS + OWNER_SESSIONS * door.is_owner <= len(self._entries):
+            if len(self._entries) >= limit:
                 raise HsmError(
                     ReturnCode.SESSION_COUNT,
                     f"The daemon has {len(self._entries)} clients, which is its limit; close others.",
                 )
-            self._entries[name] = entry
+            self._entries[entry.name] = entry
             self.counters.put(sessions=len(self._entries))
-        return entry
 
     def _join(self, identity: bytes, name: bytes) -> Entry:
         # Looking up a hash leaks nothing about the token through timing.
@@ -119,6 +138,7 @@ class Sessions:
         if entry is None or entry.identity != identity:
             raise _no_session()
         self.clusters.require_present(entry.cluster)
+
         with self._lock:
             if self._entries.get(name) is not entry:
                 raise _no_session()
@@ -138,8 +158,11 @@ class Sessions:
         """Remove a connection from its session, which ends with the last one."""
         with self._lock:
             entry.connections -= 1
-            is_last = not entry.connections and self.end(entry)
-        if is_last:
+            if entry.connections:
+                return
+            was_open = self.end(entry)
+
+        if was_open:
             try:
                 entry.served.session.record_end()
             except HsmError as error:
@@ -157,6 +180,7 @@ class Sessions:
         """Count the sessions and session keys of each cluster, by its home."""
         with self._lock:
             entries = list(self._entries.values())
+
         sessions = Counter(str(entry.cluster.home) for entry in entries)
         keys: dict[str, Counter[str]] = {home: Counter() for home in sessions}
         for entry in entries:
@@ -164,10 +188,21 @@ class Sessions:
         return {home: Tally(count, keys[home]) for home, count in sessions.items()}
 
 
+def _client_name(options: Mapping[str, object]) -> str:
+    """Return the name that a client gives itself, if it is safe to log."""
+    client = options.get("client", "")
+    if isinstance(client, str) and _CLIENT_NAME.fullmatch(client):
+        return client
+    return "?"
+
+
 def _rewording(component: str | None, interface: Interface | None) -> Callable[[str], str]:
     """Return the function that makes refusals name a client's own commands; refuse an unknown component."""
     if component is None:
-        return interface.reword if interface else str
+        if interface is None:
+            return str
+        return interface.reword
+
     if component not in rule_list("tree.components"):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no component {component[:32]!r}; see docs/protocol.md.")
     return partial(for_component, component)
@@ -178,7 +213,8 @@ def _served_for(
 ) -> RequestContext:
     """Return a connection's view of its session: through its interface, and without the home for remote peers."""
     if interface is not None:
-        served = served._replace(session=interface.begin(served, options), methods=interface.methods)
+        session = interface.begin(served, options)
+        served = served._replace(session=session, methods=interface.methods)
     if door_of(identity).reveals_home:
         return served
     return served._replace(home="")
@@ -189,18 +225,22 @@ def _no_session() -> HsmError:
 
 
 def _parse_hello(arguments: tuple[object, ...]) -> dict[str, object]:
-    versions, options = arguments if len(arguments) == 2 else (None, None)
-    if not isinstance(versions, tuple) or not isinstance(options, dict):
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, "hello takes an array of versions and a map of options; see docs/protocol.md."
-        )
+    match arguments:
+        case (tuple(versions), dict(options)):
+            _require_version(versions)
+            return options
+    raise HsmError(
+        ReturnCode.ARGUMENTS_BAD, "hello takes an array of versions and a map of options; see docs/protocol.md."
+    )
+
+
+def _require_version(versions: tuple[object, ...]) -> None:
     if VERSION not in versions:
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            f"This daemon speaks version {VERSION} of the protocol, and the client does not: use the jar that "
-            "`hsmbridge jar` names, and the daemon of the same release.",
+            f"This daemon speaks version {VERSION} of the protocol, and the client does not: "
+            "use the jar that `hsmbridge jar` names, and the daemon of the same release.",
         )
-    return options
 
 
 def _require_type(name: str, value: object, kind: type) -> Any:

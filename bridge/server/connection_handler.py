@@ -57,15 +57,19 @@ class Connection(Peer):
         accepted.setblocking(False)
         self.socket = accepted
         self.ended = False  # nothing more is read or answered
-        self.identity = b"" if tls else identity_of_user(accepted)  # empty before the TLS handshake
+        self.identity = b""  # empty before the TLS handshake
+        if tls is None:
+            self.identity = identity_of_user(accepted)
         self.served: RequestContext | None = None  # None before hello
         self.deadline = time.monotonic() + timeouts.hello  # the server drops the connection after it
         self.dropped = False
+
         self._tls = tls
         self._sessions = sessions
         self._counters = counters
         self._timeouts = timeouts
         self._on_close = on_close
+
         self._entry: Entry | None = None
         self._received = bytearray()
         self._has_deferred_request = False  # the reader has left a complete request for a worker
@@ -75,15 +79,19 @@ class Connection(Peer):
     def serve(self, quick_only: bool) -> bool:
         if quick_only and self.served is None:
             return True
+
         try:
             if self._tls is not None and not self.identity:
                 self._begin_tls(self._tls)
                 return True
+
             if not self._has_deferred_request:
                 data = self.socket.recv(_READ_BYTES)
                 is_one_request = data[:LENGTH_BYTES] == _SHORT_HEADERS.get(len(data)) and not self._received
-                if quick_only and is_one_request and not self._answer(data[LENGTH_BYTES:], True):
-                    return False
+                if quick_only and is_one_request:
+                    is_slow = self._answer(data[LENGTH_BYTES:], True)
+                    if not is_slow:
+                        return False
                 self._received += data
                 self.ended = not data
             return self._answer_all(quick_only)
@@ -106,10 +114,13 @@ class Connection(Peer):
     def _begin_tls(self, context: ssl.SSLContext) -> None:
         """Do the TLS handshake, which may block until the deadline."""
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        self.socket = connection = wrap_socket(context, self.socket)
+        connection = wrap_socket(context, self.socket)
+        self.socket = connection
+
         connection.setblocking(True)
         self.identity = handshake(connection)
         connection.setblocking(False)
+
         self.deadline = time.monotonic() + self._timeouts.hello
 
     @override
@@ -144,13 +155,19 @@ class Connection(Peer):
             end = LENGTH_BYTES + length
             if len(received) < end:
                 break
+
             self.deadline = math.inf  # the peer is waiting for us
-            with memoryview(received)[LENGTH_BYTES:end] as frame:
-                is_slow = (quick_only and length > _READ_BYTES) or self._answer(frame, quick_only)
+            if quick_only and length > _READ_BYTES:
+                is_slow = True
+            else:
+                with memoryview(received)[LENGTH_BYTES:end] as frame:
+                    is_slow = self._answer(frame, quick_only)
+
             self._has_deferred_request = is_slow and quick_only
             if self._has_deferred_request:
                 return True
             del received[:end]
+
         if received or (self.served is None and self.deadline == math.inf):
             # A frame is incomplete, or hello is missing. There is no deadline between two requests.
             self.deadline = min(self.deadline, time.monotonic() + self._timeouts.frame)
@@ -161,22 +178,28 @@ class Connection(Peer):
         began = time.perf_counter_ns()
         served = self.served
         number, name, arguments = decode_request(frame)
+
         method = served.methods.get(name) if served else None
         is_slow = method is None or len(arguments) > method.quick or name in self._slow_methods
         if quick_only and is_slow:
             return True
+
         if served is None:
             answer, failed = self._answer_hello(number, name, arguments)
         elif method is None:
             # These words are part of the protocol: see bridge.contract.released_daemons.
             self._send(encode_refusal(number, ReturnCode.ARGUMENTS_BAD, f"There is no method {name[:32]!r}."))
             return True
+        elif is_slow:
+            answer, failed = self._execute_slow(number, name, served, arguments)
         else:
-            answer, failed = (self._execute_slow if is_slow else execute)(number, name, served, arguments)
+            answer, failed = execute(number, name, served, arguments)
+
         took = time.perf_counter_ns() - began
         if took > _SLOW_NANOSECONDS and not is_slow:
             self._slow_methods[name] = took > BLOCKED_SECONDS * 1e9
         self._counters.count(name, failed, took, LENGTH_BYTES + len(frame), len(answer))
+
         try:
             sent = self.socket.send(answer)
         except (BlockingIOError, TimeoutError, ssl.SSLWantWriteError):
@@ -191,13 +214,16 @@ class Connection(Peer):
         """Execute a slow request, record whether it was slow again, and handle login and close."""
         # A request may only seem slow if its thread was not scheduled. The thread's clock shows that, but reading it
         # is a system call made with the GIL held: doing so every time would cost RSA a tenth of its rate.
-        clock = time.perf_counter_ns if self._slow_methods.get(name, True) else time.thread_time_ns
+        is_certain = self._slow_methods.get(name, True)
+        clock = time.perf_counter_ns if is_certain else time.thread_time_ns
         began = clock()
         answer, failed = execute(number, name, served, arguments)
+
         if clock() - began < _SLOW_NANOSECONDS:
             self._slow_methods.pop(name, None)
         elif name in self._slow_methods:
             self._slow_methods[name] = True
+
         if self._entry is not None and name in _LOGINS:
             self._log_login(self._entry, failed=failed)
         elif self._entry is not None and name == "close" and not failed:
@@ -218,6 +244,7 @@ class Connection(Peer):
         """Open or join a session; return the answer, and whether it is a refusal."""
         if name != HELLO:
             raise MalformedFrame(f"The first request of a connection is hello, not {name[:32]!r}.")
+
         try:
             self._entry, self.served, result = self._sessions.hello(self.identity, arguments)
         except Exception as error:
@@ -238,12 +265,18 @@ class Connection(Peer):
 
     def _abort(self, code: ReturnCode, reason: str) -> None:
         """End the connection, and send the reason unless the TLS handshake failed."""
-        self.dropped = self.ended = True
-        self._counters.add(Scalar.MALFORMED if self.identity else Scalar.REFUSED)
+        self.dropped = True
+        self.ended = True
+        if self.identity:
+            self._counters.add(Scalar.MALFORMED)
+        else:
+            self._counters.add(Scalar.REFUSED)
         _log.warning("a connection was ended", extra={"peer": peer_name(self.identity), "reason": reason})
+
         with suppress(OSError, MemoryError):
             if self.identity:
                 self._send(encode_refusal(0, code, reason))
+
             # Read the rest: closing with unread data would discard what was sent, such as a TLS alert.
             self.deadline = time.monotonic() + _LINGER_SECONDS
             self._shut_down(socket.SHUT_WR)

@@ -34,13 +34,18 @@ def _poll(seconds: float) -> Iterator[None]:
 
 
 def wait_until_answering(home: Path) -> bool:
-    """Wait for a starting or stopping daemon; return whether it serves, or raise ``FUNCTION_FAILED`` after 30 s."""
+    """Wait for a starting or stopping daemon; return whether it serves.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if it neither answers nor exits within 30 seconds.
+    """
     for _ in _poll(_START_SECONDS):
         with suppress(OSError), socket.socket(socket.AF_UNIX) as probe:
             probe.connect(str(home.resolve() / SOCKET))
             return True
         if not is_served(home):
             return False
+
     raise HsmError(
         ReturnCode.FUNCTION_FAILED,
         f"The daemon of {home} does not answer; {home / LOG} may have the reason, and "
@@ -52,10 +57,12 @@ def stop_if_on_demand(home: Path) -> bool:
     """Stop a home's daemon if a program started it; return whether another one can be started now."""
     if not wait_until_answering(home):
         return True
+
     for _ in _poll(_START_SECONDS):
         record = {}
         with suppress(FileNotFoundError):
             record = json.loads((home / RECORD).read_text())
+
         # A daemon listens a moment before it writes its record. Until then the record may be that of a killed one.
         if str(record.get("pid")) == (home / LOCK).read_text():
             on_demand = record.get("on-demand") is True
@@ -68,13 +75,19 @@ def stop_if_on_demand(home: Path) -> bool:
 
 
 def stop(home: Path) -> bool:
-    """Stop a home's daemon and wait; return whether there was one, or raise ``FUNCTION_FAILED`` if it keeps running."""
+    """Stop a home's daemon and wait; return whether there was one.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if it still runs after 20 seconds.
+    """
     if not is_served(home):
         return False
+
     signalled = ""
     for _ in _poll(_STOP_SECONDS):
         if not is_served(home):
             return True
+
         # The file is empty while a daemon starts.
         holder = (home / LOCK).read_text()
         if signalled and holder not in (signalled, ""):
@@ -85,4 +98,5 @@ def stop(home: Path) -> bool:
                 # A suspended process would not see the signal.
                 os.kill(int(holder), signal.SIGCONT)
             signalled = holder
+
     raise HsmError(ReturnCode.FUNCTION_FAILED, f"The daemon of {home} does not end; see {home / LOG}.")

@@ -26,16 +26,21 @@ class JsonLines(logging.Formatter):
 
     def format(self, record: logging.LogRecord) -> str:
         """Return a single line without a line break, whatever the message contains."""
+        created = datetime.fromtimestamp(record.created, UTC)
         fields: dict[str, object] = {
-            "ts": datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z"),
+            "ts": created.isoformat(timespec="milliseconds").replace("+00:00", "Z"),
             "level": record.levelname,
             "message": record.getMessage(),
             "pid": record.process,
         }
+
         for name, value in vars(record).items():
-            if name not in _STANDARD_FIELDS:
-                # An extra field must not hide one of ours.
-                fields[f"{name}_" if name in fields else name] = value
+            if name in _STANDARD_FIELDS:
+                continue
+            if name in fields:
+                name += "_"  # an extra field must not hide one of ours
+            fields[name] = value
+
         if record.exc_info:
             fields["exception"] = self.formatException(record.exc_info)
         return printable(json.dumps(fields, ensure_ascii=False, default=str))
@@ -57,6 +62,7 @@ class RateLimit(logging.Filter):
         """Return whether to write a record."""
         if record.levelno < logging.WARNING:
             return True
+
         text = str(record.msg)
         began, count = self._windows.get(text, (record.created, 0))
         if record.created - began >= self._seconds:
@@ -64,6 +70,7 @@ class RateLimit(logging.Filter):
                 record.left_out = count - self._max_count
             began = record.created
             count = 0
+
         self._windows[text] = began, count + 1
         return count < self._max_count
 
@@ -80,7 +87,9 @@ class StandardError(logging.Handler):
             line = self.format(record).encode("utf-8", "backslashreplace")[: select.PIPE_BUF - 1] + b"\n"
             if self._dropped:
                 line = b'{"level": "WARNING", "message": "lines were dropped", "count": %d}\n' % self._dropped + line
-            if select.select([], [sys.stderr.fileno()], [], 0)[1]:
+
+            _, writable, _ = select.select([], [sys.stderr.fileno()], [], 0)
+            if writable:
                 os.write(sys.stderr.fileno(), line)
                 self._dropped = 0
             else:
@@ -90,7 +99,11 @@ class StandardError(logging.Handler):
 
 
 def start_log(path: Path | None = None, level: int = logging.INFO) -> None:
-    """Send this process's log to a file or to standard error; raises OSError if the file cannot be written."""
+    """Send this process's log to a file, or to standard error if ``path`` is None.
+
+    Raises:
+        OSError: if the file cannot be written.
+    """
     handler = SharedFile(path) if path else StandardError()
     handler.setFormatter(JsonLines())
     handler.addFilter(RateLimit())

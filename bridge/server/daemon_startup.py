@@ -59,8 +59,10 @@ class Service:
 def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
     """Serve a home in this process until stopped; log to standard error.
 
-    Raises AlreadyServed, ``ARGUMENTS_BAD`` if an address cannot be listened on, ``TOKEN_NOT_PRESENT`` if certificates
-    are missing, and the errors of :func:`bridge.store.open_home`.
+    Raises:
+        AlreadyServed: if the home has a daemon.
+        HsmError: ``ARGUMENTS_BAD`` if an address cannot be listened on; ``TOKEN_NOT_PRESENT`` if certificates are
+            missing; ``TOKEN_WRITE_PROTECTED`` if the home is read-only; and as :func:`bridge.store.open_home`.
     """
     start_log()
     with translate_errors(home):
@@ -70,7 +72,11 @@ def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
 
 
 def serve_in_background(home: Path, service: Service, passphrase: Passphrase) -> None:
-    """Start a daemon that outlives this process, and return once it is ready; raises like :func:`serve`."""
+    """Start a daemon that outlives this process, and return once it is ready.
+
+    Raises:
+        HsmError: as :func:`serve`; ``FUNCTION_FAILED`` if the daemon exits at its start.
+    """
     with translate_errors(home):
         _require_writable(home)
         # Fail now if the log is not writable, while the user can still see the error.
@@ -89,8 +95,8 @@ def _require_writable(home: Path) -> None:
     if is_read_only(home / DATABASE):
         raise HsmError(
             ReturnCode.TOKEN_WRITE_PROTECTED,
-            f"The home {home} is read-only, and a daemon writes into its home: run programs with `hsmbridge java`, or "
-            "serve a copy that can be written.",
+            f"The home {home} is read-only, and a daemon writes into its home: "
+            "run programs with `hsmbridge java`, or serve a copy that can be written.",
         )
 
 
@@ -113,45 +119,46 @@ class _Daemon:
 
     def __init__(self, home: Path, service: Service, passphrase: Passphrase) -> None:
         # A program's HSMBRIDGE_AS_AWS must not apply to other clients of the daemon that it happened to start.
-        as_aws = Strictness.OFF if service.on_demand else strictness_from_env()
+        as_aws = Strictness.OFF
+        if not service.on_demand:
+            as_aws = strictness_from_env()
+
         # Prompt once, now: there is no terminal later, when a worker opens another cluster.
         cached = functools.cache(passphrase)
         cluster = _open_cluster(home, cached)
+
         self._lock = HomeLock(home)
         try:
             clusters = Clusters(cluster, clusters_from_environment(), _without_prompt(cached))
             listeners = [*systemd_listeners(), *map(tcp_listener, service.listen)]
             # This home's certificates authenticate all clients, whichever cluster they ask for.
             tls = _tls_context(home, lambda: cluster.settings.trust_anchors, needed=bool(_tls_addresses(listeners)))
+
             # Keep a socket that systemd created: connecting to it restarts the daemon.
             owns_socket = len(_tls_addresses(listeners)) == len(listeners)
             if owns_socket:
                 listeners.append(unix_listener(home))
+
             # AWS's API gives the daemon an address for other machines; the HSMs' port may lead to another cluster.
             hsms = HsmListeners(home, listeners, disabled=service.on_demand and bool(service.listen))
         except BaseException:
             self._lock.release()
             raise
+
         path = next(one.getsockname() for one in listeners if one.family == socket.AF_UNIX)
         self._socket_stat = os.stat(path) if owns_socket else None
-        self._facts: dict[str, object] = {
-            "version": __version__,
-            "socket": path,
-            "started": datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z"),
-            "on-demand": service.on_demand,
-            **({} if as_aws is Strictness.OFF else {"daemon-as-aws": as_aws.value}),
-        }
+        self._facts = _facts_at_start(path, service, as_aws)
         forget_secrets()
-        _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, _MAX_OPEN_FILES) if hard > 0 else _MAX_OPEN_FILES, hard))
-        others = [name for interface in service.interfaces.values() for name in interface.methods]
+        _set_file_limit()
+
+        counters = metrics.Counters(home / metrics.FILE, _method_names(service))
         self._server = functools.partial(
             Server,
             clusters=clusters,
             listeners=listeners,
             hsms=hsms,
             tls=tls,
-            counters=metrics.Counters(home / metrics.FILE, [*dict.fromkeys([*METHODS, HELLO, *others])]),
+            counters=counters,
             home=home,
             timeouts=service.timeouts,
             interfaces=service.interfaces,
@@ -195,6 +202,35 @@ class _Daemon:
         except OSError as error:
             # Keep running; `hsmbridge status` shows the previous record.
             _log.error("the daemon's record cannot be written", extra={"reason": error.strerror})
+
+
+def _facts_at_start(socket_path: str, service: Service, as_aws: Strictness) -> dict[str, object]:
+    """Return the fields of the status file that are known before the daemon runs."""
+    facts: dict[str, object] = {
+        "version": __version__,
+        "socket": socket_path,
+        "started": datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z"),
+        "on-demand": service.on_demand,
+    }
+    if as_aws is not Strictness.OFF:
+        facts["daemon-as-aws"] = as_aws.value
+    return facts
+
+
+def _set_file_limit() -> None:
+    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    soft = _MAX_OPEN_FILES
+    if hard > 0:  # on Linux, "unlimited" is -1
+        soft = min(soft, hard)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
+
+
+def _method_names(service: Service) -> list[str]:
+    """Return the names of the methods of all interfaces, each once."""
+    names = [*METHODS, HELLO]
+    for interface in service.interfaces.values():
+        names.extend(interface.methods)
+    return list(dict.fromkeys(names))
 
 
 def _tls_addresses(listeners: Sequence[socket.socket]) -> Sequence[str]:

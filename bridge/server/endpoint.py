@@ -30,9 +30,13 @@ UNIX = "unix:"
 CA_DATA = "HSMBRIDGE_TLS_CA_DATA"
 _CA_FILE = "HSMBRIDGE_TLS_CA"
 
-_NOT_THE_CA = (9, 10, 62, 64)
-"""The errors that the right CA can cause too: X509_V_ERR_CERT_NOT_YET_VALID, CERT_HAS_EXPIRED, HOSTNAME_MISMATCH and
-IP_ADDRESS_MISMATCH (OpenSSL's x509_vfy.h)."""
+# The errors that the right CA can cause too (OpenSSL's x509_vfy.h).
+_NOT_THE_CA = (
+    9,  # X509_V_ERR_CERT_NOT_YET_VALID
+    10,  # X509_V_ERR_CERT_HAS_EXPIRED
+    62,  # X509_V_ERR_HOSTNAME_MISMATCH
+    64,  # X509_V_ERR_IP_ADDRESS_MISMATCH
+)
 
 
 class UnusableFile(HsmError):
@@ -49,23 +53,29 @@ class UnusableFile(HsmError):
 def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | None, timeout: float) -> socket.socket:
     """Connect to a daemon; :func:`bridge.server.client.connect` describes the arguments.
 
-    Raises ``DEVICE_REMOVED`` if no trusted daemon answers, and ``TOKEN_NOT_PRESENT`` if a TLS file is unusable.
+    Raises:
+        HsmError: ``DEVICE_REMOVED`` if no trusted daemon answers; ``TOKEN_NOT_PRESENT`` if a TLS file is unusable;
+            ``ARGUMENTS_BAD`` if the address is invalid, or a file that TLS needs is not named.
     """
     try:
         if endpoint.startswith(UNIX):
             return _connect_unix(Path(endpoint.removeprefix(UNIX)), timeout)
         return connect_tls(parse_address(endpoint), client_contexts(ca, certificate, key), timeout)
     except ssl.SSLCertVerificationError as error:
-        has_ca_data = ca is None and bool(setting(CA_DATA))
-        if _is_login(endpoint, ca, certificate) and error.verify_code not in _NOT_THE_CA:
-            remedy = RULES["error.old_login"] % (endpoint, CA_DATA if has_ca_data else _CA_FILE)
-            raise HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy}.") from None
+        if ca is None and setting(CA_DATA):
+            variable = CA_DATA
+            where = f"in {CA_DATA}"
+        else:
+            variable = _CA_FILE
+            where = "with --hsm-ca-cert"
 
-        where = f"in {CA_DATA}" if has_ca_data else "with --hsm-ca-cert"
+        if _is_login(endpoint, ca, certificate) and error.verify_code not in _NOT_THE_CA:
+            remedy = RULES["error.old_login"] % (endpoint, variable)
+            raise HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy}.") from None
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"The daemon at {endpoint} could not be authenticated ({error.verify_message}): name its CA "
-            f"{where}, and the host as its certificate does.",
+            f"The daemon at {endpoint} could not be authenticated ({error.verify_message}): "
+            f"name its CA {where}, and the host as its certificate does.",
         ) from None
     except OSError as error:
         place = f"{endpoint} ({failure_reason(error)})"
@@ -96,6 +106,7 @@ def _connect_unix(path: Path, timeout: float) -> socket.socket:
     for what in (path.absolute().parent, path):
         if what.exists():
             _require_trusted_owner(what.stat().st_uid, str(what))
+
     connection = socket.socket(socket.AF_UNIX)
     try:
         connection.settimeout(timeout)
@@ -111,13 +122,17 @@ def _require_trusted_owner(uid: int, what: str) -> None:
     if uid not in (os.getuid(), 0):
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"{what} belongs to user {uid}, and this program runs as user {os.getuid()}, so no password is sent "
-            "there: use a home of your own, or a daemon that listens for TLS.",
+            f"{what} belongs to user {uid}, and this program runs as user {os.getuid()}, so no password is sent there: "
+            "use a home of your own, or a daemon that listens for TLS.",
         )
 
 
 def connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -> socket.socket:
-    """Connect with the first of the contexts that trusts the server; raises OSError."""
+    """Connect with the first of the contexts that trusts the server.
+
+    Raises:
+        OSError: if the server cannot be reached in ``timeout`` seconds, or no context trusts it.
+    """
     refusals = []
     for context in contexts:
         try:
@@ -130,11 +145,16 @@ def connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: f
 
     # OpenSSL checks the host's name before the CA's signature, so the context without that check names a foreign CA.
     telling = [(checks_name, error) for checks_name, error in refusals if not isinstance(error, _NoCluster)]
-    raise min(telling, key=itemgetter(0))[1]
+    _, refusal = min(telling, key=itemgetter(0))
+    raise refusal
 
 
 def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
-    """Return :func:`contexts_of` these files, or of those that the variables or the home name; keep the key private."""
+    """Return :func:`contexts_of` these files, or of those that the variables or the home name; keep the key private.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if no file is named; and as :func:`require_private` and :func:`contexts_of`.
+    """
     authority = ca or ca_data() or path_setting(_CA_FILE)
     certificate = certificate or path_setting("HSMBRIDGE_TLS_CERT")
     key = key or path_setting("HSMBRIDGE_TLS_KEY")
@@ -150,22 +170,40 @@ def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None)
 def contexts_of(ca: Path | bytes, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
     """Return two TLS contexts to try in turn: one checks the host name, the other accepts clusters of the CA.
 
-    Raises UnusableFile.
+    Args:
+        ca: a PEM file, or certificates in DER.
+
+    Raises:
+        UnusableFile: if one of the files cannot be read.
+        HsmError: ``ARGUMENTS_BAD`` if only one of ``certificate`` and ``key`` is given.
     """
-    contexts = _context(ca, certificate, key), _trust_clusters(_context(ca, certificate, key))
+    for_hosts = _context(ca, certificate, key)
+    for_clusters = _trust_clusters(_context(ca, certificate, key))
+
     # Clients of clusters seldom have a certificate; clients of other servers always do.
     if certificate:
-        return contexts
-    return contexts[::-1]
+        return for_hosts, for_clusters
+    return for_clusters, for_hosts
 
 
 def ca_data() -> bytes | None:
-    """Return the certificates of :data:`CA_DATA` in DER; None if it is not set. Raises HsmError if it holds none."""
-    if not (value := setting(CA_DATA)):
+    """Return the certificates of :data:`CA_DATA` in DER; None if it is not set.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if it holds none.
+    """
+    value = setting(CA_DATA)
+    if not value:
         return None
+
     try:
-        data = value.encode() if "-----" in value else base64_bytes(value)
-        data = b"".join(block.content for block in blocks(certificates(data).encode())) or data
+        if "-----" in value:
+            data = value.encode()
+        else:
+            data = base64_bytes(value)
+        pem_blocks = blocks(certificates(data).encode())
+        if der := b"".join(block.content for block in pem_blocks):
+            data = der
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=data)
     except (ssl.SSLError, ValueError):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{RULES['error.ca_data'] % CA_DATA}.") from None
@@ -176,9 +214,9 @@ def missing_certificate_error() -> HsmError:
     """Return the error for a client without a certificate at a daemon that requires one."""
     return HsmError(
         ReturnCode.ARGUMENTS_BAD,
-        "A daemon is reached over TLS with a client certificate and its private key: name their files with "
-        "--client-cert and --client-key; `hsmbridge certs client` makes them. For a cluster that AWS's interfaces made "
-        "its customer's CA is enough: name that with --hsm-ca-cert.",
+        "A daemon is reached over TLS with a client certificate and its private key: "
+        "name their files with --client-cert and --client-key; `hsmbridge certs client` makes them. "
+        "For a cluster that AWS's interfaces made its customer's CA is enough: name that with --hsm-ca-cert.",
     )
 
 
@@ -194,11 +232,13 @@ def _context(ca: Path | bytes, certificate: Path | None, key: Path | None) -> ss
             "A client certificate requires its private key: name their files with --client-cert and --client-key; "
             "`hsmbridge certs client` makes them.",
         )
-    with _reading(ca if isinstance(ca, Path) else None):
-        trusted = ca if isinstance(ca, bytes) else certificates(file_bytes(ca))
-        if not trusted:
-            raise ValueError("it holds no certificate")
-        context = ssl.create_default_context(cadata=trusted)
+
+    if isinstance(ca, bytes):
+        with _reading(None):
+            context = _context_trusting(ca)
+    else:
+        with _reading(ca):
+            context = _context_trusting(certificates(file_bytes(ca)))
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     if certificate is None or key is None:
         return context
@@ -207,6 +247,12 @@ def _context(ca: Path | bytes, certificate: Path | None, key: Path | None) -> ss
         # OpenSSL would ask on the terminal for the password of an encrypted key.
         context.load_cert_chain(plain, plain_key, password=_refuse_password)
     return context
+
+
+def _context_trusting(trusted: str | bytes) -> ssl.SSLContext:
+    if not trusted:
+        raise ValueError("it holds no certificate")
+    return ssl.create_default_context(cadata=trusted)
 
 
 @contextmanager
@@ -227,6 +273,7 @@ def _ascii_path(path: Path) -> Iterator[str]:
     if b"\0" not in data and not data.startswith(BOM_UTF8):
         yield str(path)
         return
+
     # The copy has no name, so that no private key stays on the disk.
     with TemporaryFile() as copy:
         copy.writelines(block.text.encode() for block in blocks(data))

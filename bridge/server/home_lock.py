@@ -17,7 +17,10 @@ from bridge.store.disk.layout import options_for_hsm
 from bridge.store.disk.private_files import open_shared, replace_file
 from bridge.store.disk.sqlite import DATABASE
 
-LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"  # the lock file holds the process id
+LOCK = "serve.lock"  # holds the process id
+RECORD = "serve.json"
+LOG = "serve.log"
+
 _LOCK_TRIES = 5
 _PAUSE_SECONDS = 0.02
 _PID_BYTES = 20
@@ -38,10 +41,16 @@ class HomeLock:
     """The lock of a home, held by this process."""
 
     def __init__(self, home: Path, database: str = DATABASE) -> None:
-        """Take the lock, or raise :class:`AlreadyServed`; ``database`` is the file that identifies the home."""
+        """Take the lock; ``database`` is the file that identifies the home.
+
+        Raises:
+            AlreadyServed: if another process holds the lock.
+            OSError: if the database is missing, or the lock file cannot be written.
+        """
         self._home = home
         self._file = home / database
         self._database = self._file.stat()
+
         self._descriptor = open_shared(home / LOCK, os.O_CREAT)
         try:
             self._take()
@@ -53,7 +62,8 @@ class HomeLock:
         for _ in range(_LOCK_TRIES):
             with suppress(BlockingIOError):
                 fcntl.flock(self._descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                record_if_older(self._home, os.pread(self._descriptor, _PID_BYTES, 0), has_ended=True)
+                previous_pid = os.pread(self._descriptor, _PID_BYTES, 0)
+                record_if_older(self._home, previous_pid, has_ended=True)
                 os.ftruncate(self._descriptor, 0)
                 return
             # is_served holds the lock for a moment too.
@@ -78,7 +88,11 @@ class HomeLock:
         return _is_same_file(self._home / LOCK, os.fstat(self._descriptor))
 
     def clean_up(self, socket_stat: os.stat_result | None) -> None:
-        """Remove the status file and the daemon's own socket, and release the lock."""
+        """Remove the status file and the daemon's own socket, and release the lock.
+
+        Args:
+            socket_stat: identifies that socket; None if the daemon did not create one.
+        """
         if self._has_folder():
             if socket_stat is not None and _is_same_file(self._home / SOCKET, socket_stat):
                 (self._home / SOCKET).unlink()
@@ -101,11 +115,16 @@ def _is_same_file(path: Path, before: os.stat_result) -> bool:
 
 
 def is_served(home: Path) -> bool:
-    """Return whether a daemon holds a home's lock; raises OSError if the lock cannot be read."""
+    """Return whether a daemon holds a home's lock.
+
+    Raises:
+        OSError: if the lock cannot be read.
+    """
     try:
         descriptor = os.open(home / LOCK, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW)
     except FileNotFoundError:
         return False
+
     try:
         # Shared, so that two callers do not mistake each other for a daemon.
         fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)

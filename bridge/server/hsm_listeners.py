@@ -35,28 +35,34 @@ class HsmListeners:
         """Listen at the HSMs' current addresses; return whether the listeners changed."""
         before = list(self._listeners)
         wanted = self._addresses()
+
         for address, listener in list(self._open.items()):
             # An earlier serving process may have shut it down, which affects every process that shares it.
             if address not in wanted or not listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
-                self._listeners.remove(self._open.pop(address))
+                del self._open[address]
+                self._listeners.remove(listener)
                 self._missing.add(address)
                 with suppress(OSError):
                     listener.shutdown(socket.SHUT_RDWR)
                 listener.close()
+
         for address in wanted - self._open.keys():
             try:
-                listener = self._open[address] = tcp_listener(Address(address, PORT))
+                listener = tcp_listener(Address(address, PORT))
+                self._open[address] = listener
                 self._listeners.append(listener)
             except HsmError as error:
                 # Log once: the previous owner of the address may still be running.
                 if address not in self._missing:
                     _log.error("an HSM cannot be reached at its address", extra={"reason": error.message})
+
         self._missing = wanted - self._open.keys()
         return before != self._listeners
 
     def _addresses(self) -> set[str]:
         if self._disabled or not (self._home / IDENTITY / CERTIFICATE).exists():
             return set()
+
         try:
             found = devices(self._home)
         except HsmError:

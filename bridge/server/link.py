@@ -29,7 +29,7 @@ class Link:
     """A thread-safe connection. It never resends a request: only the caller can judge whether that is safe."""
 
     def __init__(self, connection: socket.socket, where: str, timeout: float) -> None:
-        """Wrap a connected socket; ``where`` names the daemon in messages."""
+        """Wrap a connected socket; ``where`` names the daemon in messages, and a request has ``timeout`` seconds."""
         self.logged_in = False  # the daemon accepts long requests only after login
         self._socket = connection
         self.where = where
@@ -41,8 +41,9 @@ class Link:
     def call(self, method: str, *arguments: object) -> object:
         """Send a request and return its result, with arrays as tuples.
 
-        Raises the daemon's refusal, ``DEVICE_REMOVED`` if the connection is lost, ``DEVICE_ERROR`` for an invalid
-        answer, and ``ARGUMENTS_BAD`` or ``DATA_LEN_RANGE`` if the request cannot be sent.
+        Raises:
+            HsmError: the daemon's refusal; ``DEVICE_REMOVED`` if the connection is lost; ``DEVICE_ERROR`` for an
+                invalid answer; ``ARGUMENTS_BAD`` or ``DATA_LEN_RANGE`` if the request cannot be sent.
         """
         with self._lock:
             if self._lost:
@@ -50,6 +51,7 @@ class Link:
                     ReturnCode.DEVICE_REMOVED,
                     f"There is no connection with the daemon at {self.where} any more: connect, and log in, again.",
                 )
+
             number = next(self._numbers)
             request = self._encode(number, method, arguments)
             answered = 0
@@ -63,12 +65,12 @@ class Link:
                 if answered != number:
                     # A late answer would be mistaken for that of the next request.
                     self._disconnect()
-            if answered != number and (answered or not code):
+
+            is_connection_refused = answered == 0 and code != 0
+            if answered != number and not is_connection_refused:
                 raise self.invalid_answer(method)
             if code:
-                # A daemon of a later release may have more codes.
-                known = ReturnCode(code) if code in set(ReturnCode) else ReturnCode.GENERAL_ERROR
-                raise HsmError(known, content if isinstance(content, str) else "")
+                raise _refusal(code, content)
             return content
 
     def close(self) -> None:
@@ -80,8 +82,8 @@ class Link:
         """Return the error for an answer that violates the protocol."""
         return HsmError(
             ReturnCode.DEVICE_ERROR,
-            f"The daemon at {self.where} gave an answer to {method} that cannot be understood: use one of the same "
-            "release.",
+            f"The daemon at {self.where} gave an answer to {method} that cannot be understood: "
+            "use one of the same release.",
         )
 
     def _disconnect(self) -> None:
@@ -97,12 +99,13 @@ class Link:
                 ReturnCode.ARGUMENTS_BAD,
                 f"An argument of {method} cannot be sent: a number has more than 64 bits, or a text is not Unicode.",
             ) from None
+
         limit = MAX_FRAME if self.logged_in else MAX_FRAME_BEFORE_LOGIN
         if len(body) > limit:
+            when = "" if self.logged_in else " before login"
             raise HsmError(
                 ReturnCode.DATA_LEN_RANGE,
-                f"A request has at most {limit} bytes{'' if self.logged_in else ' before login'}, and this one has "
-                f"{len(body)}: send it in pieces.",
+                f"A request has at most {limit} bytes{when}, and this one has {len(body)}: send it in pieces.",
             )
         return encode_frame(body)
 
@@ -110,28 +113,47 @@ class Link:
         why = failure_reason(error)
         if method != HELLO:
             message = (
-                f"The connection with the daemon at {self.where} was lost before it answered {method} ({why}): the "
-                "outcome is not known. Connect again and check; `hsmbridge status` reports a daemon on this machine."
+                f"The connection with the daemon at {self.where} was lost before it answered {method} ({why}): "
+                "the outcome is not known. "
+                "Connect again and check; `hsmbridge status` reports a daemon on this machine."
             )
         elif self.where.startswith(UNIX) or isinstance(error, TimeoutError):
             message = (
-                f"The daemon at {self.where} did not answer ({why}): try again. On its machine `hsmbridge status` "
-                "shows whether it runs, and serve.log in its home what happened."
+                f"The daemon at {self.where} did not answer ({why}): try again. "
+                "On its machine `hsmbridge status` shows whether it runs, and serve.log in its home what happened."
             )
         else:
             message = (
-                f"The daemon at {self.where} ended the connection at its beginning ({why}): over TLS it accepts only "
-                "client certificates of its own CA that are not revoked, and those of the HSM's trust anchors."
+                f"The daemon at {self.where} ended the connection at its beginning ({why}): "
+                "over TLS it accepts only client certificates of its own CA that are not revoked, "
+                "and those of the HSM's trust anchors."
             )
         return HsmError(ReturnCode.DEVICE_REMOVED, message)
 
 
+def _refusal(code: int, content: object) -> HsmError:
+    message = content if isinstance(content, str) else ""
+    if code not in set(ReturnCode):  # a daemon of a later release may have more codes
+        return HsmError(ReturnCode.GENERAL_ERROR, message)
+    return HsmError(ReturnCode(code), message)
+
+
 def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int, int, object]:
-    """Send a request; return the number, code and content of its answer by ``end``, or raise MalformedFrame."""
+    """Send a request; return the number, code and content of its answer.
+
+    Args:
+        end: the deadline, on the clock of :func:`time.monotonic`.
+
+    Raises:
+        MalformedFrame: if the answer violates the protocol.
+        OSError: if the connection breaks, or the deadline passes.
+    """
     connection.settimeout(_seconds_until(end))
     connection.sendall(request)
-    length = length_of(_read(connection, LENGTH_BYTES, end), MAX_FRAME)
-    answer = unpack(_read(connection, length, end))
+
+    header = _read(connection, LENGTH_BYTES, end)
+    body = _read(connection, length_of(header, MAX_FRAME), end)
+    answer = unpack(body)
     if type(answer) is not tuple or len(answer) != 3 or type(answer[0]) is not int or type(answer[1]) is not int:
         raise MalformedFrame
     return answer
@@ -149,6 +171,7 @@ def _read(connection: socket.socket, count: int, end: float) -> bytes:
 
 
 def _seconds_until(end: float) -> float:
-    if (left := end - time.monotonic()) <= 0:
+    left = end - time.monotonic()
+    if left <= 0:
         raise TimeoutError
     return left

@@ -30,7 +30,11 @@ class SharedFile(logging.Handler):
     lock: threading.RLock  # the handler's own, which is never None here
 
     def __init__(self, path: Path) -> None:
-        """Open the file; raise OSError if it cannot be written."""
+        """Open the file.
+
+        Raises:
+            OSError: if it cannot be written.
+        """
         super().__init__()
         self._path = path
         self._descriptor = open_for_appending(path)
@@ -43,15 +47,23 @@ class SharedFile(logging.Handler):
             self.handleError(record)
 
     def append(self, text: bytes) -> None:
-        """Write a line completely or not at all; raises OSError on failure."""
+        """Write a line completely or not at all.
+
+        Raises:
+            OSError: if it was not written.
+        """
         line = text + b"\n"
         with self.lock:
             self._reopen_if_replaced()
-            if 0 < os.fstat(self._descriptor).st_size > self.max_bytes - len(line):
+            size = os.fstat(self._descriptor).st_size
+            if size > 0 and size + len(line) > self.max_bytes:
                 self._rotate()
-            if (written := os.write(self._descriptor, line)) < len(line):
+
+            written = os.write(self._descriptor, line)
+            if written < len(line):
                 # The next line would be joined to this part of one.
-                os.ftruncate(self._descriptor, os.lseek(self._descriptor, 0, os.SEEK_CUR) - written)
+                end = os.lseek(self._descriptor, 0, os.SEEK_CUR)
+                os.ftruncate(self._descriptor, end - written)
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(self._path))
 
     def close(self) -> None:
@@ -80,8 +92,8 @@ class SharedFile(logging.Handler):
         fcntl.lockf(self._descriptor, fcntl.LOCK_EX)
         try:
             if self._is_current():
-                names = [self._path, *(Path(f"{self._path}.{number}") for number in range(1, self.backups + 1))]
-                for older, newer in pairwise(reversed(names)):
+                backups = [Path(f"{self._path}.{number}") for number in range(1, self.backups + 1)]
+                for older, newer in pairwise(reversed([self._path, *backups])):
                     if newer.exists():
                         newer.replace(older)
         finally:

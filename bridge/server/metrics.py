@@ -60,6 +60,10 @@ _FIRST_BUCKET = 2
 _METHOD_WORDS = _FIRST_BUCKET + BUCKETS
 
 
+def _word_count(methods: Sequence[str]) -> int:
+    return len(Scalar) + len(methods) * _METHOD_WORDS
+
+
 class Counters:
     """A daemon's counters. Any thread may count: Python switches threads at calls and loops, not within ``+=``."""
 
@@ -68,9 +72,10 @@ class Counters:
         header = json.dumps({"format": _FORMAT, "slots": 1, "methods": list(methods)}).encode()
         if len(header) > _HEADER_BYTES:
             raise ValueError(f"the names of {len(methods)} methods do not fit into a header of {_HEADER_BYTES} bytes")
-        replace_file(
-            path, header.ljust(_HEADER_BYTES, b"\0") + bytes(_WORD_BYTES * (len(Scalar) + len(methods) * _METHOD_WORDS))
-        )
+
+        zeros = bytes(_WORD_BYTES * _word_count(methods))
+        replace_file(path, header.ljust(_HEADER_BYTES, b"\0") + zeros)
+
         with path.open("r+b") as file:
             self._words = memoryview(mmap.mmap(file.fileno(), 0))[_HEADER_BYTES:].cast("Q")
         self._methods = {name: len(Scalar) + number * _METHOD_WORDS for number, name in enumerate(methods)}
@@ -94,6 +99,7 @@ class Counters:
         at = self._methods[method]
         words[_BYTES_IN] += received
         words[_BYTES_OUT] += sent
+
         if failed:
             words[at + _FAILED] += 1
         words[at + _NANOSECONDS] += nanoseconds
@@ -111,8 +117,10 @@ class Requests(NamedTuple):
     def quantile(self, fraction: float) -> float:
         """Return the bound in seconds below which a fraction of the requests lies, exact to a factor of two."""
         wanted = fraction * sum(self.buckets)
-        totals = zip(BOUNDS, accumulate(self.buckets), strict=False)
-        return next((bound for bound, below in totals if below >= wanted), float("inf"))
+        for bound, below in zip(BOUNDS, accumulate(self.buckets), strict=False):
+            if below >= wanted:
+                return bound
+        return float("inf")
 
 
 class Snapshot(NamedTuple):
@@ -123,23 +131,31 @@ class Snapshot(NamedTuple):
 
 
 def read(path: Path) -> Snapshot:
-    """Read a daemon's current counters; raises ``FUNCTION_FAILED`` for another kind of file, or OSError."""
+    """Read a daemon's current counters.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` for another kind of file.
+        OSError: if the file cannot be read.
+    """
     content = path.read_bytes()
     try:
-        found = json.loads(content[:_HEADER_BYTES].rstrip(b"\0"))
-        words, methods = memoryview(content)[_HEADER_BYTES:].cast("Q").tolist(), [*map(str, found["methods"])]
-        if (found["format"], found["slots"], len(words)) != (_FORMAT, 1, len(Scalar) + len(methods) * _METHOD_WORDS):
+        header = json.loads(content[:_HEADER_BYTES].rstrip(b"\0"))
+        words = memoryview(content)[_HEADER_BYTES:].cast("Q").tolist()
+        methods = [str(name) for name in header["methods"]]
+        if header["format"] != _FORMAT or header["slots"] != 1 or len(words) != _word_count(methods):
             raise ValueError
     except (ValueError, KeyError, TypeError):
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
             f"{path} is not a metrics file of this version: restart the daemon, which recreates it.",
         ) from None
+
     requests = {}
     for at, method in zip(range(len(Scalar), len(words), _METHOD_WORDS), methods, strict=True):
         failed, nanoseconds, *buckets = words[at : at + _METHOD_WORDS]
         # The daemon counts a failure a moment before its duration.
-        requests[method] = Requests(max(sum(buckets) - failed, 0), failed, nanoseconds / 1e9, tuple(buckets))
+        succeeded = max(sum(buckets) - failed, 0)
+        requests[method] = Requests(succeeded, failed, nanoseconds / 1e9, tuple(buckets))
     return Snapshot({scalar: words[scalar] for scalar in Scalar}, requests)
 
 
@@ -165,6 +181,7 @@ def write_tallies(home: Path, tallies: Mapping[str, Tally]) -> None:
 def read_tally(daemon: Path, home: Path) -> Tally:
     """Read the tally of the cluster in ``home``; it is empty if the daemon wrote none."""
     try:
-        return Tally(*json.loads((daemon / SESSIONS).read_bytes()).get(str(home), ()))
+        tallies = json.loads((daemon / SESSIONS).read_bytes())
+        return Tally(*tallies.get(str(home), ()))
     except (OSError, ValueError, TypeError, AttributeError):
         return Tally()

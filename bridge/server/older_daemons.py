@@ -26,6 +26,7 @@ def record_if_older(folder: Path, pid: bytes, *, has_ended: bool) -> None:
     """Record the daemon whose process id the lock file holds, if it is older; one that has ended only once."""
     if not pid or pid == _known_pid(folder):
         return
+
     with closing(Uses(folder)) as uses:
         use_addition(uses, Strictness.OFF, "older-daemon")
     if has_ended:

@@ -17,8 +17,9 @@ def uid_of(connection: socket.socket) -> int:
     """Return the user id of the process at the other end of a Unix domain socket."""
     if hasattr(socket, "SO_PEERCRED"):
         credentials = connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i"))
-        uid: int = struct.unpack("3i", credentials)[1]
-        return uid
+        _pid, uid, _gid = struct.unpack("3i", credentials)
+        return int(uid)
+
     # On other systems, the socket's file mode admits only its owner.
     return os.getuid()
 

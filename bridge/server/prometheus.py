@@ -10,9 +10,9 @@ from types import SimpleNamespace
 from prometheus_client import core, generate_latest
 
 from bridge.server.metrics import BOUNDS, Scalar, Snapshot
-from bridge.server.status import State, Status
+from bridge.server.status import HSM_METRICS, State, Status
 
-_BOUNDS = [*(repr(bound) for bound in BOUNDS), "+Inf"]
+_BOUNDS = [repr(bound) for bound in BOUNDS] + ["+Inf"]
 
 _TOTALS = {
     Scalar.ACCEPTED: ("hsmbridge_connections_accepted", "Connections that were accepted."),
@@ -21,18 +21,6 @@ _TOTALS = {
     Scalar.BUSY: ("hsmbridge_requests_busy", "Times that requests had to wait, because the system refused a thread."),
     Scalar.BYTES_IN: ("hsmbridge_received_bytes", "Bytes of requests."),
     Scalar.BYTES_OUT: ("hsmbridge_sent_bytes", "Bytes of answers."),
-}
-
-_HSM_HELP = {
-    "HsmUnhealthy": "Whether the HSM is unhealthy.",
-    "HsmKeysSessionOccupied": "Number of session keys.",
-    "HsmKeysTokenOccupied": "Number of token keys.",
-    "HsmSessionCount": "Sessions that are open.",
-    "HsmUsersAvailable": "Users that can still be created.",
-    "HsmUsersMax": "Maximum number of users.",
-    "HsmSslCtxsOccupied": "Connections over TLS that are open.",
-    "InterfaceEth2OctetsInput": "Bytes of requests.",
-    "InterfaceEth2OctetsOutput": "Bytes of answers.",
 }
 
 
@@ -49,14 +37,16 @@ def _families(status: Status) -> Iterator[core.Metric]:
         yield core.InfoMetricFamily("hsmbridge_daemon", "The daemon's version and its HSM's mode.", value=labels)
     if started := status.started:
         yield core.GaugeMetricFamily("hsmbridge_start_time_seconds", "When it was started.", started.timestamp())
+
     facts = status.facts
     if "workers" in facts:
         yield core.GaugeMetricFamily("hsmbridge_workers", "Worker processes.", value=len(facts["workers"]))
     if "restarts" in facts:
         yield core.CounterMetricFamily("hsmbridge_worker_restarts", "Workers replaced.", value=facts["restarts"])
+
     for name, value in status.hsm_metrics.items():
         snake = re.sub(r"[A-Z]", lambda capital: f"_{capital[0].lower()}", name)
-        yield core.GaugeMetricFamily(f"hsmbridge{snake}", f"{_HSM_HELP[name]} CloudWatch: {name}.", value=value)
+        yield core.GaugeMetricFamily(f"hsmbridge{snake}", f"{HSM_METRICS[name]} CloudWatch: {name}.", value=value)
     if status.counters:
         yield from _counter_families(status.counters)
 
@@ -66,12 +56,14 @@ def _counter_families(counters: Snapshot) -> Iterator[core.Metric]:
     yield core.GaugeMetricFamily("hsmbridge_sessions", "Open sessions.", counters.scalars[Scalar.SESSIONS])
     for scalar, (name, documentation) in _TOTALS.items():
         yield core.CounterMetricFamily(name, documentation, value=counters.scalars[scalar])
+
     requests = core.CounterMetricFamily("hsmbridge_requests", "Requests answered.", labels=["method", "outcome"])
     seconds = core.HistogramMetricFamily("hsmbridge_request_seconds", "Time from request to answer.", labels=["method"])
     for method, counts in counters.requests.items():
         requests.add_metric([method, "success"], counts.succeeded)
         requests.add_metric([method, "refusal"], counts.failed)
         if any(counts.buckets):
-            seconds.add_metric([method], list(zip(_BOUNDS, accumulate(counts.buckets), strict=True)), counts.seconds)
+            buckets = list(zip(_BOUNDS, accumulate(counts.buckets), strict=True))
+            seconds.add_metric([method], buckets, counts.seconds)
     yield requests
     yield seconds

@@ -39,6 +39,19 @@ _RECORD_TYPES: Mapping[str, type] = {
 }
 _NOT_A_DAEMON = "The program on its socket is not a daemon of hsmbridge."
 
+HSM_METRICS = {
+    "HsmUnhealthy": "Whether the HSM is unhealthy.",
+    "HsmKeysSessionOccupied": "Number of session keys.",
+    "HsmKeysTokenOccupied": "Number of token keys.",
+    "HsmSessionCount": "Sessions that are open.",
+    "HsmUsersAvailable": "Users that can still be created.",
+    "HsmUsersMax": "Maximum number of users.",
+    "HsmSslCtxsOccupied": "Connections over TLS that are open.",
+    "InterfaceEth2OctetsInput": "Bytes of requests.",
+    "InterfaceEth2OctetsOutput": "Bytes of answers.",
+}
+"""CloudWatch's metrics of an HSM with their descriptions, in the order in which they are shown."""
+
 
 class State(Enum):
     """The states of a daemon."""
@@ -64,21 +77,25 @@ class Status:
     @property
     def hsm_metrics(self) -> dict[str, int]:
         """The HSM's metrics by CloudWatch's names (user guide, "hsm-metrics-cw"); without a daemon, the stored ones."""
-        stored = self.contents
-        scalars = {} if self.counters is None else self.counters.scalars
-        metrics = {
-            "HsmUnhealthy": None if self.state is State.STOPPED else int(self.state is not State.RUNNING),
-            "HsmKeysSessionOccupied": scalars.get(Scalar.SESSION_KEYS),
-            "HsmKeysTokenOccupied": stored and stored.keys,
-            "HsmSessionCount": scalars.get(Scalar.SESSIONS),
-            "HsmUsersAvailable": stored and max(stored.max_users - stored.users, 0),
-            "HsmUsersMax": stored and stored.max_users,
+        metrics = {}
+        if self.state is not State.STOPPED:
+            metrics["HsmUnhealthy"] = int(self.state is not State.RUNNING)
+
+        if self.contents is not None:
+            metrics["HsmKeysTokenOccupied"] = self.contents.keys
+            metrics["HsmUsersAvailable"] = max(self.contents.max_users - self.contents.users, 0)
+            metrics["HsmUsersMax"] = self.contents.max_users
+
+        if self.counters is not None:
+            scalars = self.counters.scalars
+            metrics["HsmKeysSessionOccupied"] = scalars[Scalar.SESSION_KEYS]
+            metrics["HsmSessionCount"] = scalars[Scalar.SESSIONS]
             # CloudWatch has the following ones for hsm1 only.
-            "HsmSslCtxsOccupied": scalars.get(Scalar.TLS_CONNECTIONS),
-            "InterfaceEth2OctetsInput": scalars.get(Scalar.BYTES_IN),
-            "InterfaceEth2OctetsOutput": scalars.get(Scalar.BYTES_OUT),
-        }
-        return {name: value for name, value in metrics.items() if value is not None}
+            metrics["HsmSslCtxsOccupied"] = scalars[Scalar.TLS_CONNECTIONS]
+            metrics["InterfaceEth2OctetsInput"] = scalars[Scalar.BYTES_IN]
+            metrics["InterfaceEth2OctetsOutput"] = scalars[Scalar.BYTES_OUT]
+
+        return {name: metrics[name] for name in HSM_METRICS if name in metrics}
 
     @property
     def started(self) -> datetime | None:
@@ -94,24 +111,34 @@ class _NoAnswer(Exception):
 
 
 def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
-    """Return the status of a home's daemon; raises OSError if the home cannot be read."""
+    """Return the status of a home's daemon, which has ``timeout`` seconds to answer.
+
+    Raises:
+        OSError: if the home cannot be read.
+    """
     # With socket activation, connecting would start the daemon.
     if not is_served(home):
         return Status(home, State.STOPPED, contents=_contents(home))
+
     facts, problem = _read_record(home / RECORD)
     began = time.monotonic()
     try:
-        state, info = State.RUNNING, _request_info(str(facts.get("socket") or home / SOCKET), timeout)
+        info = _request_info(str(facts.get("socket") or home / SOCKET), timeout)
+        state = State.RUNNING
     except _NoAnswer as error:
         if not is_served(home):  # it has just ended
             return Status(home, State.STOPPED, contents=_contents(home))
-        state, info, problem = State.NOT_ANSWERING, {}, str(error)
+        info = {}
+        state = State.NOT_ANSWERING
+        problem = str(error)
     seconds = time.monotonic() - began
+
     counters = None
     try:
         counters = read(home / FILE)
     except (OSError, HsmError) as error:
-        problem = problem or f"Its numbers cannot be read: {error}"
+        if not problem:
+            problem = f"Its numbers cannot be read: {error}"
     return Status(home, state, problem, facts, info, seconds, counters, _contents(home))
 
 
@@ -123,9 +150,14 @@ def _contents(home: Path) -> Contents | None:
 
 
 def _request_info(path: str, timeout: float) -> dict[str, str]:
-    """Ask a daemon for its version, home and mode; raises :class:`_NoAnswer`."""
+    """Ask a daemon for its version, home and mode.
+
+    Raises:
+        _NoAnswer: with the reason as a sentence.
+    """
     timeout = min(_MAX_TIMEOUT, timeout)  # in this order, NaN is ignored
     end = time.monotonic() + timeout
+
     info = None
     try:
         with socket.socket(socket.AF_UNIX) as connection:
@@ -143,12 +175,14 @@ def _request_info(path: str, timeout: float) -> dict[str, str]:
         raise _NoAnswer(f"It did not answer on {path} within {timeout:g} s.") from None
     except OSError as error:
         raise _NoAnswer(f"It cannot be reached on {path}: {error.strerror or error}.") from None
+
     if not isinstance(info, dict):
         raise _NoAnswer(_NOT_A_DAEMON)
     return {str(name): str(value) for name, value in info.items()}
 
 
 def _read_record(path: Path) -> tuple[Mapping[str, Any], str | None]:
+    """Return the fields of a status file, and the problem if it cannot be used."""
     try:
         found = json.loads(path.read_bytes())
         facts = {name: found[name] for name in _RECORD_TYPES if name in found}

@@ -27,6 +27,7 @@ _PAUSE_SECONDS = 1.0
 _CHECK_SECONDS = 1.0
 _MAX_IDLE_CHECKS = 3  # kill the process after this many checks in a row without a pulse or processor time
 _MAX_MISSED_PULSES = 60  # kill even a busy one then: no call blocks its other threads for so long
+
 # Runs in the new process, with its pulse socket and the number of restarts.
 Serve = Callable[[socket.socket, int], None]
 
@@ -46,18 +47,22 @@ class Supervisor:
         self._wakeup_reader, self._wakeup_writer = socket.socketpair()
         for end in (self._wakeup_reader, self._wakeup_writer):
             end.setblocking(False)
+
         for number in (signal.SIGTERM, signal.SIGINT):
             signal.signal(number, self._on_stop_signal)
         signal.signal(signal.SIGHUP, signal.SIG_IGN)
         signal.set_wakeup_fd(self._wakeup_writer.fileno(), warn_on_full_buffer=False)
+
         self._ready = ready
         restarts = 0
         while self._stop_deadline is None and self._run_server(restarts):
             restarts += 1
 
     def _on_stop_signal(self, _number: int, _frame: FrameType | None) -> None:
-        # A second signal stops it at once.
-        self._stop_deadline = time.monotonic() + _STOP_SECONDS if self._stop_deadline is None else 0.0
+        if self._stop_deadline is None:
+            self._stop_deadline = time.monotonic() + _STOP_SECONDS
+        else:
+            self._stop_deadline = 0.0  # a second signal stops it at once
 
     def _run_server(self, restarts: int) -> bool:
         """Start the serving process and wait for it to exit; return whether to restart it."""
@@ -70,54 +75,69 @@ class Supervisor:
             child_pulse.close()
             time.sleep(_PAUSE_SECONDS)
             return True
+
         if pid == 0:
             pulse.close()
             self._become_server(child_pulse, restarts)
+
         child_pulse.close()
         _log.info("worker started", extra={"worker": pid})
-        is_stopping = False
-        health = Health(pid)
-        sockets = select.poll()
-        sockets.register(pulse, select.POLLIN)
-        sockets.register(self._wakeup_reader, select.POLLIN)
-        while True:
-            readable = dict(sockets.poll(_CHECK_SECONDS * 1000))
-            if self._wakeup_reader.fileno() in readable:
-                self._wakeup_reader.recv(4096)
-            if self._stop_deadline is None and not self._has_home():
-                _log.info("stopping", extra={"reason": "the home was removed or moved, or another one is in its place"})
-                self._stop_deadline = time.monotonic() + _STOP_SECONDS
-            if self._stop_deadline is not None:
-                if not is_stopping:
-                    is_stopping = True
-                    for listener in self._listeners:
-                        listener.close()
-                    with suppress(OSError):  # it has just died
-                        pulse.send(b".")
-                    # A suspended process would not see it.
-                    os.kill(pid, signal.SIGCONT)
-                if time.monotonic() > self._stop_deadline:
-                    _log.warning("a worker does not end and is killed", extra={"worker": pid})
-                    os.kill(pid, signal.SIGKILL)
-            if pulse.fileno() in readable:
-                if not read_pulse(pulse):
-                    break
-                health = Health(pid)
-                self._ready()
-                self._ready = lambda: None
-            elif not readable and not is_stopping and health.hangs():
-                _log.error("a worker hangs and is killed", extra={"worker": pid})
-                os.kill(pid, signal.SIGKILL)
+        self._watch(pid, pulse)
         pulse.close()
         _, status = os.waitpid(pid, 0)
+
         if self._stop_deadline is not None or status == 0:
             return False
+
         _log.error("a worker died and is replaced", extra={"worker": pid, "code": os.waitstatus_to_exitcode(status)})
         now = time.monotonic()
         if len(self._deaths) == _QUICK_DEATHS and now - self._deaths[0] < _QUICK_SECONDS:
             time.sleep(_PAUSE_SECONDS)
         self._deaths.append(now)
         return True
+
+    def _watch(self, pid: int, pulse: socket.socket) -> None:
+        """Wait until the serving process exits; tell it when to stop, and kill it if it hangs."""
+        sockets = select.poll()
+        sockets.register(pulse, select.POLLIN)
+        sockets.register(self._wakeup_reader, select.POLLIN)
+
+        is_stopping = False
+        health = Health(pid)
+        while True:
+            readable = dict(sockets.poll(_CHECK_SECONDS * 1000))
+            if self._wakeup_reader.fileno() in readable:
+                self._wakeup_reader.recv(4096)
+
+            if self._stop_deadline is None and not self._has_home():
+                _log.info("stopping", extra={"reason": "the home was removed or moved, or another one is in its place"})
+                self._stop_deadline = time.monotonic() + _STOP_SECONDS
+
+            if self._stop_deadline is not None:
+                if not is_stopping:
+                    is_stopping = True
+                    self._ask_to_stop(pid, pulse)
+                if time.monotonic() > self._stop_deadline:
+                    _log.warning("a worker does not end and is killed", extra={"worker": pid})
+                    os.kill(pid, signal.SIGKILL)
+
+            if pulse.fileno() in readable:
+                if not read_pulse(pulse):
+                    return
+                health = Health(pid)
+                self._ready()
+                self._ready = lambda: None
+            elif not readable and not is_stopping and health.hangs():
+                _log.error("a worker hangs and is killed", extra={"worker": pid})
+                os.kill(pid, signal.SIGKILL)
+
+    def _ask_to_stop(self, pid: int, pulse: socket.socket) -> None:
+        for listener in self._listeners:
+            listener.close()
+        with suppress(OSError):  # it has just died
+            pulse.send(b".")
+        # A suspended process would not see it.
+        os.kill(pid, signal.SIGCONT)
 
     def _become_server(self, pulse: socket.socket, restarts: int) -> None:
         status = os.EX_SOFTWARE
@@ -126,9 +146,11 @@ class Supervisor:
             # Terminals and systemd signal all processes; this one stops when the supervisor asks it to.
             for number in (signal.SIGTERM, signal.SIGINT):
                 signal.signal(number, signal.SIG_IGN)
+
             self._wakeup_reader.close()
             self._wakeup_writer.close()
             pulse.setblocking(False)
+
             # Objects from before the fork stay alive, so collecting them would only unshare their pages.
             gc.freeze()
             self._serve(pulse, restarts)
@@ -144,15 +166,20 @@ class Health:
 
     def __init__(self, pid: int) -> None:
         self._pid = pid
-        self._missed = self._idle = 0
+        self._missed = 0
+        self._idle = 0
         self._cpu_time = ""
 
     def hangs(self) -> bool:
         """Check again, and return whether to give up. It counts checks, not time: the whole machine may be paused."""
         before = self._cpu_time
         self._cpu_time = _cpu_time_of(self._pid)
+        if self._cpu_time == before:
+            self._idle += 1
+        else:
+            self._idle = 0
+
         self._missed += 1
-        self._idle = self._idle + 1 if self._cpu_time == before else 0
         return self._idle >= _MAX_IDLE_CHECKS or self._missed >= _MAX_MISSED_PULSES
 
 
@@ -168,9 +195,14 @@ def _cpu_time_of(pid: int) -> str:
     """Return a process's processor time as text that changes while it works."""
     if sys.platform == "linux":
         with suppress(OSError):
-            state = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace").rpartition(") ")[2]
+            stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
+            _, _, state = stat.rpartition(") ")
             if state.startswith("D"):  # it waits for the disk
                 return f"at {time.monotonic_ns()}"
+
         # This is the clock id of clock_getcpuclockid(3). It works even where systemd's ProtectProc hides /proc/PID.
-        return str(time.clock_gettime_ns(~pid << 3 | 2) // 10_000_000)
-    return subprocess.run(["/bin/ps", "-o", "time=", "-p", str(pid)], capture_output=True, check=False).stdout.decode()
+        clock_id = ~pid << 3 | 2
+        return str(time.clock_gettime_ns(clock_id) // 10_000_000)
+
+    ps = subprocess.run(["/bin/ps", "-o", "time=", "-p", str(pid)], capture_output=True, check=False)
+    return ps.stdout.decode()

@@ -36,7 +36,10 @@ def server_context(certs: Path, anchors: Anchors = lambda: ()) -> ssl.SSLContext
     """Create the server's context from the folder of ``hsmbridge certs create``.
 
     It reloads when its files or the HSM's trust anchors change, so revocations and renewals apply from the next
-    handshake. Raises ``TOKEN_NOT_PRESENT`` if a file is missing, unreadable or unusable.
+    handshake.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if a file is missing, unreadable or unusable.
     """
     paths = [certs / name for name in (CA, SERVER, SERVER_KEY, REVOKED)]
     remedy = "move that folder away and recreate it with `hsmbridge certs create`"
@@ -51,11 +54,19 @@ def cluster_context(identity: Path, anchors: Anchors) -> ssl.SSLContext:
 
 
 def https_context(certificate: Path, key: Path, clients: Path | None = None) -> ssl.SSLContext:
-    """Create an HTTPS server's context from PEM files; it reloads and raises like :func:`server_context`.
+    """Create an HTTPS server's context from PEM files; it reloads when they change.
 
-    ``certificate`` includes intermediate CAs. With ``clients``, every client needs a certificate from those CAs.
+    Args:
+        certificate: includes intermediate CAs.
+        clients: the CAs from which every client needs a certificate; None if clients need none.
+
+    Raises:
+        HsmError: as :func:`server_context`.
     """
-    return _Files([certificate, key, *filter(None, [clients])], lambda: (), _load_https, "give others").current()
+    paths = [certificate, key]
+    if clients is not None:
+        paths.append(clients)
+    return _Files(paths, lambda: (), _load_https, "give others").current()
 
 
 def wrap_socket(context: ssl.SSLContext, accepted: socket.socket) -> ssl.SSLSocket:
@@ -70,8 +81,9 @@ def wrap_socket(context: ssl.SSLContext, accepted: socket.socket) -> ssl.SSLSock
 def handshake(connection: ssl.SSLSocket) -> bytes:
     """Do the TLS handshake, and return the peer's identity.
 
-    Raises MalformedFrame if the peer does not speak TLS or has no valid certificate, and OSError if it closes the
-    connection, as health checks do.
+    Raises:
+        MalformedFrame: if the peer does not speak TLS, or has no valid certificate.
+        OSError: if it closes the connection, as health checks do.
     """
     try:
         connection.do_handshake()
@@ -81,6 +93,7 @@ def handshake(connection: ssl.SSLSocket) -> bytes:
         # Errors about a certificate have a field of their own.
         why = getattr(error, "verify_message", None) or error.reason or "the peer ended it"
         raise MalformedFrame(f"TLS failed: {why}.") from None
+
     context = connection.context
     certificate = connection.getpeercert(binary_form=True)
     if not certificate:
@@ -101,6 +114,7 @@ class _Context(ssl.SSLContext):
         """Return whether our own CA issued a certificate and revoked it."""
         if not self.revoked or self.revoked.get_revoked_certificate_by_serial_number(certificate.serial_number) is None:
             return False
+
         try:
             certificate.verify_directly_issued_by(self.ca)
         except (ValueError, TypeError, InvalidSignature):
@@ -120,26 +134,40 @@ class _Files:
     _context: _Context | None = None
 
     def current(self) -> _Context:
+        """Return the newest context.
+
+        Raises:
+            HsmError: ``TOKEN_NOT_PRESENT`` if a file is missing, unreadable or unusable.
+        """
         try:
-            anchors = self.anchors()
-            version = [(stat.st_ino, stat.st_mtime_ns, stat.st_size) for stat in map(Path.stat, self.paths)], anchors
-            if self._context is None or version != self._version:
-                for path in self.paths:
-                    _require_size(path)
-                context = self.read(anchors, *self.paths)
-                context.files = self
-                context.sni_callback = self._select_context
-                self._context = context
-                self._version = version
-            return self._context
+            return self._load_if_changed()
         except FileNotFoundError as error:
             message = f"There is no file {error.filename}: create the certificates with `hsmbridge certs create`."
         except (ssl.SSLError, ValueError) as error:
-            reason = (isinstance(error, ssl.SSLError) and error.reason) or "unreadable"
+            reason = "unreadable"
+            if isinstance(error, ssl.SSLError) and error.reason:
+                reason = error.reason
             message = f"The certificates in {self.paths[0].parent} cannot be used ({reason}): {self.remedy}."
         except OSError as error:
             message = f"{error.filename or self.paths[0].parent} cannot be read ({error.strerror})."
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
+
+    def _load_if_changed(self) -> _Context:
+        anchors = self.anchors()
+        stamps = [(stat.st_ino, stat.st_mtime_ns, stat.st_size) for stat in map(Path.stat, self.paths)]
+        version = (stamps, anchors)
+        if self._context is not None and version == self._version:
+            return self._context
+
+        for path in self.paths:
+            _require_size(path)
+        context = self.read(anchors, *self.paths)
+        context.files = self
+        context.sni_callback = self._select_context
+
+        self._context = context
+        self._version = version
+        return self._context
 
     def _select_context(self, connection: ssl.SSLObject, _name: str | None, _context: ssl.SSLContext) -> int | None:
         # OpenSSL calls this for every handshake, whether the client names a server or not.
@@ -169,10 +197,12 @@ def _load_authority(
     context.load_verify_locations(ca)
     context.ca = x509.load_pem_x509_certificate(ca.read_bytes())
     context.revoked = x509.load_pem_x509_crl(revoked.read_bytes())
+
     if not anchors:
         context.verify_flags |= ssl.VERIFY_X509_STRICT | ssl.VERIFY_CRL_CHECK_LEAF
         context.load_verify_locations(revoked)
         return context
+
     key: Any = context.ca.public_key()
     if not context.revoked.is_signature_valid(key):
         raise ValueError("somebody else signed the list of revoked certificates")
@@ -210,13 +240,16 @@ def _trust(context: _Context, anchors: Sequence[TrustAnchor]) -> None:
 
 def _new_context(certificate: Path, key: Path) -> _Context:
     require_private(key)
+
     context = _Context(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_3
+
     # A resumed session would skip the check for revoked certificates.
     context.num_tickets = 0
     context.options |= ssl.OP_NO_TICKET | ssl.OP_NO_COMPRESSION | ssl.OP_NO_RENEGOTIATION
     # A stopping daemon reads no more; clients should then see a clean end, not an alert.
     # OpenSSL 1.1.1 has no such option, and sends no such alert.
     context.options |= getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
+
     context.load_cert_chain(certificate, key)
     return context
