@@ -19,10 +19,15 @@ from bridge.store.home.creation import restore_home
 
 
 def take(cluster: Cluster) -> Backup:
-    """Take a snapshot of the HSM with the most keys; raises ``DEVICE_ERROR`` if a key was tampered with."""
+    """Take a snapshot of the HSM with the most keys.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` if a key was tampered with; ``DEVICE_REMOVED`` if no HSM is reachable.
+    """
     with cluster.exclusive_access():
         synchronise(cluster.reachable_hsms())
-        cluster.first()
+        cluster.first()  # raises if there is none
+
         hsm = max(cluster.running, key=lambda hsm: len(hsm.versions()))
         created = datetime.fromtimestamp(hsm.now_ms() // 1000, UTC)
         return Backup(
@@ -47,13 +52,15 @@ def restore(
 
     By default the HSM gets a new identifier, and an address that no other clone on this machine has.
     """
-    membership = backup.membership
-    address = address or free_address(home, backup.masking.lineage, membership.number)
+    if not address:
+        address = free_address(home, backup.masking.lineage, backup.membership.number)
+    membership = replace(backup.membership, identifier=identifier or new_identifier(), address=address)
+
     restore_home(
         home,
         masking=backup.masking,
         records=with_progress(backup.records, "Restoring", progress),
-        membership=replace(membership, identifier=identifier or new_identifier(), address=address),
+        membership=membership,
         files=backup.files,
         passphrase=passphrase,
     )
@@ -62,10 +69,18 @@ def restore(
 def _certificates(home: Path) -> dict[str, bytes]:
     """Return the certificates of the daemon, its clients and the cluster."""
     with translate_errors(home):
-        folders = [home / name for name in (CERTIFICATES, IDENTITY) if (home / name).is_dir()]
-        # Files that begin with a dot are still being written.
-        paths = sorted(path for folder in folders for path in (folder, *folder.rglob("[!.]*")))
-        return {
-            f"{path.relative_to(home).as_posix()}{'/' * path.is_dir()}": b"" if path.is_dir() else path.read_bytes()
-            for path in paths
-        }
+        paths = []
+        for folder in (home / CERTIFICATES, home / IDENTITY):
+            if folder.is_dir():
+                paths.append(folder)
+                # Files that begin with a dot are still being written.
+                paths.extend(folder.rglob("[!.]*"))
+
+        files = {}
+        for path in sorted(paths):
+            name = path.relative_to(home).as_posix()
+            if path.is_dir():
+                files[f"{name}/"] = b""
+            else:
+                files[name] = path.read_bytes()
+        return files

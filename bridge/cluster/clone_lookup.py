@@ -19,8 +19,11 @@ from bridge.store.home.summary import Device
 
 def free_address(home: Path, lineage: bytes, number: int, taken: Iterable[str] = ()) -> str:
     """Return an address for a new HSM that neither ``taken`` nor any clone has."""
-    clones = (hsms for _, hsms in _homes(home) if lineage in {hsm.lineage for hsm in hsms})
-    known = {*taken, *(hsm.membership.address for hsms in clones for hsm in hsms)}
+    known = set(taken)
+    for _, hsms in _homes(home):
+        if any(hsm.lineage == lineage for hsm in hsms):
+            known.update(hsm.membership.address for hsm in hsms)
+
     return next(address for address in map(address_of, count(number)) if address not in known)
 
 
@@ -31,19 +34,24 @@ def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
     """
     known = {home.absolute(), *local_clusters().values()}
     for folder, hsms in _homes(home):
+        if address not in {hsm.membership.address for hsm in hsms}:
+            continue
         with suppress(HsmError):
-            if address in {hsm.membership.address for hsm in hsms} and (
-                folder in known or _lineage(folder, passphrase) == _lineage(home, passphrase)
-            ):
+            if folder in known or _lineage(folder, passphrase) == _lineage(home, passphrase):
                 return folder
     return home
 
 
 def _homes(home: Path) -> Iterator[tuple[Path, Sequence[Device]]]:
     """Yield a home and its possible clones, each with its HSMs."""
-    beside = {file.parent for file in home.absolute().parent.glob(f"*/{DATABASE}")}
-    named = {*local_clusters().values(), *(clusters_from_environment() or {}).values()}
-    for folder in (home.absolute(), *sorted((beside | named) - {home.absolute()})):
+    home = home.absolute()
+    others = {file.parent for file in home.parent.glob(f"*/{DATABASE}")}
+    others.update(local_clusters().values())
+    if named := clusters_from_environment():
+        others.update(named.values())
+    others.discard(home)
+
+    for folder in (home, *sorted(others)):
         with suppress(HsmError):
             yield folder, devices(folder)
 

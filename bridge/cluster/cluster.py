@@ -17,9 +17,11 @@ class Cluster(HsmGroup):
     def open_session(self, rules: SessionRules | None = None, state: SessionState | None = None) -> Session:
         """Open a session without a login; see :meth:`bridge.engine.Hsm.open_session`."""
         self.finish_copies(self.refreshed_hsms())
+
         rules = rules or SessionRules()
         if not rules.internal:
             rules = replace(rules, as_aws=rules.as_aws.or_stricter(home_strictness(self.home)))
+
         state = state or SessionState(self.presence)
         self._session_checkpoints.add(state)
         return ClusterSession(self, rules, state)

@@ -20,10 +20,15 @@ VARIABLE = "HSMBRIDGE_CLUSTERS"
 
 
 def clusters_from_environment() -> dict[str, Path] | None:
-    """Parse ``$HSMBRIDGE_CLUSTERS``: pairs ``identifier=home``, separated as in the PATH; None if it is not set."""
+    """Parse ``$HSMBRIDGE_CLUSTERS``: pairs ``identifier=home``, separated as in the PATH; None if it is not set.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if a pair is incomplete, or repeats an identifier.
+    """
     text = setting(VARIABLE)
     if not text:
         return None
+
     homes: dict[str, Path] = {}
     for pair in filter(None, text.split(os.pathsep)):
         identifier, _, home = pair.partition("=")
@@ -38,10 +43,13 @@ def clusters_from_environment() -> dict[str, Path] | None:
 
 
 def home_of(identifier: str | None) -> Path:
-    """Return the home of a cluster, or for None of the default HSM; raises ``TOKEN_NOT_PRESENT`` if there is none.
+    """Return the home of a cluster, or for None of the default HSM.
 
     The identifier is one of ``$HSMBRIDGE_CLUSTERS``, a folder in ``clusters`` of the default home, or that of the
     default home itself. Without that variable and that folder, any identifier means the default home.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if there is no such cluster; and as :func:`clusters_from_environment`.
     """
     homes = clusters_from_environment()
     if identifier is None:
@@ -52,21 +60,29 @@ def home_of(identifier: str | None) -> Path:
 def _resolve_identifier(identifier: str, homes: Mapping[str, Path] | None, default: Path) -> Path:
     if homes is not None and identifier in homes:
         return homes[identifier]
+
     # List the folder: as part of a path, an identifier could lead anywhere.
     found = {}
     with suppress(OSError):
         found = {folder.name: folder for folder in (default / CLUSTERS).iterdir()}
     if identifier in found:
         return found[identifier]
+
     if homes is None and not (default / CLUSTERS).exists():
         return default
     own = cluster_identifier(default)
     if identifier == own:
         return default
-    mapped = default in (homes or {}).values()
-    known = ", ".join([*sorted({*(homes or ()), *found}), *([own] if own and not mapped else [])]) or "none"
-    advice = f" Name its home in {VARIABLE}, as in {VARIABLE}={identifier}=/path/to/home." if homes is not None else ""
-    message = f"There is no cluster {identifier!r}; the known ones are {known}.{advice}"
+
+    named = homes or {}
+    known = sorted({*named, *found})
+    if own and default not in named.values():
+        known.append(own)
+    listing = ", ".join(known) or "none"
+
+    message = f"There is no cluster {identifier!r}; the known ones are {listing}."
+    if homes is not None:
+        message += f" Name its home in {VARIABLE}, as in {VARIABLE}={identifier}=/path/to/home."
     raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
 
 
@@ -99,28 +115,50 @@ class Clusters:
         passphrase: Passphrase = passphrase_from_environment,
         beside: Path | None = None,
     ) -> None:
-        """Serve an open default cluster, ``homes``, and the folder ``clusters`` in ``beside`` or the default's home."""
+        """Begin with the open default cluster.
+
+        Args:
+            homes: further clusters by identifier, as from :func:`clusters_from_environment`.
+            beside: the home whose folder ``clusters`` has still more; None for that of the default cluster.
+        """
         self._default = cluster.home
         self._beside = beside or cluster.home
-        self._homes = None if homes is None else {name: Path(folder).absolute() for name, folder in homes.items()}
+        self._homes: dict[str, Path] | None = None
+        if homes is not None:
+            self._homes = {name: Path(folder).absolute() for name, folder in homes.items()}
+
         self._open = {cluster.home.resolve(): _OpenCluster(cluster)}
         self._locks: dict[Path, threading.Lock] = {}
         self._removing = threading.Lock()
         self._passphrase = passphrase
 
     def find(self, identifier: str | None) -> Cluster:
-        """Return a cluster, or for None the default one; raises as :func:`home_of` and ``open_home``."""
-        home = self._default if identifier is None else _resolve_identifier(identifier, self._homes, self._beside)
+        """Return a cluster, or for None the default one.
+
+        Raises:
+            HsmError: ``TOKEN_NOT_PRESENT`` if there is no such cluster; and as :func:`bridge.store.open_home`.
+        """
+        home = self._default
+        if identifier is not None:
+            home = _resolve_identifier(identifier, self._homes, self._beside)
         self.close_removed()
+
         folder = home.resolve()
         # One lock for each home, so that a slow one does not block the others.
         with self._locks.setdefault(folder, threading.Lock()):
-            if (known := self._open.get(folder)) is None:
-                known = self._open[folder] = _OpenCluster(Cluster(home, self._passphrase))
+            known = self._open.get(folder)
+            if known is None:
+                cluster = Cluster(home, self._passphrase)
+                known = _OpenCluster(cluster)
+                self._open[folder] = known
             return known.cluster
 
     def require_present(self, cluster: Cluster) -> None:
-        """Refuse a cluster whose home was removed or replaced: ``SESSION_HANDLE_INVALID``."""
+        """Check that a cluster still exists.
+
+        Raises:
+            HsmError: ``SESSION_HANDLE_INVALID`` if its home was removed or replaced.
+        """
         self.close_removed()
         if all(known.cluster is not cluster for known in list(self._open.values())):
             raise HsmError(
@@ -140,4 +178,5 @@ class Clusters:
     def close(self) -> None:
         """Close all clusters."""
         while self._open:
-            self._open.popitem()[1].close()
+            _, known = self._open.popitem()
+            known.close()

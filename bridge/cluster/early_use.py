@@ -39,7 +39,10 @@ def check_login(session: Session, hsms: HsmGroup, rules: SessionRules, role: Rol
     if not starting:
         return
 
-    needed = (rules.min_hsms or MIN_KEY_COPIES) if role is Role.CRYPTO_USER else 1
+    needed = 1
+    if role is Role.CRYPTO_USER:
+        needed = rules.min_hsms or MIN_KEY_COPIES
+
     ready = [hsm for hsm in hsms.reachable_hsms() if hsm.membership.identifier not in starting]
     if len(ready) < needed:
         session.use_addition("hsm-at-once", "login")

@@ -19,20 +19,29 @@ _NOT_FOUND = {ReturnCode.ARGUMENTS_BAD, ReturnCode.OBJECT_HANDLE_INVALID, Return
 """Errors that may only mean that this HSM lacks the user or the key."""
 
 TRY_NEXT = {
-    *(ReturnCode.DEVICE_BUSY, ReturnCode.DEVICE_ERROR, ReturnCode.DEVICE_MEMORY, ReturnCode.DEVICE_REMOVED),
-    *(ReturnCode.SESSION_CLOSED, ReturnCode.TOKEN_NOT_PRESENT),
-    *(ReturnCode.OBJECT_HANDLE_INVALID, ReturnCode.USER_NOT_LOGGED_IN),
+    ReturnCode.DEVICE_BUSY,
+    ReturnCode.DEVICE_ERROR,
+    ReturnCode.DEVICE_MEMORY,
+    ReturnCode.DEVICE_REMOVED,
+    ReturnCode.SESSION_CLOSED,
+    ReturnCode.TOKEN_NOT_PRESENT,
+    ReturnCode.OBJECT_HANDLE_INVALID,
+    ReturnCode.USER_NOT_LOGGED_IN,
 }
 """Errors after which nothing is done and another HSM may succeed: this one is out of order, or lacks key or user."""
 
-_HSM_FAILURES = TRY_NEXT - _NOT_FOUND | {ReturnCode.FUNCTION_FAILED, ReturnCode.TOKEN_WRITE_PROTECTED}
+_HSM_FAILURES = (TRY_NEXT - _NOT_FOUND) | {ReturnCode.FUNCTION_FAILED, ReturnCode.TOKEN_WRITE_PROTECTED}
 """Errors that are not the fault of the request."""
 
 _RETRY_PAUSES = (0.05, 0.1, 0.2)  # seconds; as many retries as AWS's client (user guide, "java-lib-configs-retry")
 
 
 def call_all(call: Callable[[_Hsm], _Result], hsms: Iterable[_Hsm]) -> list[_Result]:
-    """Return the results of the HSMs that succeed; raise only if all fail."""
+    """Return the results of the HSMs that succeed.
+
+    Raises:
+        HsmError: the most useful one of their errors, only if all fail.
+    """
     results = []
     errors = list[HsmError]()
     for hsm in hsms:
@@ -42,6 +51,7 @@ def call_all(call: Callable[[_Hsm], _Result], hsms: Iterable[_Hsm]) -> list[_Res
             errors.append(error)
     if not results:
         raise _most_useful_error(errors)
+
     for failure in errors:
         if failure.code in _HSM_FAILURES:
             # It may still have an old password, for example.
@@ -54,8 +64,10 @@ def with_failover(
 ) -> Callable[..., Any]:
     """Return a function that calls one HSM, and the next ones in turn if that one cannot do the work.
 
-    ``calls`` has a function for each HSM, and ``choose`` returns the index of the first to try. ``on_key_error`` runs
-    when an HSM lacks a key or forbids its use, before the next one is tried.
+    Args:
+        calls: a function for each HSM.
+        choose: returns the index of the first one to try.
+        on_key_error: runs when an HSM lacks a key or forbids its use, before the next one is tried.
     """
     hsms = len(calls)
 

@@ -14,8 +14,21 @@ from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.state.membership import ALL, NO_FAULTS, Faults, Power
 
 KINDS = (
-    *(ALL, "login", "find", "generate", "import", "derive", "destroy"),
-    *("sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "export", "random"),
+    ALL,
+    "login",
+    "find",
+    "generate",
+    "import",
+    "derive",
+    "destroy",
+    "sign",
+    "verify",
+    "encrypt",
+    "decrypt",
+    "wrap",
+    "unwrap",
+    "export",
+    "random",
 )
 """The values of :attr:`Faults.fail`."""
 
@@ -41,18 +54,24 @@ class Order(TypedDict, total=False):
 def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
     """Replace the faults of one HSM (by identifier, address or number) or of all; without faults, clear them.
 
-    They apply to the next operation of every program. Raises ``ARGUMENTS_BAD`` for an unknown HSM, kind or code.
+    They apply to the next operation of every program.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for an unknown HSM, kind or code.
     """
     ordered = _parse_order(faults)
     with cluster.exclusive_access():
         existing = hsm_lifecycle.existing_hsms(cluster)
         selected = _select_hsms(cluster, hsm)
+
         # Copy keys first: programs will look for them on an HSM that was unreachable.
         synchronise([each for each in existing if each.membership.power is Power.ON])
         for each in existing:
             replace_tokens(each, cluster.reachable_hsms())
+
         hsm_lifecycle.update_membership(selected, faults=ordered)
         hsm_lifecycle.update_membership(each for each in existing if each not in selected)
+
         # An HSM that was full accepts keys only now.
         synchronise(cluster.reachable_hsms())
 
@@ -67,7 +86,8 @@ def _parse_order(options: Order) -> Faults:
         options = {**options, "code": options["code"].upper().removeprefix("CKR_")}
 
     faults = Faults(secrets.randbits(63), **options)  # type: ignore[misc] # busy is gone
-    if faults.fail not in KINDS and (faults.fail or any(name in options for name in _FAIL_OPTIONS)):
+    wants_failures = bool(faults.fail) or any(name in options for name in _FAIL_OPTIONS)
+    if wants_failures and faults.fail not in KINDS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Say which operations fail: {', '.join(KINDS)}.")
     if faults.code not in ReturnCode.__members__:
         raise HsmError(
@@ -79,16 +99,18 @@ def _parse_order(options: Order) -> Faults:
 
 def current_faults(cluster: Cluster, hsm: str = "") -> dict[str, dict[str, object]]:
     """Return the faults of each HSM that has any, by identifier."""
-    return {
-        each.membership.identifier: {"address": each.membership.address, **faults}
-        for each in _select_hsms(cluster, hsm)
-        if (faults := describe_faults(each.membership.faults))
-    }
+    by_hsm = {}
+    for each in _select_hsms(cluster, hsm):
+        membership = each.membership
+        if faults := describe_faults(membership.faults):
+            by_hsm[membership.identifier] = {"address": membership.address, **faults}
+    return by_hsm
 
 
 def count_operations(cluster: Cluster) -> int:
     """Return the highest number of operations of the failing kind that an HSM has received."""
-    return max((operations_since_order(hsm, cluster.home) for hsm in hsm_lifecycle.existing_hsms(cluster)), default=0)
+    counts = [operations_since_order(hsm, cluster.home) for hsm in hsm_lifecycle.existing_hsms(cluster)]
+    return max(counts, default=0)
 
 
 def describe_faults(faults: Faults) -> dict[str, object]:

@@ -21,23 +21,28 @@ _ALWAYS_WORK = frozenset({"logout", "close", "record_end", "check_use", "make_iv
 def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) -> Callable[..., Any]:
     """Add the faults that were ordered for an HSM to an operation; without any, return the operation itself."""
     faults = hsm.membership.faults
-    fails = faults.fail in (ALL, name.partition("_")[0])
+    kind, _, _ = name.partition("_")
+    fails = faults.fail in (ALL, kind)
     if not (faults.slow or faults.limit or faults.real_limit or fails) or not _can_have_faults(name):
         return operation
 
     def call(*arguments: Any, **keywords: Any) -> Any:
         time.sleep(faults.slow / 1000)
-        rate = real_rate(hsm, name, *arguments, **keywords) if faults.real_limit else faults.limit
+
+        rate = faults.limit
+        if faults.real_limit:
+            rate = real_rate(hsm, name, *arguments, **keywords)
+
         if rate or fails:
-            # All processes share the counts.
-            counts = home / f"faults-{hsm.membership.number}"
-            before = count_operation(counts, faults.order, hsm.now_us() / 1_000_000, rate, int(fails))
+            now = hsm.now_us() / 1_000_000
+            before = count_operation(_count_file(hsm, home), now, rate, order=faults.order, is_failing=fails)
             if before is None:
                 raise HsmError(
                     ReturnCode.DEVICE_BUSY, "There are more operations than `hsmbridge fault --limit` lets through."
                 )
             if fails and _should_fail(faults, before):
                 raise HsmError(ReturnCode[faults.code], f"The operation {name} failed: `hsmbridge fault` ordered it.")
+
         return operation(*arguments, **keywords)
 
     return call
@@ -45,15 +50,22 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
 
 def _can_have_faults(name: str) -> bool:
     """Return False for the end of a session, and for operations that AWS's client does without the HSM."""
-    return name not in _ALWAYS_WORK and (name in _WITH_KEYS or not marks_of(getattr(Session, name)).quick)
+    if name in _ALWAYS_WORK:
+        return False
+    return name in _WITH_KEYS or not marks_of(getattr(Session, name)).quick
 
 
 def operations_since_order(hsm: Hsm, home: Path) -> int:
     """Return the number of operations of the failing kind that an HSM has received."""
-    return failing_operations(home / f"faults-{hsm.membership.number}", hsm.membership.faults.order)
+    return failing_operations(_count_file(hsm, home), hsm.membership.faults.order)
+
+
+def _count_file(hsm: Hsm, home: Path) -> Path:
+    return home / f"faults-{hsm.membership.number}"
 
 
 def _should_fail(faults: Faults, before: int) -> bool:
     if faults.times and before >= faults.times:
         return False
-    return random.Random(f"{faults.seed} {before}").random() * 100 < faults.percent  # noqa: S311 - not a secret
+    dice = random.Random(f"{faults.seed} {before}")  # noqa: S311 - not a secret
+    return dice.random() * 100 < faults.percent

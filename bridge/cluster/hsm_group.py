@@ -57,6 +57,7 @@ class HsmGroup(Locking):
             require_home(home)
             warn_unless_local(home)
             self.master_key = read_master_key(home, passphrase)
+
         self.home = home
         self.lock = InterProcessLock(home)
         self.running: Sequence[Hsm] = ()
@@ -66,11 +67,13 @@ class HsmGroup(Locking):
         self.uses = Uses(home)
         self._programs = Programs()
         self._session_checkpoints = SessionCheckpoints()
+
         self._hsms: dict[Path, Hsm] = {}
         self._warnings: set[str] = set()
         self._loaded_change: object = None
         self._last_scan = -math.inf
         self._last_synchronised: object = None
+
         renew_locks_in_forks(self)
         self.reachable_hsms()
 
@@ -100,10 +103,11 @@ class HsmGroup(Locking):
     def _reload(self) -> bool:
         """Return whether a new HSM was opened: its membership may be newer than the list of folders."""
         folders = hsm_folders(self.home)
-        errors = dict[Path, HsmError]()
-        opened = False
         for folder in self._hsms.keys() - set(folders):
             del self._hsms[folder]
+
+        errors: dict[Path, HsmError] = {}
+        opened = False
         for folder in folders:
             try:
                 if folder not in self._hsms:
@@ -113,22 +117,28 @@ class HsmGroup(Locking):
                     self._hsms[folder].catch_up()
             except HsmError as error:
                 errors[folder] = error
+
         if not self._hsms:
             raise errors[self.home]
+        self._warn_once(errors)
+
+        running = [hsm for hsm in self._hsms.values() if hsm.membership.reachable]
+        self.running = sorted(running, key=lambda hsm: hsm.membership.number)
+        return opened
+
+    def _warn_once(self, errors: Mapping[Path, HsmError]) -> None:
         # Another process may have removed one just now.
         warnings = {error.message for folder, error in errors.items() if (folder / DATABASE).exists()}
         for message in warnings - self._warnings:
             _log.warning("The cluster goes on without one of its HSMs. %s", message)
         self._warnings = warnings
-        running = [hsm for hsm in self._hsms.values() if hsm.membership.reachable]
-        self.running = sorted(running, key=lambda hsm: hsm.membership.number)
-        return opened
 
     def _open(self, folder: Path) -> Hsm:
         hsm = open_hsm(folder, self.master_key, self.presence, self._clock, self._profiles)
         if folder != self.home and folder.name != hsm.membership.identifier:
             # Both would give the same handles to different keys.
             raise tampering_error(folder, f"it is a copy of {hsm.membership.identifier}, and copies belong elsewhere")
+
         hsm.notify = self.invalidate
         hsm.follow_checkpoints = self._session_checkpoints.follow
         hsm.follow_checkpoints(hsm.checkpoints)
@@ -144,10 +154,14 @@ class HsmGroup(Locking):
     def finish_copies(self, hsms: Sequence[Hsm]) -> None:
         """Finish the copies that a killed program left half done, and give HSMs the keys that they missed."""
         if time.monotonic() - self._last_scan > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
-            self._last_scan, self.last_change = time.monotonic(), object()
+            self._last_scan = time.monotonic()
+            self.invalidate()
+
         if have_same_keys(hsms):
             return
-        if (state := (self.last_change, [hsm.generation for hsm in hsms])) != self._last_synchronised:
+
+        state = (self.last_change, [hsm.generation for hsm in hsms])
+        if state != self._last_synchronised:
             # If the lock is held, its living owner finishes the copy. A read-only home is used as it is.
             with suppress(HsmError), self.lock.if_free():
                 self._last_synchronised = state
@@ -164,12 +178,16 @@ class HsmGroup(Locking):
     def exclusive_access(self) -> Iterator[None]:
         """Lock the cluster and reload it: a process that changed it may have been killed before announcing that."""
         with self.lock:
-            self.last_change = object()
+            self.invalidate()
             self.reachable_hsms()
             yield
 
     def refresh(self) -> None:
-        """Read the changes of other processes; raises if a reachable HSM cannot be read."""
+        """Read the changes of other processes.
+
+        Raises:
+            HsmError: if a reachable HSM cannot be read.
+        """
         for hsm in self.reachable_hsms():
             hsm.refresh()
 
@@ -179,15 +197,20 @@ class HsmGroup(Locking):
         return self.first().settings
 
     def first(self) -> Hsm:
-        """Return the first reachable HSM; raises ``DEVICE_REMOVED`` if there is none."""
-        for hsm in self.reachable_hsms():
-            return hsm
+        """Return the first reachable HSM.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED`` if there is none.
+        """
+        if hsms := self.reachable_hsms():
+            return hsms[0]
+
         where = options_for_hsm(self.home)
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
             f"No HSM of the cluster in {self.home} can be reached: `hsmbridge cluster list{where}` shows them, "
-            f"`hsmbridge cluster start-hsm{where} HSM` starts one, and `hsmbridge fault --clear{where}` ends faults "
-            "that were ordered.",
+            f"`hsmbridge cluster start-hsm{where} HSM` starts one, "
+            f"and `hsmbridge fault --clear{where}` ends faults that were ordered.",
         )
 
     def all(self) -> Sequence[Hsm]:
@@ -204,7 +227,8 @@ class HsmGroup(Locking):
         self.presence.close()
         self.uses.close()
         while self._hsms:
-            self._hsms.popitem()[1].close()
+            _, hsm = self._hsms.popitem()
+            hsm.close()
 
 
 class _OtherHsms(Peers):
@@ -230,24 +254,36 @@ class _OtherHsms(Peers):
             return {key.handle: sum(hsm.version(key.handle) >= 0 for hsm in hsms) for key in keys}
 
         hsms = self._cluster.refreshed_hsms()
-        copies = {key.handle: len(hsms) for key in keys} if have_same_keys(hsms) else count(hsms)
+        if have_same_keys(hsms):
+            copies = {key.handle: len(hsms) for key in keys}
+        else:
+            copies = count(hsms)
         if min(copies.values()) >= minimum:
             return copies
+
         # With the lock, no living program is in the middle of a copy.
         with self._cluster.lock:
             self._hsm.refresh()  # raises if it was stopped meanwhile
             self._cluster.finish_copies(self._cluster.refreshed_hsms())
             copies = count(self._cluster.reachable_hsms())
+
         # In a read-only home a half-copied key cannot be finished, so it does not count.
-        waiting = {key.handle for key in keys if self._hsm.read_only and 1 + self.count_accepting(key.owner) >= minimum}
-        return {handle: n for handle, n in copies.items() if n >= minimum or (n and handle not in waiting)}
+        waiting = set()
+        if self._hsm.read_only:
+            waiting = {key.handle for key in keys if 1 + self.count_accepting(key.owner) >= minimum}
+        return {
+            handle: number
+            for handle, number in copies.items()
+            if number >= minimum or (number > 0 and handle not in waiting)
+        }
 
     @override
     @contextmanager
     def lock(self) -> Iterator[None]:
         # An HSM that was alone may learn only now that there are others.
         self._hsm.refresh()
-        with self._cluster.lock if self._hsm.membership.clustered else nullcontext():
+        lock = self._cluster.lock if self._hsm.membership.clustered else nullcontext()
+        with lock:
             # The others may have changed while this waited.
             self._cluster.refreshed_hsms()
             yield

@@ -23,6 +23,7 @@ def members(cluster: Cluster) -> list[Device]:
     """Return all HSMs of a cluster, in the order of their numbers."""
     with suppress(HsmError):  # the home may be read-only
         _clear_removed(cluster)
+
     return [
         # Old homes have no record of the serial number.
         device(cluster.folder(hsm))._replace(membership=membership_of(hsm), serial=hsm.identity)
@@ -33,19 +34,22 @@ def members(cluster: Cluster) -> list[Device]:
 def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership:
     """Add a copy of a reachable HSM while the cluster runs; by default with the next address and a new identifier.
 
-    Raises ``DEVICE_MEMORY`` if the cluster is full, ``ARGUMENTS_BAD`` for an invalid or used address, and as
-    :meth:`Cluster.first`.
+    Raises:
+        HsmError: ``DEVICE_MEMORY`` if the cluster is full; ``ARGUMENTS_BAD`` for an invalid or used address; and as
+            :meth:`Cluster.first`.
     """
     with _manage(cluster):
         source = cluster.first()
         existing = existing_hsms(cluster)
         if len(existing) >= MAX_HSMS:
             raise HsmError(ReturnCode.DEVICE_MEMORY, f"A cluster has at most {MAX_HSMS} HSMs.")
+
         number = next_number(cluster)
-        membership = Membership(
-            number, identifier or new_identifier(), _free_address(address, number, cluster), clustered=True
-        )
+        identifier = identifier or new_identifier()
+        address = _free_address(address, number, cluster)
+        membership = Membership(number, identifier, address, clustered=True)
         changes = {"clustered": True, "last": number}
+
         # Writers of the source wait meanwhile, and then learn about the new HSM.
         folder = None
         try:
@@ -57,6 +61,7 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
             if folder is not None:
                 remove_files(folder)
             raise
+
         update_membership((each for each in existing if each is not source), **changes)
         synchronise(cluster.reachable_hsms())
         replace_tokens(find(cluster, membership.identifier), [source])
@@ -64,44 +69,54 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
 
 
 def stop(cluster: Cluster, identifier: str) -> Membership:
-    """Make an HSM unreachable, as if it had failed."""
+    """Make an HSM unreachable, as if it had failed.
+
+    Raises:
+        HsmError: as :func:`find`.
+    """
     with _manage(cluster):
         return _set_power(cluster, find(cluster, identifier), Power.OFF)
 
 
 def start(cluster: Cluster, identifier: str) -> Membership:
-    """Start a stopped HSM, and copy the keys that it missed."""
+    """Start a stopped HSM, and copy the keys that it missed.
+
+    Raises:
+        HsmError: as :func:`find`.
+    """
     with _manage(cluster):
         hsm = find(cluster, identifier)
+        others = [each for each in cluster.reachable_hsms() if each is not hsm]
+
         # Copy the keys before programs look for them there.
-        synchronise([*(each for each in cluster.reachable_hsms() if each is not hsm), hsm])
+        synchronise([*others, hsm])
         replace_tokens(hsm, cluster.running)
         return _set_power(cluster, hsm, Power.ON)
 
 
 def remove(cluster: Cluster, identifier: str) -> Membership:
-    """Remove an HSM for good; raises ``ACTION_PROHIBITED`` if it is the last or has the only copy of a key."""
+    """Remove an HSM for good.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` if it is the last one, or has the only copy of a key; and as :func:`find`.
+    """
     with _manage(cluster):
         hsm = find(cluster, identifier)
         others = [each for each in existing_hsms(cluster) if each is not hsm]
         if not others:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"{identifier} is the last HSM of the cluster, with the only copy of its keys and users. Make a backup "
-                "with `hsmbridge cluster backup`, and remove the home itself.",
+                f"{identifier} is the last HSM of the cluster, with the only copy of its keys and users. "
+                "Make a backup with `hsmbridge cluster backup`, and remove the home itself.",
             )
-        copies = [other.versions() for other in others]
-        lost = [
-            handle
-            for handle, version in hsm.versions().items()
-            if all(versions.get(handle, -1) < version for versions in copies)
-        ]
-        if lost:
+
+        if lost := _only_copies(hsm, others):
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"{identifier} has the only copy of {len(lost)} keys, such as 0x{min(lost):016x}. Start it, so that "
-                "others get them, and remove it then.",
+                f"{identifier} has the only copy of {len(lost)} keys, such as 0x{min(lost):016x}. "
+                "Start it, so that others get them, and remove it then.",
             )
+
         # Otherwise an HSM that is started later would bring destroyed keys back.
         for other in others:
             delete_objects(other, hsm.destroyed_handles())
@@ -110,8 +125,22 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
     return membership
 
 
+def _only_copies(hsm: Hsm, others: Iterable[Hsm]) -> list[int]:
+    """Return the handles of an HSM's keys that the others lack, or have only in an older version."""
+    copies = [other.versions() for other in others]
+    return [
+        handle
+        for handle, version in hsm.versions().items()
+        if all(versions.get(handle, -1) < version for versions in copies)
+    ]
+
+
 def renew(cluster: Cluster, identifier: str) -> None:
-    """Replace an HSM with a new one at a new address; raises as :func:`add` and :func:`remove`."""
+    """Replace an HSM with a new one at a new address.
+
+    Raises:
+        HsmError: as :func:`add` and :func:`remove`.
+    """
     with _manage(cluster):
         clustered = find(cluster, identifier).membership.clustered
         add(cluster)
@@ -132,8 +161,9 @@ def _clear_removed(cluster: Cluster) -> None:
     for hsm in cluster.all():
         if hsm.membership.power is not Power.REMOVED:
             continue
+
         folder = cluster.folder(hsm)
-        records = hsm.records()[1:]
+        records = hsm.records()[1:]  # the first one has the settings
         if records or folder != cluster.home:
             with hsm.transaction(local=True) as transaction:
                 for record in records:
@@ -143,7 +173,11 @@ def _clear_removed(cluster: Cluster) -> None:
 
 
 def find(cluster: Cluster, identifier: str) -> Hsm:
-    """Return an HSM by its identifier, its address or number; raises as :func:`select_hsm`."""
+    """Return an HSM by its identifier, its address or number.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if there is none.
+    """
     return select_hsm(identifier, ((membership_of(hsm), hsm) for hsm in existing_hsms(cluster)))
 
 
@@ -156,6 +190,7 @@ def _free_address(wanted: str, number: int, cluster: Cluster) -> str:
     taken = {membership_of(hsm).address for hsm in existing_hsms(cluster)}
     if not wanted:
         return free_address(cluster.home, cluster.first().masker.lineage, number, taken)
+
     try:
         address = str(ip_address(wanted))
     except ValueError:

@@ -19,12 +19,14 @@ from bridge.store.home.summary import Device, device
 _Hsm = TypeVar("_Hsm")
 
 _LETTERS = "abcdefghijklmnopqrstuvwxyz234567"
+_IDENTIFIER_LETTERS = 11
 _FIRST_ADDRESS = IPv4Address("127.0.1.1")
 
 
 def new_identifier(kind: str = "hsm") -> str:
     """Return a new identifier in AWS's format, such as ``hsm-lgavqitns2a``."""
-    return f"{kind}-{''.join(secrets.choice(_LETTERS) for _ in range(11))}"
+    letters = "".join(secrets.choice(_LETTERS) for _ in range(_IDENTIFIER_LETTERS))
+    return f"{kind}-{letters}"
 
 
 def address_of(number: int) -> str:
@@ -35,19 +37,31 @@ def address_of(number: int) -> str:
 def with_identifier(membership: Membership, serial: bytes) -> Membership:
     """Fill in the identifier and address of an HSM that has always been alone, and so has stored none."""
     identifier = membership.identifier or f"hsm-{_short_serial(serial)}"
-    return replace(membership, identifier=identifier, address=membership.address or address_of(membership.number))
+    address = membership.address or address_of(membership.number)
+    return replace(membership, identifier=identifier, address=address)
 
 
 def devices(home: Path) -> Sequence[Device]:
-    """Return a cluster's HSMs in the order of their numbers; raises as :func:`bridge.store.open_home`."""
-    found = [device(folder) for folder in hsm_folders(home)]
-    found = [each._replace(membership=with_identifier(each.membership, each.serial)) for each in found]
-    existing = (each for each in found if each.membership.power is not Power.REMOVED)
+    """Return a cluster's HSMs in the order of their numbers.
+
+    Raises:
+        HsmError: as :func:`device`, if one of them cannot be read.
+    """
+    existing = []
+    for folder in hsm_folders(home):
+        found = device(folder)
+        membership = with_identifier(found.membership, found.serial)
+        if membership.power is not Power.REMOVED:
+            existing.append(found._replace(membership=membership))
     return sorted(existing, key=lambda each: each.membership.number)
 
 
 def select_hsm(identifier: str, hsms: Iterable[tuple[Membership, _Hsm]]) -> _Hsm:
-    """Return the HSM with an identifier, address or number; raises ``ARGUMENTS_BAD`` if there is none."""
+    """Return the HSM with an identifier, address or number.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if there is none.
+    """
     for membership, hsm in hsms:
         if identifier in (membership.identifier, membership.address, str(membership.number)):
             return hsm
@@ -67,4 +81,4 @@ def cluster_identifier(home: Path) -> str | None:
 
 
 def _short_serial(serial: bytes) -> str:
-    return base64.b32encode(serial).decode().lower()[:11]
+    return base64.b32encode(serial).decode().lower()[:_IDENTIFIER_LETTERS]

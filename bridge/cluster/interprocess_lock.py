@@ -34,11 +34,19 @@ class InterProcessLock(Locking):
         self._depth = 0
         self._close()
 
-    def __enter__(self, waits: bool = True) -> None:
-        """Take the lock; raises ``FUNCTION_FAILED`` after the timeout, or at once unless it ``waits``."""
-        end = time.monotonic() + _TIMEOUT_SECONDS * waits
-        if not self._thread.acquire(timeout=_TIMEOUT_SECONDS * waits):
+    def __enter__(self) -> None:
+        """Take the lock.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if another thread or process holds it for 30 seconds.
+        """
+        self._acquire(_TIMEOUT_SECONDS)
+
+    def _acquire(self, seconds: float) -> None:
+        end = time.monotonic() + seconds
+        if not self._thread.acquire(timeout=seconds):
             raise self._timeout_error()
+
         try:
             if not self._depth:
                 with translate_errors(self._path):
@@ -64,16 +72,21 @@ class InterProcessLock(Locking):
         self._thread.release()
 
     def if_free(self) -> ExitStack:
-        """Take the lock for a ``with`` block, or raise at once if it is held."""
-        self.__enter__(False)
-        (stack := ExitStack()).push(self)
+        """Take the lock for a ``with`` block, without waiting.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if another thread or process holds it.
+        """
+        self._acquire(0.0)
+        stack = ExitStack()
+        stack.push(self)
         return stack
 
     def _timeout_error(self) -> HsmError:
         return HsmError(
             ReturnCode.FUNCTION_FAILED,
-            f"{self._path} is held by another process or thread for too long, which may be suspended; end it, or try "
-            "again.",
+            f"{self._path} is held by another process or thread for too long, which may be suspended; "
+            "end it, or try again.",
         )
 
     def _close(self) -> None:

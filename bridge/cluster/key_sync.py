@@ -29,6 +29,7 @@ def apply_changes(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) ->
             if isinstance(record, HsmObject) and hsm.version(record.handle) < 0:
                 transaction.audit(Event(Opcode.INSERT_MASKED_OBJECT_USER, hsm.now_us(), key=record.handle))
             transaction.put(record)
+
         for record in deleted:
             transaction.delete(record)
 
@@ -36,6 +37,7 @@ def apply_changes(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) ->
 def _accepts(hsm: Hsm, record: Record) -> bool:
     if not isinstance(record, HsmObject):
         return True
+
     version = hsm.version(record.handle)
     has_room = version >= 0 or not hsm.membership.faults.full
     return has_room and version < record.version and hsm.has_user(Role.CRYPTO_USER, record.owner)
@@ -52,9 +54,15 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
         hsm.catch_up()
     if have_same_keys(hsms):
         return
-    destroyed = set[int]().union(*(hsm.destroyed_handles() for hsm in hsms))
+
+    destroyed: set[int] = set()
+    for hsm in hsms:
+        destroyed.update(hsm.destroyed_handles())
+
     records = [record for hsm in hsms for record in _objects(hsm).values() if record.handle not in destroyed]
-    newest = {record.handle: record for record in sorted(records, key=lambda record: getattr(record, "version", 0))}
+    records.sort(key=lambda record: getattr(record, "version", 0))
+    newest = {record.handle: record for record in records}
+
     for hsm in hsms:
         # Certificates have no version, so an existing one stays: it may be the newer one.
         own = hsm.versions()
@@ -68,7 +76,8 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
 def delete_objects(hsm: Hsm, destroyed: AbstractSet[int]) -> None:
     """Delete the keys and certificates that were destroyed on other HSMs."""
     if destroyed & hsm.versions().keys():
-        apply_changes(hsm, (), [record for handle, record in _objects(hsm).items() if handle in destroyed])
+        deleted = [record for handle, record in _objects(hsm).items() if handle in destroyed]
+        apply_changes(hsm, (), deleted)
 
 
 def _objects(hsm: Hsm) -> dict[int, HsmObject | Certificate]:
@@ -79,6 +88,7 @@ def replace_tokens(hsm: Hsm, others: Sequence[Hsm]) -> None:
     """Give an HSM that was away the quorum tokens of the others: its own may have been used meanwhile."""
     if hsm in others:
         return
+
     own = _tokens([hsm])
     current = _tokens(others[:1])
     apply_changes(hsm, current, [token for token in own if token not in current])
@@ -92,15 +102,20 @@ def _tokens(hsms: Sequence[Hsm]) -> list[Token]:
 def sync_used_tokens(hsms: Iterable[Hsm]) -> Iterator[None]:
     """Delete the quorum tokens that any HSM uses in the block from all: else they would count again on the rest."""
     before = dict[Hsm, Sequence[Token]]()
-    used = list[Token]()
     for hsm in hsms:
         with suppress(HsmError):
             before[hsm] = hsm.tokens()
+
     yield
+
+    used: list[Token] = []
     for hsm, tokens in before.items():
         with suppress(HsmError):
             left = hsm.tokens()
             used += [token for token in tokens if token not in left]
-    for hsm in before if used else ():
+    if not used:
+        return
+
+    for hsm in before:
         with suppress(HsmError):
             apply_changes(hsm, (), [token for token in hsm.tokens() if token in used])

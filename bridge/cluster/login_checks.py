@@ -21,8 +21,8 @@ class NotActivated(HsmError):
     def __init__(self, home: Path) -> None:
         super().__init__(
             ReturnCode.PIN_INCORRECT,
-            f"The HSM in {home} was not activated yet, and has no users who can log in: first give its admin a "
-            f"password with `hsmbridge cluster activate{options_for_hsm(home)}`.",
+            f"The HSM in {home} was not activated yet, and has no users who can log in: "
+            f"first give its admin a password with `hsmbridge cluster activate{options_for_hsm(home)}`.",
         )
 
 
@@ -30,52 +30,69 @@ def login_error(error: HsmError, home: Path, hsms: Sequence[Hsm], is_owner: bool
     """Add the home to the error of a failed login: people have several HSMs, with similar passwords."""
     if any(hsm.has_user(Role.UNACTIVATED_ADMIN, FIRST_ADMIN) for hsm in hsms):
         return NotActivated(home)
-    hint = f"; `. {for_shell(home / LOGIN)}` sets the login that was kept there"
-    has_login = is_owner and (home / LOGIN).is_file()
-    return HsmError(error.code, f"{error.message} This is the HSM in {home}{hint if has_login else ''}.")
+
+    hint = ""
+    if is_owner and (home / LOGIN).is_file():
+        hint = f"; `. {for_shell(home / LOGIN)}` sets the login that was kept there"
+    return HsmError(error.code, f"{error.message} This is the HSM in {home}{hint}.")
 
 
 def require_initialized(home: Path) -> None:
-    """Refuse to activate a cluster of AWS's API before ``initialize-cluster``."""
+    """Check that a cluster may be activated.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` for a cluster of AWS's API before ``initialize-cluster``.
+    """
     identity = home / IDENTITY
     if identity.is_dir() and not any((identity / name).exists() for name in (CUSTOMER_CA, CERTIFICATE)):
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
-            "The cluster has not been initialized: sign its certificate first, and give it to "
-            "`aws cloudhsmv2 initialize-cluster`. Clients know the cluster by it.",
+            "The cluster has not been initialized: "
+            "sign its certificate first, and give it to `aws cloudhsmv2 initialize-cluster`. "
+            "Clients know the cluster by it.",
         )
 
 
 def require_same_password(hsms: Sequence[Hsm], role: Role, name: str, password: bytes) -> None:
-    """Refuse to create a user whom some of the HSMs have with another password: ``ARGUMENTS_BAD``."""
+    """Check the password for creating a user whom only some of the HSMs have.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if one of them has the user with another password.
+    """
     users = {hsm: hsm.find_user(role, name.lower()) for hsm in hsms}
-    for hsm, user in users.items() if None in users.values() else ():
+    if None not in users.values():
+        return
+
+    for hsm, user in users.items():
         if user is not None and not password_is_right(user.password, password):
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
-                f"HSM {hsm.membership.identifier} has the {role} {name!r} with another password, and "
-                "others miss this user: give that password, or delete the user first.",
+                f"HSM {hsm.membership.identifier} has the {role} {name!r} with another password, "
+                "and others miss this user: give that password, or delete the user first.",
             )
 
 
 def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str, password: bytes) -> None:
     """Refuse the password of another home's HSM without counting it, so that a mix-up locks no account.
 
-    This reveals which passwords are right, so call it only for the owner of the folders. Raises ``PIN_INCORRECT``.
+    This reveals which passwords are right, so call it only for the owner of the folders.
+
+    Raises:
+        HsmError: ``PIN_INCORRECT`` if the password is wrong here, and right in a neighbouring home.
     """
     others = _neighbours(home)
-    if not (hsms and others) or any(_is_right(hsm, role, name, password) for hsm in hsms):
+    if not hsms or not others:
         return
-    for other in others:
-        # Skip a home that cannot be opened, such as one with a passphrase.
-        with suppress(HsmError), closing(open_home(other)) as hsm:
-            if _is_right(hsm, role, name, password):
-                break
-    else:
+    if any(_is_right(hsm, role, name, password) for hsm in hsms):
         return
-    exists = any(hsm.has_user(role, name.lower()) for hsm in hsms)
-    create = f"hsmbridge user create --username {for_shell(name)} --role {role.value}{options_for_hsm(home)}"
-    remedy = "" if exists else f": there is no such user, and `{create}` makes one"
+    other = _home_with_password(others, role, name, password)
+    if other is None:
+        return
+
+    remedy = ""
+    if not any(hsm.has_user(role, name.lower()) for hsm in hsms):
+        create = f"hsmbridge user create --username {for_shell(name)} --role {role.value}{options_for_hsm(home)}"
+        remedy = f": there is no such user, and `{create}` makes one"
     raise HsmError(
         ReturnCode.PIN_INCORRECT,
         f"This is the password of the {role.value} {name!r} of another HSM, that in {other}. "
@@ -83,9 +100,24 @@ def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str,
     )
 
 
+def _home_with_password(homes: Sequence[Path], role: Role, name: str, password: bytes) -> Path | None:
+    for home in homes:
+        # Skip a home that cannot be opened, such as one with a passphrase.
+        with suppress(HsmError), closing(open_home(home)) as hsm:
+            if _is_right(hsm, role, name, password):
+                return home
+    return None
+
+
 def _neighbours(home: Path) -> list[Path]:
-    top = home.parent.parent if home.parent.name == CLUSTERS else home
-    folders = [top, *clusters_in(top).values()] if (top / DATABASE).exists() else clusters_in(top).values()
+    top = home
+    if home.parent.name == CLUSTERS:
+        top = home.parent.parent
+
+    folders = []
+    if (top / DATABASE).exists():
+        folders.append(top)
+    folders.extend(clusters_in(top).values())
     return [folder for folder in folders if folder != home]
 
 

@@ -27,33 +27,54 @@ _COUNTS = struct.Struct("<QQdd")
 _MAX_LOAD = 1 + 1e-9  # an HSM queues one second of work; the rest allows for rounding
 
 
-def count_operation(path: Path, order: int, now: float, rate: int, failing: int) -> int | None:
-    """Count an operation; return the number of earlier ones of the failing kind, or None if it exceeds the rate.
+def count_operation(path: Path, now: float, rate: int, *, order: int = 0, is_failing: bool = False) -> int | None:
+    """Count an operation, unless it exceeds the rate.
 
-    ``rate`` is per second, or 0 for no limit. ``failing`` is 1 for an operation of the failing kind, else 0.
+    Args:
+        now: the HSM's time in seconds.
+        rate: operations per second, or 0 for no limit.
+        order: identifies the order of faults; the counts begin anew with each.
+        is_failing: whether the operation is of the kind that was ordered to fail.
+
+    Returns:
+        The number of earlier operations of the failing kind, or None if this one exceeds the rate.
+
+    Raises:
+        HsmError: if the file cannot be locked or written.
     """
     with translate_errors(path.parent):
         path.touch(OWNER_ONLY)
         # Truncating the file would make some file systems wait for the disk.
         with InterProcessLock(path), path.open("r+b", buffering=0) as file:
-            content = file.read()
-            counts = _Counts(*_COUNTS.unpack(content)) if len(content) == _COUNTS.size else _Counts(0)
-            if counts.order != order:
-                counts = _Counts(order)
-            load = max(0.0, counts.load - max(0.0, now - counts.time)) + (1 / rate if rate else 0)
+            counts = _counts_since(order, file.read())
+            elapsed = max(0.0, now - counts.time)
+            load = max(0.0, counts.load - elapsed)
+            if rate:
+                load += 1 / rate
             if load > _MAX_LOAD:
                 return None
+
+            operations = counts.operations
+            if is_failing:
+                operations += 1
             file.seek(0)
-            file.write(_COUNTS.pack(order, counts.operations + failing, load, now))
+            file.write(_COUNTS.pack(order, operations, load, now))
     return counts.operations
 
 
 def failing_operations(path: Path, order: int) -> int:
     """Return the number of operations of the failing kind since an order."""
     try:
-        counts = _Counts(*_COUNTS.unpack(path.read_bytes()))
-    except (FileNotFoundError, struct.error):
+        content = path.read_bytes()
+    except FileNotFoundError:
         return 0
-    if counts.order != order:
-        return 0
-    return counts.operations
+    return _counts_since(order, content).operations
+
+
+def _counts_since(order: int, content: bytes) -> _Counts:
+    """Parse a file's counts; they are zero if the file is new, or is that of another order."""
+    if len(content) == _COUNTS.size:
+        counts = _Counts(*_COUNTS.unpack(content))
+        if counts.order == order:
+            return counts
+    return _Counts(order)

@@ -32,24 +32,31 @@ def with_real_rate(
 
     Those of a session key load the one HSM that has it (user guide, "bp-hsm-key-management").
     """
+    if name not in _WITH_PRIVATE_KEYS:
+        return operation
 
     def call(*arguments: Any, **keywords: Any) -> Any:
-        rate = real_rate(hsm, name, *arguments, **keywords) if session.logged_in else 0
+        rate = 0
+        if session.logged_in:
+            rate = real_rate(hsm, name, *arguments, **keywords)
+
         handle = arguments[0] if arguments else keywords.get("handle", 0)
-        number = hsm.membership.number if state.get(handle) is None else handle // HANDLES_PER_HSM
+        if state.get(handle) is None:
+            number = hsm.membership.number
+        else:
+            number = handle // HANDLES_PER_HSM
+
         if rate and not try_add_load(home / f"rate-{number}", hsm.now_us() / 1_000_000, rate):
             session.use_addition("rate")
         return operation(*arguments, **keywords)
 
-    if name in _WITH_PRIVATE_KEYS:
-        return call
-    return operation
+    return call
 
 
 def try_add_load(path: Path, now: float, rate: int) -> bool:
     """Count an operation if it fits a rate per second, and return whether it did; processes share the file."""
     try:
-        return count_operation(path, 0, now, rate, 0) is not None
+        return count_operation(path, now, rate) is not None
     except HsmError:
         return True  # a read-only home has no limit
 
@@ -58,6 +65,14 @@ def real_rate(hsm: Hsm, name: str, /, *arguments: Any, **keywords: Any) -> int:
     """Return the real HSM's operations per second; 0 if unknown."""
     if name not in _WITH_PRIVATE_KEYS:
         return 0
-    number = arguments[1] if len(arguments) > 1 else keywords.get("number", 0)
+
+    if len(arguments) > 1:
+        number = arguments[1]
+    else:
+        number = keywords.get("number", 0)
+
     rates = RATES[hsm.profile.hsm_type]
-    return next((rates[kind] for kind in mechanism(number).key_types if kind in rates), 0)
+    for key_type in mechanism(number).key_types:
+        if key_type in rates:
+            return rates[key_type]
+    return 0
