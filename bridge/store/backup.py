@@ -38,10 +38,13 @@ Progress = Callable[[str, int, int], None]
 
 @dataclass(frozen=True)
 class Backup:
-    """The content of a backup, ``created`` at a time such as ``2026-12-21T15:00:00Z``.
+    """The content of a backup.
 
-    ``records`` are settings, users, keys and stored certificates. ``membership`` is for the clone's first HSM, without
-    name and address. ``files`` are the home's certificates by relative path; paths of folders end with a slash.
+    Attributes:
+        created: a time such as ``2026-12-21T15:00:00Z``.
+        records: settings, users, keys and stored certificates.
+        membership: for the clone's first HSM, without name and address.
+        files: the home's certificates by relative path; paths of folders end with a slash.
     """
 
     created: str
@@ -77,12 +80,17 @@ def with_progress(records: Sequence[Encoded], activity: str, progress: Progress)
 def seal(backup: Backup, passphrase: str, progress: Progress, *, random: bool = False) -> bytes:
     """Return the content of the backup file; see :func:`seal_key` for ``random`` and the errors."""
     key = secrets.token_bytes(KEY_BYTES)
-    nonce = secrets.token_bytes(_NONCE)
     about = {"created": backup.created, **seal_key(key, passphrase, _FORMAT.decode(), random=random)}
     header = b"%s\n%s\n" % (_FORMAT, json.dumps(about).encode())
-    content = b"".join(_LENGTHS.pack(*map(len, part)) + b"".join(part) for part in _parts(backup, progress))
+
+    content = b"".join(_pack(*part) for part in _parts(backup, progress))
+    nonce = secrets.token_bytes(_NONCE)
     sealed = header + nonce + AESGCM(key).encrypt(nonce, content, header)
     return sealed + hashlib.sha256(sealed).digest()
+
+
+def _pack(name: bytes, readable: bytes, secret: bytes) -> bytes:
+    return _LENGTHS.pack(len(name), len(readable), len(secret)) + name + readable + secret
 
 
 def _parts(backup: Backup, progress: Progress) -> Iterator[Encoded]:
@@ -96,24 +104,30 @@ def _parts(backup: Backup, progress: Progress) -> Iterator[Encoded]:
 def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
     """Decrypt and parse a backup file; the path is for messages.
 
-    Raises ``PIN_INCORRECT`` for a wrong passphrase, and ``ENCRYPTED_DATA_INVALID`` for a damaged, foreign or newer
-    file.
+    Raises:
+        HsmError: ``PIN_INCORRECT`` for a wrong passphrase; ``ENCRYPTED_DATA_INVALID`` for a damaged, foreign or newer
+            file.
     """
     sealed = data[:-_CHECKSUM]
     checksum = data[-_CHECKSUM:]
     if hashlib.sha256(sealed).digest() != checksum:
         raise _changed_error(path)
-    version, about, rest = (*sealed.split(b"\n", 2), b"", b"")[:3]
+
+    version, _, rest = sealed.partition(b"\n")
     if version != _FORMAT:
         raise _newer_error(path)
+
+    about, _, rest = rest.partition(b"\n")
+    header = sealed[: len(sealed) - len(rest)]
     try:
         content = json_value(about)
         key = unseal_key(content, passphrase, _FORMAT.decode())
         if key is None:
             raise HsmError(ReturnCode.PIN_INCORRECT, f"Wrong passphrase for the backup {path}.")
-        plaintext = AESGCM(key).decrypt(rest[:_NONCE], rest[_NONCE:], sealed[: -len(rest)])
+        plaintext = AESGCM(key).decrypt(rest[:_NONCE], rest[_NONCE:], header)
     except (InvalidTag, KeyError, TypeError, ValueError):
         raise _changed_error(path) from None
+
     try:
         return _parse(content["created"], plaintext)
     except (KeyError, TypeError, ValueError, struct.error):
@@ -121,21 +135,26 @@ def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
 
 
 def _parse(created: str, content: bytes) -> Backup:
-    stream = BytesIO(content)
     masking = None
     membership = Membership()
     records = list[Encoded]()
     files = dict[str, bytes]()
+
+    stream = BytesIO(content)
     while lengths := stream.read(_LENGTHS.size):
         name, readable, secret = map(stream.read, _LENGTHS.unpack(lengths))
         if name == CLUSTER_NAME:
             masking = MaskingKey(secret, readable)
         elif name.startswith(_FILE):
-            files[_checked_path(name[len(_FILE) :].decode())] = secret
-        elif isinstance(record := decode(name, readable, secret), Membership):
-            membership = record
+            path = _checked_path(name.removeprefix(_FILE).decode())
+            files[path] = secret
         else:
-            records.append((name, readable, secret))
+            record = decode(name, readable, secret)
+            if isinstance(record, Membership):
+                membership = record
+            else:
+                records.append((name, readable, secret))
+
     if masking is None:
         raise KeyError(CLUSTER_NAME)
     return Backup(created, masking, records, membership, files)
@@ -143,8 +162,8 @@ def _parse(created: str, content: bytes) -> Backup:
 
 def _checked_path(name: str) -> str:
     """Refuse a path outside the folders of certificates: other files of a home decide which programs run."""
-    parts = PurePosixPath(name).parts or ("",)
-    if parts[0] not in (CERTIFICATES, IDENTITY) or ".." in parts:
+    parts = PurePosixPath(name).parts
+    if not parts or parts[0] not in (CERTIFICATES, IDENTITY) or ".." in parts:
         raise ValueError(name)
     return name
 

@@ -67,23 +67,35 @@ class AuditLog:
         """Append records; ``generation`` is that of the new state, or None if only the log changes."""
         if not events and generation is None:
             return
-        count, reboots, bound, link = self.head(connection)
-        for event in events:
-            content = encode_event(event, reboots)
-            link = self._sealer.link(link, count, content)
-            connection.execute(_INSERT_RECORD, (count, content, link))
-            count += 1
-        self._put(connection, Head(count, reboots, bound if generation is None else generation, link))
+
+        head = self.head(connection)
+        link = head.link
+        for sequence, event in enumerate(events, head.length):
+            content = encode_event(event, head.reboots)
+            link = self._sealer.link(link, sequence, content)
+            connection.execute(_INSERT_RECORD, (sequence, content, link))
+
+        if generation is None:
+            generation = head.generation
+        self._put(connection, Head(head.length + len(events), head.reboots, generation, link))
 
     def head(self, connection: Connection) -> Head:
-        """Return the end of the log; raises ``DEVICE_ERROR`` unless there is exactly one intact head."""
+        """Return the end of the log.
+
+        Raises:
+            HsmError: ``DEVICE_ERROR`` unless there is exactly one intact head.
+        """
         rows = connection.execute(_READ_HEAD).fetchall()
-        if self._cached is not None and [self._cached[0]] == rows:
-            return self._cached[1]
+        if self._cached is not None:
+            cached_row, cached_head = self._cached
+            if rows == [cached_row]:
+                return cached_head
+
         try:
             ((length, reboots, generation, sealed),) = rows
             head = Head(length, reboots, generation, b"")
-            return head._replace(link=self._sealer.open(AUDIT_NAME, length, _authenticated_part(head), sealed))
+            link = self._sealer.open(AUDIT_NAME, length, _authenticated_part(head), sealed)
+            return head._replace(link=link)
         except (SealBroken, TypeError, AttributeError, OverflowError, ValueError):
             raise tampering_error(self._home, "the head of its audit log fails its integrity check") from None
 
@@ -93,11 +105,12 @@ class AuditLog:
         connection.execute(_UPDATE_HEAD, row)
 
     def _row(self, head: Head) -> tuple[object, ...]:
-        return *head[:3], self._sealer.seal(AUDIT_NAME, head.length, _authenticated_part(head), head.link)
+        sealed = self._sealer.seal(AUDIT_NAME, head.length, _authenticated_part(head), head.link)
+        return head.length, head.reboots, head.generation, sealed
 
 
 def _authenticated_part(head: Head) -> bytes:
-    return b"".join(number.to_bytes(8, "big") for number in head[:3])
+    return b"".join(number.to_bytes(8, "big") for number in (head.length, head.reboots, head.generation))
 
 
 def head_version(connection: Connection) -> dict[bytes, int | None]:
@@ -110,27 +123,43 @@ def head_version(connection: Connection) -> dict[bytes, int | None]:
 
 def encode_event(event: Event, reboots: int) -> bytes:
     """Encode an event as the content of a record."""
-    content = {"opcode": int(event.opcode), "time": event.time, "reboots": reboots, "session": event.session}
-    optional: dict[str, object] = {
-        "actor": event.actor and [event.actor.role.value, event.actor.name],
-        "key": event.key,
-        "public_key": event.public_key,
-        "by": event.by,
-        "user": event.user and [event.user.role.value, event.user.name],
+    content: dict[str, object] = {
+        "opcode": int(event.opcode),
+        "time": event.time,
+        "reboots": reboots,
+        "session": event.session,
+        "response": int(event.response),
     }
-    present = {name: value for name, value in optional.items() if value}
-    return json.dumps({**content, "response": int(event.response), **present}, separators=(",", ":")).encode()
+    if event.actor:
+        content["actor"] = [event.actor.role.value, event.actor.name]
+    if event.key:
+        content["key"] = event.key
+    if event.public_key:
+        content["public_key"] = event.public_key
+    if event.by:
+        content["by"] = event.by
+    if event.user:
+        content["user"] = [event.user.role.value, event.user.name]
+
+    return json.dumps(content, separators=(",", ":")).encode()
 
 
 def decode_record(home: Path, sequence: int, content: bytes) -> Record:
-    """Decode a record without verifying it; raises ``DEVICE_ERROR`` if it is unreadable."""
+    """Decode a record without verifying it.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` if it is unreadable.
+    """
     try:
         fields: dict[str, Any] = json.loads(content)
         for name in {"actor", "user"}.intersection(fields):
             role, user = fields[name]
             fields[name] = Actor(Role(role), user)
-        response, reboots = fields.pop("response"), fields.pop("reboots")
-        fields |= {"opcode": Opcode(fields["opcode"]), "response": ReturnCode(response) if response else 0}
+
+        response = fields["response"]
+        fields["response"] = ReturnCode(response) if response else 0
+        fields["opcode"] = Opcode(fields["opcode"])
+        reboots = fields.pop("reboots")
         return Record(sequence, reboots, Event(**fields))
     except (ValueError, KeyError, TypeError, AttributeError):
         raise wrong_record_error(home, sequence, "is not what was written") from None

@@ -49,6 +49,7 @@ class ChangeCounter:
             if self.is_removed:
                 return False
             self._last_check = now
+
         return os.pread(self._descriptor, _BYTES, 0) == generation.to_bytes(_BYTES, sys.byteorder)
 
     def get(self) -> int:

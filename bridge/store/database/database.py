@@ -43,9 +43,15 @@ class Database:
 
     @contextmanager
     def write_transaction(self) -> Iterator[sqlite3.Connection]:
-        """Begin a transaction with the write lock; checkpoint first if the log is long, OSError if it is gone."""
+        """Begin a transaction with the write lock; checkpoint first if the log is long.
+
+        Raises:
+            OSError: if the database and its log are gone.
+            sqlite3.Error: if the lock cannot be had, or the commit fails.
+        """
         with self._transaction("BEGIN IMMEDIATE") as connection:
-            if next(self._write_count) % _LOG_CHECK_INTERVAL == 0 and sqlite.has_long_log(self._path):
+            earlier_writes = next(self._write_count)
+            if earlier_writes % _LOG_CHECK_INTERVAL == 0 and sqlite.has_long_log(self._path):
                 self._checkpoint()
                 # Only a transaction that begins after the checkpoint can restart the log.
                 connection.execute("ROLLBACK")
@@ -98,6 +104,7 @@ class Database:
     def _borrow(self) -> Iterator[sqlite3.Connection]:
         gate = _GATES[-1]
         gate.enter()
+
         connection = None
         try:
             connection = self._acquire()
@@ -118,15 +125,17 @@ class Database:
             # https://sqlite.org/howtocorrupt.html, section 2.3
             self.disconnect()
         self._log = log
+
         with self._lock:
-            connection = self._idle.pop() if self._idle else None
-            if connection is not None:
+            if self._idle:
+                connection = self._idle.pop()
                 self._in_use.add(connection)
-        if connection is None:
-            connection = self._connect(self._path)
-            with self._lock:
-                self._in_use.add(connection)
-                self._log = sqlite.log_number(self._path)
+                return connection
+
+        connection = self._connect(self._path)
+        with self._lock:
+            self._in_use.add(connection)
+            self._log = sqlite.log_number(self._path)
         return connection
 
     def _release(self, connection: sqlite3.Connection) -> None:
@@ -141,8 +150,10 @@ class Database:
     def _reset(self) -> None:
         """Start over in a fork: threads of the parent may have held connections or the lock."""
         self._lock = threading.Lock()
-        _INHERITED.extend((*self._idle, *self._in_use))
-        self._idle, self._in_use = [], set()
+        _INHERITED.extend(self._idle)
+        _INHERITED.extend(self._in_use)
+        self._idle = []
+        self._in_use = set()
 
 
 class _ForkGate:

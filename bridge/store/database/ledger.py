@@ -30,19 +30,25 @@ class HsmRow(NamedTuple):
 
 
 def read_hsm(connection: Connection, home: Path) -> HsmRow:
-    """Return the HSM's row; raises ``DEVICE_ERROR`` unless there is exactly one, with the right types."""
+    """Return the HSM's row.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` unless there is exactly one, with the right types.
+    """
     rows = connection.execute("SELECT home_id, generation, next_handle, ledger FROM hsm").fetchall()
     if len(rows) == 1:
         row = HsmRow(*rows[0])
         has_numbers = all(type(number) is int and number > 0 for number in (row.generation, row.next_handle))
-        if has_numbers and type(row.home_id) is type(row.ledger) is bytes:
+        if has_numbers and type(row.home_id) is bytes and type(row.ledger) is bytes:
             return row
     raise tampering_error(home, "the record of the HSM itself is invalid")
 
 
 def update_hsm(connection: Connection, row: HsmRow) -> None:
     """Update the row, except for the home's identifier."""
-    connection.execute("UPDATE hsm SET generation = ?, next_handle = ?, ledger = ?", row[1:])
+    connection.execute(
+        "UPDATE hsm SET generation = ?, next_handle = ?, ledger = ?", (row.generation, row.next_handle, row.ledger)
+    )
 
 
 class Ledger:
@@ -79,16 +85,27 @@ class Ledger:
         return _seal(self._sealer, generation, next_handle, self._total_after(changes))
 
     def matches(self, hsm: HsmRow) -> bool:
-        """Return whether the known records match the stored number; raises SealBroken if that was changed."""
+        """Return whether the known records match the stored number.
+
+        Raises:
+            SealBroken: if that number was changed.
+        """
         return _open(self._sealer, hsm) == self._total
 
 
 def reseal(home: Path, sealer: Sealer, hsm: HsmRow, *, handles: int = 0, record: bytes | None = None) -> HsmRow:
-    """Return the row after allocating handles or adding a record; raises ``DEVICE_ERROR`` if it was changed."""
+    """Return the row after allocating a number of ``handles``, or adding the ``record`` with this name.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` if the row was changed outside the HSM.
+    """
     try:
-        total = _open(sealer, hsm) ^ (sealer.entry(record, hsm.generation) if record else 0)
+        total = _open(sealer, hsm)
     except SealBroken:
         raise tampering_error(home, "the record of the HSM itself fails its integrity check") from None
+
+    if record:
+        total ^= sealer.entry(record, hsm.generation)
     next_handle = hsm.next_handle + handles
     return hsm._replace(next_handle=next_handle, ledger=_seal(sealer, hsm.generation, next_handle, total))
 

@@ -59,9 +59,11 @@ def _connect(file: Path) -> sqlite3.Connection:
     with close_on_error(connect(file)) as connection:
         if version_of(connection, file.parent) in (0, VERSION):
             return connection
+
         with close_on_error(sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)) as copy:
             connection.backup(copy)
             migrate(copy, file.parent)
+
     connection.close()
     return copy
 
@@ -97,8 +99,13 @@ class ReadOnlyStorage(Storage):
             # A connection's way of reading depends on the files that existed when it was opened. Also, writing
             # connections of this process would share its read-only memory.
             self._database.disconnect()
+
         # Another write within the same tick would leave the same stamp.
-        self._last_stamp = stamp if time.time_ns() > max(written for _, _, written in stamp) + _TICK_NS else ()
+        last_write = max(written for _, _, written in stamp)
+        if time.time_ns() > last_write + _TICK_NS:
+            self._last_stamp = stamp
+        else:
+            self._last_stamp = ()
         return changes
 
     @override
@@ -130,6 +137,6 @@ class ReadOnlyStorage(Storage):
     def _read_only_error(self) -> HsmError:
         return HsmError(
             ReturnCode.TOKEN_WRITE_PROTECTED,
-            f"The home {self._home} is read-only here: changes, and whatever its audit log has to record, need one "
-            "that can be written.",
+            f"The home {self._home} is read-only here: "
+            "changes, and whatever its audit log has to record, need one that can be written.",
         )

@@ -42,7 +42,10 @@ _BROKEN = (SealBroken, TypeError, AttributeError, OverflowError, ValueError)
 _NOT_COPIED = frozenset({CHECKPOINTS_NAME, CLUSTER_NAME, MEMBERSHIP_NAME, SERIAL_NAME})
 
 Row = tuple[bytes, int, Any, Any]
-"""A record's name, generation, readable part and sealed part. A tombstone has no sealed part."""
+"""A record's name, generation, readable part and sealed part. A tombstone has no sealed part.
+
+It is SQLite's own tuple, because opening a home reads one for each key.
+"""
 
 NEVER_HERE = b"never here"
 """The readable part of a tombstone that does not count as a destroyed key, so that other HSMs keep their copies."""
@@ -55,27 +58,27 @@ class SealedKey(StoredKey):
         self._sealer = sealer
         self._handle = handle
         self._row = row
+        _, _, self._readable, _ = row
 
     @lazy_property
     def label_and_class(self) -> tuple[str, int]:
         """See :class:`StoredKey`."""
         try:
-            return record_format.label_and_class(self._row[2])
+            return record_format.label_and_class(self._readable)
         except _BROKEN:
             return "", 0  # the seal is broken too
 
     @override
     def has_label(self, label: str) -> bool:
-        readable = self._row[2]
         # Searching the bytes first is ten times as fast.
-        return (
-            isinstance(readable, bytes) and record_format.label_marker(label) in readable and super().has_label(label)
-        )
+        if not isinstance(self._readable, bytes) or record_format.label_marker(label) not in self._readable:
+            return False
+        return super().has_label(label)
 
     @lazy_property
     def version(self) -> int:
         """See :class:`StoredKey`."""
-        return record_format.version_of(self._row[2])
+        return record_format.version_of(self._readable)
 
     @lazy_property
     def _material(self) -> bytes | None:
@@ -94,7 +97,7 @@ class SealedKey(StoredKey):
         """See :class:`StoredKey`."""
         if self._material is None:
             raise AssertionError("it is not intact")
-        return record_format.decode_object(self._handle, self._row[2], self._material)
+        return record_format.decode_object(self._handle, self._readable, self._material)
 
 
 class Records:
@@ -112,11 +115,16 @@ class Records:
     def changes(self, connection: Connection, since: int) -> Changes:
         """Return the changes after a generation, or everything for 0; the connection is in a transaction.
 
-        Raises ``DEVICE_ERROR`` if a record is missing or was changed; a changed key raises when it is used.
+        Raises:
+            HsmError: ``DEVICE_ERROR`` if a record is missing or was changed. A changed key raises when it is used.
         """
         hsm = read_hsm(connection, self._home)
         complete = since == 0 or since != self._generation
-        rows = connection.execute(_ALL if complete else _NEWER, () if complete else (since, SETTINGS_NAME)).fetchall()
+        if complete:
+            rows = connection.execute(_ALL).fetchall()
+        else:
+            rows = connection.execute(_NEWER, (since, SETTINGS_NAME)).fetchall()
+
         changes = Changes(hsm.generation, complete, record_format.decode_settings(), self._serial, self._masking_key)
         try:
             for row in rows:
@@ -124,6 +132,7 @@ class Records:
             intact = self._update_ledger(complete, hsm, rows, head_version(connection))
         except _BROKEN:
             intact = False
+
         if not intact:
             self._generation = 0
             raise tampering_error(
@@ -136,29 +145,39 @@ class Records:
         """Apply the new generations, and return whether the ledger matches."""
         if complete:
             self.ledger = Ledger(self._sealer)
-        versions = {name: None if sealed is None else generation for name, generation, _, sealed in rows}
-        self.ledger.record({SETTINGS_NAME: None, AUDIT_NAME: None, **versions, **audit_head})
+
+        # These two are read every time, so they count as deleted unless they are found.
+        versions: dict[bytes, int | None] = {SETTINGS_NAME: None, AUDIT_NAME: None}
+        for name, generation, _, sealed in rows:
+            versions[name] = None if sealed is None else generation
+        versions.update(audit_head)
+
+        self.ledger.record(versions)
         return self.ledger.matches(hsm)
 
     def destroyed_handles(self, connection: Connection) -> set[int]:
         """Return the handles of deleted keys and certificates; handles are never reused."""
-        keys, certificates = (
-            [name.removeprefix(kind) for (name,) in connection.execute(_DELETED, (kind, kind + b"\xff" * 20))]
-            for kind in (KEY, CERTIFICATE)
-        )
-        return {*(int.from_bytes(name, "big") for name in keys), *map(int, certificates)}
+        keys = {int.from_bytes(name, "big") for name in _deleted_names(connection, KEY)}
+        certificates = {int(name) for name in _deleted_names(connection, CERTIFICATE)}
+        return keys | certificates
 
     def encoded(self, connection: Connection) -> list[Encoded]:
         """Return the records for a copy of the HSM: its keys, certificates, users and settings."""
-        return [
-            self.unseal(row)
-            for row in connection.execute(_ALL).fetchall()
-            if row[0] not in _NOT_COPIED and not row[0].startswith(TOKEN)
-        ]
+        records = []
+        for row in connection.execute(_ALL).fetchall():
+            name = row[0]
+            if name not in _NOT_COPIED and not name.startswith(TOKEN):
+                records.append(self.unseal(row))
+        return records
 
     def unseal(self, row: Row) -> Encoded:
-        """Return the record in a row; raises ``DEVICE_ERROR`` if it was changed."""
-        return row[0], row[2], self._open(row, "a record")
+        """Return the record in a row.
+
+        Raises:
+            HsmError: ``DEVICE_ERROR`` if it was changed.
+        """
+        name, _, readable, _ = row
+        return name, readable, self._open(row, "a record")
 
     @staticmethod
     def rows_since(connection: Connection, generation: int) -> list[Row]:
@@ -167,19 +186,31 @@ class Records:
 
     def _read(self, row: Row, changes: Changes) -> None:
         """Open a record and add it to the changes; ignore kinds that only a newer hsmbridge has."""
-        name, _, readable, sealed = row
+        name, _, _, sealed = row
         if name.startswith(KEY):
-            handle = int.from_bytes(name[len(KEY) :], "big")
-            changes.keys[handle] = None if sealed is None else SealedKey(self._sealer, handle, row)
+            handle = int.from_bytes(name.removeprefix(KEY), "big")
+            if sealed is None:
+                changes.keys[handle] = None
+            else:
+                changes.keys[handle] = SealedKey(self._sealer, handle, row)
         elif name.startswith(USER):
-            role, user = name[len(USER) :].decode().split(" ")
+            role, user = name.removeprefix(USER).decode().split(" ")
             changes.users[Role(role), user] = self._decode(row, f"the record of {role} {user!r}")
         elif name.startswith(TOKEN):
-            changes.tokens[int(name[len(TOKEN) :])] = self._decode(row, "the record of a quorum token")
+            token = self._decode(row, "the record of a quorum token")
+            changes.tokens[int(name.removeprefix(TOKEN))] = token
         elif name.startswith(CERTIFICATE):
-            changes.certificates[int(name[len(CERTIFICATE) :])] = self._decode(row, "the record of a certificate")
-        elif name == SETTINGS_NAME:
-            changes.settings = record_format.decode_settings(readable, self._open(row, "the record of its settings"))
+            certificate = self._decode(row, "the record of a certificate")
+            changes.certificates[int(name.removeprefix(CERTIFICATE))] = certificate
+        else:
+            self._read_single(row, changes)
+
+    def _read_single(self, row: Row, changes: Changes) -> None:
+        """Open a record of a kind that an HSM has only once, and add it to the changes."""
+        name, _, readable, _ = row
+        if name == SETTINGS_NAME:
+            secret = self._open(row, "the record of its settings")
+            changes.settings = record_format.decode_settings(readable, secret)
         elif name == MEMBERSHIP_NAME:
             self._open(row, "the record of its cluster")
             changes.membership = record_format.decode_membership(readable)
@@ -187,10 +218,13 @@ class Records:
             self._open(row, "the record of its checkpoints")
             changes.checkpoints = record_format.decode_checkpoints(readable)
         elif name == CLUSTER_NAME:
-            changes.masker = self._masking_key = MaskingKey(self._open(row, "the record of its cluster"), readable)
+            secret = self._open(row, "the record of its cluster")
+            self._masking_key = MaskingKey(secret, readable)
+            changes.masker = self._masking_key
         elif name == SERIAL_NAME:
             self._open(row, "the record of its serial number")
-            changes.identity = self._serial = readable
+            self._serial = readable
+            changes.identity = readable
 
     def _decode(self, row: Row, description: str) -> Any:
         name, _, readable, sealed = row
@@ -205,10 +239,17 @@ class Records:
             raise tampering_error(self._home, f"{description} fails its integrity check") from None
 
 
+def _deleted_names(connection: Connection, prefix: bytes) -> list[bytes]:
+    """Return the names of the deleted records of one kind, without their prefix."""
+    rows = connection.execute(_DELETED, (prefix, prefix + b"\xff" * 20))
+    return [name.removeprefix(prefix) for (name,) in rows]
+
+
 def _broken_keys_clause(changes: Changes) -> str:
     """Name the broken keys, whose handles may themselves be the change, at the end of a message."""
     handles = [handle for handle, key in changes.keys.items() if key is not None and not key.is_intact]
-    names = ", ".join(f"0x{handle:016x}" for handle in handles)
     if not handles:
         return ""
+
+    names = ", ".join(f"0x{handle:016x}" for handle in handles)
     return f", and the record of key {names} is not what was written"

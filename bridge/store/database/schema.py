@@ -31,13 +31,19 @@ INSERT = "INSERT OR REPLACE INTO records (name, generation, readable, sealed) VA
 
 
 def migrate(connection: Connection, home: Path) -> None:
-    """Migrate a database inside the caller's transaction; raises as :func:`version_of`."""
+    """Migrate a database inside the caller's transaction.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` if an old record has an invalid name; and as :func:`version_of`.
+    """
     version = version_of(connection, home)
     if version == VERSION:
         return
+
     for table in _TABLES:
         connection.execute(f"CREATE TABLE IF NOT EXISTS {table}")
     connection.execute("CREATE INDEX IF NOT EXISTS records_generation ON records (generation)")
+
     existing = _table_names(connection)
     if 0 < version < _ONE_TABLE:
         try:
@@ -46,6 +52,7 @@ def migrate(connection: Connection, home: Path) -> None:
             raise tampering_error(home, "a record has an invalid name") from None
     for table in existing.intersection(_OLD_TABLES):
         connection.execute(f"DROP TABLE {table}")
+
     connection.execute("DELETE FROM schema_version")
     connection.execute("INSERT INTO schema_version (version) VALUES (?)", (VERSION,))
 
@@ -65,14 +72,19 @@ def _old_records(connection: Connection, existing: set[str]) -> Iterator[tuple[b
 
 
 def version_of(connection: Connection, home: Path) -> int:
-    """Return the schema version, 0 if empty; raises ``DEVICE_ERROR`` if foreign, ``TOKEN_NOT_PRESENT`` if newer."""
+    """Return the schema version; 0 for an empty database.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` if it has no valid version; ``TOKEN_NOT_PRESENT`` if it has a newer one.
+    """
     names = _table_names(connection)
     if not names:
         return 0
     if "schema_version" not in names:
         raise tampering_error(home, "its database has no schema version")
+
     row = connection.execute("SELECT version FROM schema_version").fetchone()
-    version = row and row[0]
+    version = row[0] if row else None
     if not isinstance(version, int) or version < 1:
         raise tampering_error(home, "its schema version is invalid")
     if version > VERSION:
@@ -85,5 +97,5 @@ def version_of(connection: Connection, home: Path) -> int:
 
 
 def _table_names(connection: Connection) -> set[str]:
-    names = "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
-    return {name for (name,) in connection.execute(names)}
+    query = "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\'"
+    return {name for (name,) in connection.execute(query)}

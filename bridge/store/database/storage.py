@@ -78,9 +78,11 @@ class SqlStorage(Storage, Locking):
         self._closed = False
         self._sealer = sealer
         self._records = Records(home, sealer)
+
         self._old_counters: list[ChangeCounter] = []
         with translate_errors(home):
             self._counter = ChangeCounter(home / GENERATION)
+
         with self._write_transaction() as connection:
             # After a power loss the counter may be behind. No other process can commit now.
             hsm = read_hsm(connection, home)
@@ -96,7 +98,8 @@ class SqlStorage(Storage, Locking):
     def count_start(self) -> None:
         """Count a start of the HSM in the audit log, if no other process has it open."""
         with self._write_transaction(self._unsynced) as connection:
-            self._log.check_head(connection, first=self._counter.is_first())
+            is_first = self._counter.is_first()
+            self._log.check_head(connection, first=is_first)
 
     @override
     def audit(self, events: Sequence[Event]) -> None:
@@ -112,6 +115,7 @@ class SqlStorage(Storage, Locking):
             # Another thread may have closed the counter just now.
             self._require_open()
             raise
+
         with self._read_transaction() as connection:
             return read_hsm(connection, self._home).generation == generation
 
@@ -153,11 +157,14 @@ class SqlStorage(Storage, Locking):
             generation = read_hsm(connection, self._home).generation + 1
             transaction = SqlTransaction(self._sealer, connection, generation)
             yield transaction
-            changed = bool(transaction.versions)
-            self._log.append(connection, transaction.events, generation if changed else None)
-            if changed:
+
+            if transaction.versions:
+                self._log.append(connection, transaction.events, generation)
                 transaction.versions[AUDIT_NAME] = generation
                 self._finish(transaction)
+            else:
+                self._log.append(connection, transaction.events)
+
         if SETTINGS_NAME in transaction.versions:
             # Settings are in clear, and the old ones stay on disk until the checkpoint that follows the last
             # disconnect.
@@ -166,20 +173,23 @@ class SqlStorage(Storage, Locking):
 
     @override
     def close(self) -> None:
-        if not self._closed:
-            self._closed = True
-            # Wait for a write in progress.
-            with self._write_lock:
-                self._unsynced.close()
-                self._database.close()
-            for counter in (self._counter, *self._old_counters):
-                counter.close()
+        if self._closed:
+            return
+        self._closed = True
+
+        # Wait for a write in progress.
+        with self._write_lock:
+            self._unsynced.close()
+            self._database.close()
+        for counter in (self._counter, *self._old_counters):
+            counter.close()
 
     def _finish(self, transaction: SqlTransaction) -> None:
         """Write the new generation and ledger, and announce it; this is the last step before the commit."""
         hsm = read_hsm(transaction.connection, self._home)
         ledger = self._records.ledger.seal(transaction.generation, hsm.next_handle, transaction.versions)
         update_hsm(transaction.connection, hsm._replace(generation=transaction.generation, ledger=ledger))
+
         self._replace_removed_counter()
         self._counter.set(transaction.generation)
 
@@ -199,9 +209,12 @@ class SqlStorage(Storage, Locking):
 
     @contextmanager
     def _write_transaction(self, database: Database | None = None) -> Iterator[Connection]:
+        if database is None:
+            database = self._database
+
         with translate_errors(self._home), self._write_lock:
             self._require_open()
-            with (database or self._database).write_transaction() as connection:
+            with database.write_transaction() as connection:
                 yield connection
 
     def _require_open(self) -> None:

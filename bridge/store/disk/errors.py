@@ -18,7 +18,13 @@ _BUSY = {"SQLITE_BUSY", "SQLITE_LOCKED"}
 
 @contextmanager
 def translate_errors(home: Path) -> Iterator[None]:
-    """Turn errors of the database or the file system in the block into an HsmError that names the home."""
+    """Turn errors of the database or the file system in the block into an HsmError that names the home.
+
+    Raises:
+        HsmError: ``DEVICE_MEMORY`` if the disk is full; ``TOKEN_WRITE_PROTECTED`` if the database cannot be written;
+            ``FUNCTION_FAILED`` if another process holds it for too long; ``DEVICE_ERROR`` if it is damaged or fails
+            otherwise; ``TOKEN_NOT_PRESENT`` if the home is gone, and for other errors of the file system.
+    """
     try:
         yield
     except sqlite3.Error as error:
@@ -33,6 +39,7 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
     # Errors of the driver itself have no such name.
     name = getattr(error, "sqlite_errorname", "")
     family = "_".join(name.split("_")[:2])
+
     if name in _FULL:
         return _disk_full_error(home)
     if family in _CORRUPT:
@@ -56,8 +63,8 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
 def _from_os(home: Path, error: OSError) -> HsmError:
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
         return _disk_full_error(home)
-    code = ReturnCode.TOKEN_NOT_PRESENT
-    return HsmError(code, f"The home {home} cannot be used: {error.strerror} ({error.filename or home}).")
+    path = error.filename or home
+    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The home {home} cannot be used: {error.strerror} ({path}).")
 
 
 def _disk_full_error(home: Path) -> HsmError:

@@ -21,7 +21,11 @@ from bridge.text import path_setting, setting
 
 MASTER_KEY = "master.key"
 GENERATION = "generation"  # the change counter
-CONFIG_FILE, C_FILE = RULES["file.java_config"], RULES["file.c_config"]  # `hsmbridge configure` writes them
+
+# `hsmbridge configure` writes these two.
+CONFIG_FILE = RULES["file.java_config"]
+C_FILE = RULES["file.c_config"]
+
 LOGIN = "env.sh"  # the passwords for a shell, from `hsmbridge init --keep-login`
 AS_AWS = "as-aws"  # turns on the strict mode for all clients
 CERTIFICATES = RULES["file.certificates"]  # the folder of the CA, with the certificates of the daemon and its clients
@@ -62,7 +66,7 @@ def option_for_home(home: Path) -> str:
 
 
 def options_for_hsm(home: Path) -> str:
-    """Return the same, with ``--cluster-id`` for a named cluster."""
+    """Return :func:`option_for_home`, with ``--cluster-id`` for a named cluster."""
     if home.parent.name != CLUSTERS:
         return option_for_home(home)
     return f"{option_for_home(home.parent.parent)} --cluster-id {for_shell(home.name)}"
@@ -74,7 +78,11 @@ def passphrase_from_environment() -> str | None:
 
 
 def set_strictness(home: Path, strictness: Strictness) -> None:
-    """Set the strict mode of a home for new sessions; raises OSError."""
+    """Set the strict mode of a home for new sessions.
+
+    Raises:
+        OSError: if the home cannot be written.
+    """
     if strictness is Strictness.OFF:
         (home / AS_AWS).unlink(missing_ok=True)
     else:
@@ -94,7 +102,11 @@ def home_strictness(home: Path) -> Strictness:
 
 
 def require_no_home(home: Path) -> None:
-    """Refuse a path for a new home unless it is a local, empty or missing folder: ``ACTION_PROHIBITED``."""
+    """Check the path for a new home.
+
+    Raises:
+        HsmError: ``ACTION_PROHIBITED`` unless it is a local folder that is missing, or :func:`is_free`.
+    """
     with translate_errors(home):
         require_local(home)
         if home.exists() and not (home.is_dir() and is_free(home)):
@@ -115,8 +127,12 @@ def home_around(file: Path) -> Path | None:
     """Return the outermost home around a master key, an HSM's database or the database of AWS's API; or None."""
     if file.name not in (MASTER_KEY, DATABASE, "state.db"):
         return None
-    above = reversed((file.parent.resolve() / file.name).parents)
-    return next((each for each in above if has_hsm(each) or os.path.isfile(each / SERVICE / "state.db")), None)
+
+    resolved = file.parent.resolve() / file.name
+    for folder in reversed(resolved.parents):
+        if has_hsm(folder) or os.path.isfile(folder / SERVICE / "state.db"):
+            return folder
+    return None
 
 
 def own_parts(home: Path) -> list[Path]:
@@ -133,13 +149,18 @@ def not_empty_error(home: Path) -> HsmError:
         hint = f"it holds an HSM already. To go on with that, type `. {for_shell(home / LOGIN)}`"
     elif (home / DATABASE).exists():
         hint = "it holds an HSM already. To go on with that, use the passwords that you gave it"
+
     return HsmError(
         ReturnCode.ACTION_PROHIBITED, f"{home} is not empty: {hint}. For a new HSM choose another folder with --home."
     )
 
 
 def require_home(home: Path) -> None:
-    """Refuse a folder that holds no HSM (``TOKEN_NOT_PRESENT``), or is another user's (``ACTION_PROHIBITED``)."""
+    """Check that a folder is a home of this user.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if it holds no HSM; ``ACTION_PROHIBITED`` if it is another user's.
+    """
     with translate_errors(home):
         if has_hsm(home):
             _require_owner(home)
@@ -147,16 +168,20 @@ def require_home(home: Path) -> None:
         if home.is_dir():
             os.listdir(home)  # an unreadable folder gets its own message
         clusters = sorted(clusters_in(home))
-    if not clusters and (endpoint := setting("HSMBRIDGE_ENDPOINT")):
-        raise HsmError(
-            ReturnCode.TOKEN_NOT_PRESENT,
-            f"There is no HSM in {home}. HSMBRIDGE_ENDPOINT names the daemon at {endpoint}, but this needs the folder "
-            "of an HSM: run it where that daemon runs, or set HSMBRIDGE_HOME to such a folder.",
-        )
-    remedy = f"set HSMBRIDGE_HOME to the folder of another. {RULES['error.no_login']}"
+
     if clusters:
         configure = f"hsmbridge configure{option_for_home(home)} --cluster-id ID"
         remedy = f"choose a cluster ({', '.join(clusters)}) with `{configure}`"
+    elif endpoint := setting("HSMBRIDGE_ENDPOINT"):
+        raise HsmError(
+            ReturnCode.TOKEN_NOT_PRESENT,
+            f"There is no HSM in {home}. "
+            f"HSMBRIDGE_ENDPOINT names the daemon at {endpoint}, but this needs the folder of an HSM: "
+            "run it where that daemon runs, or set HSMBRIDGE_HOME to such a folder.",
+        )
+    else:
+        remedy = f"set HSMBRIDGE_HOME to the folder of another. {RULES['error.no_login']}"
+
     raise HsmError(
         ReturnCode.TOKEN_NOT_PRESENT,
         f"There is no HSM in {home}: create one with `hsmbridge init{option_for_home(home)}`, or {remedy}.",
@@ -170,8 +195,8 @@ def _require_owner(home: Path) -> None:
     if owner != user:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
-            f"The home {home} belongs to the user {_user_name(owner)}, and this runs as {_user_name(user)}: run it as "
-            "its owner, or choose a home of your own with HSMBRIDGE_HOME.",
+            f"The home {home} belongs to the user {_user_name(owner)}, and this runs as {_user_name(user)}: "
+            "run it as its owner, or choose a home of your own with HSMBRIDGE_HOME.",
         )
 
 

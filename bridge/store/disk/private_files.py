@@ -32,7 +32,12 @@ _DRAFTS = _DRAFT + "[0-9a-f]" * 16
 
 
 def write_new(path: Path, content: bytes, mode: int = OWNER_ONLY) -> None:
-    """Create a file and sync it, or leave none. The umask applies. Raises FileExistsError or another OSError."""
+    """Create a file and sync it, or leave none. The umask applies.
+
+    Raises:
+        FileExistsError: if the path exists, also as a link.
+        OSError: if the file cannot be written.
+    """
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, mode)
     try:
         with os.fdopen(descriptor, "wb") as file:
@@ -66,9 +71,9 @@ def tentative_folders(path: Path) -> Iterator[None]:
 
 def is_device(path: Path) -> bool:
     """Return whether a path is a device, a pipe or the like, which cannot be replaced."""
-    return os.path.abspath(path).startswith(("/dev/std", "/dev/fd/", "/proc/")) or (
-        os.path.exists(path) and not os.path.isfile(path)
-    )
+    if os.path.abspath(path).startswith(("/dev/std", "/dev/fd/", "/proc/")):
+        return True
+    return os.path.exists(path) and not os.path.isfile(path)
 
 
 def draft_of(path: Path) -> Path:
@@ -84,6 +89,7 @@ def draft_folder(path: Path) -> Iterator[Path]:
         with suppress(OSError), _lock_folder(left):
             if any(left.iterdir()):
                 shutil.rmtree(left)
+
     draft = path.with_name(f"{_DRAFT}{secrets.token_hex(8)}")
     draft.mkdir(mode=0o700)
     with _lock_folder(draft):
@@ -96,7 +102,11 @@ def draft_folder(path: Path) -> Iterator[Path]:
 
 @contextmanager
 def _lock_folder(folder: Path) -> Iterator[None]:
-    """Lock a folder; raises OSError if another process holds the lock."""
+    """Lock a folder.
+
+    Raises:
+        OSError: if another process holds the lock.
+    """
     descriptor = os.open(folder, os.O_RDONLY | os.O_CLOEXEC)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -131,14 +141,19 @@ def is_alone(descriptor: int) -> bool:
 
 @contextmanager
 def staged_replacement(path: Path, content: bytes, *, private: bool = True) -> Iterator[Callable[[], None]]:
-    """Write new content beside a file, and yield a function that puts it in place; both can raise OSError.
+    """Write new content beside a file, and yield a function that puts it in place.
 
-    Only the owner may read a ``private`` file. Other files keep their mode, or get the umask's if they are new.
+    Args:
+        private: only the owner may read the file. Otherwise it keeps its mode, or gets the umask's if it is new.
+
+    Raises:
+        OSError: if the file cannot be written; the function raises it too.
     """
+    mode = OWNER_ONLY if private else 0o666
     draft = draft_of(path)
     try:
         try:
-            write_new(draft, content, OWNER_ONLY if private else 0o666)
+            write_new(draft, content, mode)
             if path.exists():
                 _copy_owner_and_mode(draft, path.stat(), private=private)
         except OSError as error:
@@ -168,8 +183,13 @@ def _publish(draft: Path, path: Path, content: bytes, *, private: bool) -> None:
         except OSError as error:
             if error.errno not in _ONLY_IN_PLACE:
                 raise
+
     if private:
         path.chmod(OWNER_ONLY)
+    _overwrite(path, content)
+
+
+def _overwrite(path: Path, content: bytes) -> None:
     size = path.stat().st_size
     try:
         # Reserve the space before overwriting anything.
@@ -179,6 +199,7 @@ def _publish(draft: Path, path: Path, content: bytes, *, private: bool) -> None:
     except OSError:
         os.truncate(path, size)
         raise
+
     with path.open("r+b") as file:
         file.write(content)
         file.truncate()
@@ -203,6 +224,7 @@ def _sync(descriptor: int, path: Path) -> None:
     """Flush a file to disk; on macOS, ``fsync`` alone leaves it in the disk's cache."""
     if is_throwaway(path):
         return
+
     if sys.platform == "darwin":
         # Not every file system supports it.
         with suppress(OSError):
@@ -214,16 +236,19 @@ def _sync(descriptor: int, path: Path) -> None:
 def require_private(path: Path) -> None:
     """Make a secret file private, or refuse it.
 
-    If this user cannot change the mode, the group may read it: that is how Kubernetes mounts a Secret. Raises
-    ``TOKEN_NOT_PRESENT`` if everybody has access or the group can write, and OSError if the file is missing.
+    If this user cannot change the mode, the group may read it: that is how Kubernetes mounts a Secret.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` if everybody has access, or the group can write.
+        OSError: if the file is missing.
     """
     make_private(path)
     mode = stat.S_IMODE(path.stat().st_mode)
     if mode & stat.S_IRWXO or (mode & stat.S_IWGRP and not os.statvfs(path).f_flag & os.ST_RDONLY):
         raise HsmError(
             ReturnCode.TOKEN_NOT_PRESENT,
-            f"{path} has mode {mode:04o}, which is too open for a secret, and this user cannot change that. Run this "
-            "as its owner, or take a copy of your own; mount a Secret of Kubernetes with defaultMode 0440. "
+            f"{path} has mode {mode:04o}, which is too open for a secret, and this user cannot change that. "
+            "Run this as its owner, or take a copy of your own; mount a Secret of Kubernetes with defaultMode 0440. "
             "Make new keys if others may have read it.",
         )
 
@@ -237,12 +262,20 @@ def make_private(path: Path) -> None:
     # Devices, such as a terminal, are left as they are.
     if not (mode & _OTHERS and stat.S_ISREG(mode)):
         return
+
     home = home_around(path)
-    if sum(map(_restrict, [*(own_parts(home) if home else ()), path.resolve()])):
+    parts = own_parts(home) if home else []
+    changes = 0
+    for part in (*parts, path.resolve()):
+        changes += _restrict(part)
+
+    if changes:
         _log.warning(
-            "%s had mode %04o, which is too open for a secret. Now only its owner has access to %s. Make new keys and "
-            "passwords if somebody else may have read them.",
-            *(printable(path), stat.S_IMODE(mode), printable(home or "it")),
+            "%s had mode %04o, which is too open for a secret. Now only its owner has access to %s. "
+            "Make new keys and passwords if somebody else may have read them.",
+            printable(path),
+            stat.S_IMODE(mode),
+            printable(home or "it"),
         )
 
 
@@ -253,7 +286,8 @@ def _restrict(path: Path) -> int:
         found = path.lstat()
         if found.st_mode & _OTHERS and found.st_uid == os.geteuid() and not stat.S_ISLNK(found.st_mode):
             path.chmod(found.st_mode & stat.S_IRWXU)
-            changed += path.stat().st_mode != found.st_mode  # some file systems ignore chmod
+            if path.stat().st_mode != found.st_mode:  # some file systems ignore chmod
+                changed += 1
         if stat.S_ISDIR(found.st_mode):
             changed += sum(map(_restrict, path.iterdir()))
     return changed

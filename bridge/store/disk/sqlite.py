@@ -18,8 +18,13 @@ DATABASE = RULES["file.database"]
 _WAIT_SECONDS = 30
 _MAX_LOG_PAGES = 1000  # SQLite's own threshold for a checkpoint
 _SYNCHRONOUS_FULL = 2
+
+# The header of the write-ahead log, and that of each page in it: their sizes in bytes, and their fields.
 _LOG_HEADER = 32
+_LOG_PAGE_SIZE = slice(8, 12)
+_LOG_SALT = slice(16, 24)
 _PAGE_HEADER = 24
+_PAGE_SALT = slice(8, 16)
 
 _PRAGMAS = (
     "PRAGMA journal_mode = WAL",
@@ -41,11 +46,17 @@ _Resource = TypeVar("_Resource", bound=_Closable)
 def connect(path: Path) -> sqlite3.Connection:
     """Connect to an existing database, without implicit transactions, for one thread at a time.
 
-    The connection to a read-only file only reads. Raises sqlite3.Error, and as :func:`_reading_mode`.
+    The connection to a read-only file only reads.
+
+    Raises:
+        sqlite3.Error: if the file cannot be opened.
+        HsmError: ``TOKEN_WRITE_PROTECTED`` if it is read-only, and only a writer can recover its last changes.
     """
+    uri = path.absolute().as_uri()
     if is_read_only(path):
-        return _connect(f"{path.absolute().as_uri()}?{_reading_mode(path)}")
-    with close_on_error(_connect(f"{path.absolute().as_uri()}?mode=rw")) as connection:
+        return _connect(f"{uri}?{_reading_mode(path)}")
+
+    with close_on_error(_connect(f"{uri}?mode=rw")) as connection:
         for pragma in _PRAGMAS:
             connection.execute(pragma)
         if is_throwaway(path):
@@ -88,7 +99,8 @@ def is_read_only(path: Path) -> bool:
 def _reading_mode(path: Path) -> str:
     """Return the URI option for a read-only database: https://sqlite.org/wal.html#readonly.
 
-    Raises ``TOKEN_WRITE_PROTECTED`` if the last changes are in a log that only a writer can recover.
+    Raises:
+        HsmError: ``TOKEN_WRITE_PROTECTED`` if the last changes are in a log that only a writer can recover.
     """
     log = log_of(path)
     if not log.exists():
@@ -97,10 +109,12 @@ def _reading_mode(path: Path) -> str:
         return "mode=ro"
     if not log.stat().st_size:
         return "immutable=1"
+
     raise HsmError(
         ReturnCode.TOKEN_WRITE_PROTECTED,
-        f"The last changes of the home {path.parent} are still in {log.name}, and cannot be read where nothing can be "
-        "written: run `hsmbridge keys` once with a copy of the home that can be written, and use that.",
+        f"The last changes of the home {path.parent} are still in {log.name}, "
+        "and cannot be read where nothing can be written: "
+        "run `hsmbridge keys` once with a copy of the home that can be written, and use that.",
     )
 
 
@@ -118,17 +132,21 @@ def log_number(path: Path) -> int | None:
 
 
 def has_long_log(path: Path) -> bool:
-    """Return whether a checkpoint is due; the caller holds the write lock. Raises OSError.
+    """Return whether a checkpoint is due; the caller holds the write lock.
 
     SQLite restarts a log without truncating the file. Old pages have another salt than the header:
     https://sqlite.org/fileformat2.html#walformat
+
+    Raises:
+        OSError: if the log cannot be read, or is gone with its database.
     """
     file = log_of(path)
     if path.exists() and not file.exists():
         return False  # the disk is full, which the next statement reports
+
     with file.open("rb", buffering=0) as log:
         header = log.read(_LOG_HEADER)
-        page_size = int.from_bytes(header[8:12])
+        page_size = int.from_bytes(header[_LOG_PAGE_SIZE])
         log.seek(_LOG_HEADER + (_MAX_LOG_PAGES - 1) * (_PAGE_HEADER + page_size))
         page = log.read(_PAGE_HEADER)
-    return len(page) == _PAGE_HEADER and page[8:16] == header[16:24]
+    return len(page) == _PAGE_HEADER and page[_PAGE_SALT] == header[_LOG_SALT]

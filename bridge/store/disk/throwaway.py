@@ -16,7 +16,11 @@ _MARK = "throwaway"
 
 
 def mark_as_throwaway(folder: Path) -> None:
-    """Mark a new folder, given by its absolute path; raises OSError."""
+    """Mark a new folder, given by its absolute path.
+
+    Raises:
+        OSError: if it cannot be written.
+    """
     (folder / _MARK).touch(0o600)
     (folder / _MARK).write_bytes(os.fsencode(folder))
 

@@ -65,6 +65,7 @@ class MaskingKey(Masker):
             handle = 0
             readable = json.dumps([item.role, item.name]).encode()
             secret = encode_user(item)
+
         content = _CONTENT.pack(handle, len(readable)) + readable + secret
         header = _HEADER.pack(_MAGIC, _VERSION, kind, self.lineage)
         # Random nonces are good for 2^32 masked objects (NIST SP 800-38D, section 8.3).
@@ -74,29 +75,32 @@ class MaskingKey(Masker):
     @override
     def unmask(self, blob: bytes, /) -> HsmObject | User:
         header = blob[: _HEADER.size]
-        masked = blob[_HEADER.size :]
         if len(header) < _HEADER.size:
             raise _unreadable_error()
+
         magic, version, kind, lineage = _HEADER.unpack(header)
-        if (magic, version) != (_MAGIC, _VERSION):
+        if magic != _MAGIC or version != _VERSION:
             raise _unreadable_error()
         if lineage != self.lineage:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                "This masked object comes from an HSM that is no clone of this one: one must be made from a backup of "
-                "the other, or both from one backup.",
+                "This masked object comes from an HSM that is no clone of this one: "
+                "one must be made from a backup of the other, or both from one backup.",
             )
+
+        masked = blob[_HEADER.size :]
         try:
             content = AESGCM(self.key).decrypt(masked[:_NONCE], masked[_NONCE:], header)
-            number, length = _CONTENT.unpack_from(content)
-            start = _CONTENT.size
-            return _DECODERS[kind](number, content[start : start + length], content[start + length :])
+            handle, length = _CONTENT.unpack_from(content)
+            readable = content[_CONTENT.size : _CONTENT.size + length]
+            secret = content[_CONTENT.size + length :]
+            return _DECODERS[kind](handle, readable, secret)
         except (InvalidTag, struct.error, KeyError, TypeError, ValueError):
             # A newer hsmbridge may have masked attributes or roles that this one lacks.
             raise _unreadable_error() from None
 
 
-def _decode_user(_number: int, readable: bytes, record: bytes) -> User:
+def _decode_user(_handle: int, readable: bytes, record: bytes) -> User:
     role, name = json.loads(readable)
     return decode_user(role, name, record)
 

@@ -87,25 +87,41 @@ def encode(record: Record) -> tuple[bytes, bytes, bytes]:
 
 
 def decode(name: bytes, readable: bytes, secret: bytes) -> Record:
-    """Decode a record; raises KeyError, TypeError or ValueError for an unknown kind or field."""
+    """Decode a record.
+
+    Raises:
+        KeyError, TypeError, ValueError: for an unknown kind or field.
+    """
     if name.startswith(KEY):
-        return decode_object(int.from_bytes(name[len(KEY) :], "big"), readable, secret)
+        handle = int.from_bytes(name.removeprefix(KEY), "big")
+        return decode_object(handle, readable, secret)
     if name.startswith(USER):
-        role, user = name[len(USER) :].decode().split(" ")
+        role, user = name.removeprefix(USER).decode().split(" ")
         return decode_user(role, user, secret)
     if name.startswith(TOKEN):
-        content = json.loads(readable)
-        typed = {"service": Service(content["service"]), "role": Role(content["role"])}
-        return Token(**content | typed | {"nonce": bytes.fromhex(content["nonce"])})
+        return _decode_token(readable)
     if name.startswith(CERTIFICATE):
-        content = json.loads(readable)
-        binary = content.keys() - {"handle", "label"}
-        return Certificate(**content | {field: bytes.fromhex(content[field]) for field in binary})
+        return _decode_certificate(readable)
     if name == MEMBERSHIP_NAME:
         return decode_membership(readable)
     if name == SETTINGS_NAME:
         return decode_settings(readable, secret)
     raise KeyError(name)
+
+
+def _decode_token(readable: bytes) -> Token:
+    content = json.loads(readable)
+    content["service"] = Service(content["service"])
+    content["role"] = Role(content["role"])
+    content["nonce"] = bytes.fromhex(content["nonce"])
+    return Token(**content)
+
+
+def _decode_certificate(readable: bytes) -> Certificate:
+    content = json.loads(readable)
+    for field in content.keys() - {"handle", "label"}:
+        content[field] = bytes.fromhex(content[field])
+    return Certificate(**content)
 
 
 def encode_object(obj: HsmObject) -> bytes:
@@ -126,7 +142,10 @@ def decode_object(handle: int, readable: bytes, material: bytes) -> HsmObject:
     """Decode a key from its readable part and its value."""
     content = json.loads(readable.decode())
     attributes = _parse_attributes(content["attributes"])
-    quorum = KeyQuorum(**content["quorum"]) if "quorum" in content else NO_QUORUM
+    quorum = NO_QUORUM
+    if "quorum" in content:
+        quorum = KeyQuorum(**content["quorum"])
+
     shared_with = frozenset(content["shared_with"])
     version = content.get("version", 0)
     return HsmObject(handle, content["owner"], attributes, material, shared_with, quorum, version)
@@ -141,7 +160,8 @@ def label_marker(label: str) -> bytes:
 def label_and_class(readable: bytes) -> tuple[str, int]:
     """Return a key's label and class without parsing the JSON, which takes ten times as long.
 
-    For a damaged record it returns garbage, or raises ValueError.
+    Raises:
+        ValueError: for some damaged records; for others it returns garbage.
     """
     at = readable.index(_LABEL)
     start = at + len(_LABEL)
@@ -149,19 +169,23 @@ def label_and_class(readable: bytes) -> tuple[str, int]:
     if b"\\" in label or readable.find(_INNER_LABELS, 0, at + 1) >= 0:
         obj = decode_object(0, readable, b"")
         return obj.label, obj.object_class
-    return label.decode(), readable[readable.index(_CLASS, 0, at) + len(_CLASS)] - ord("0")
+
+    class_digit = readable[readable.index(_CLASS, 0, at) + len(_CLASS)]
+    return label.decode(), class_digit - ord("0")
 
 
 def version_of(readable: bytes) -> int:
     """Return a key's version without parsing the JSON."""
-    return int(readable.partition(_VERSION)[2].removesuffix(b"}") or 0)
+    _, _, rest = readable.partition(_VERSION)  # it is the last field, and absent if it is 0
+    return int(rest.removesuffix(b"}") or 0)
 
 
 def decode_membership(readable: bytes) -> Membership:
     """Decode an HSM's place in its cluster."""
     content = json.loads(readable)
-    faults = Faults(**content.pop("faults", {}))
-    return Membership(**content | {"power": Power(content["power"]), "faults": faults})
+    content["faults"] = Faults(**content.get("faults", {}))
+    content["power"] = Power(content["power"])
+    return Membership(**content)
 
 
 def decode_checkpoints(readable: bytes) -> CheckpointStack:
@@ -172,25 +196,40 @@ def decode_checkpoints(readable: bytes) -> CheckpointStack:
 
 def encode_user(user: User) -> bytes:
     """Encode a user; the whole record is sealed."""
-    password = user.password
-    key = user.approver_key
-    cost = {"memory_kib": password.memory_kib, "iterations": password.iterations}
-    argon2 = {"salt": to_base64(password.salt), "digest": to_base64(password.digest), **cost}
-    factor = {"mfa": user.mfa, "approver_key": None if key is None else to_base64(key)}
-    return _dump({"failures": user.failures, "number": user.number, "argon2id": argon2, **factor})
+    approver_key = None
+    if user.approver_key is not None:
+        approver_key = to_base64(user.approver_key)
+
+    content = {
+        "failures": user.failures,
+        "number": user.number,
+        "argon2id": {
+            "salt": to_base64(user.password.salt),
+            "digest": to_base64(user.password.digest),
+            "memory_kib": user.password.memory_kib,
+            "iterations": user.password.iterations,
+        },
+        "mfa": user.mfa,
+        "approver_key": approver_key,
+    }
+    return _dump(content)
 
 
 def decode_user(role: str, name: str, record: bytes) -> User:
     """Decode a user; old records have no number, approver's key or second factor."""
     content = json.loads(record)
     argon2 = content["argon2id"]
-    key = content.get("approver_key")
     salt = from_base64(argon2["salt"])
     digest = from_base64(argon2["digest"])
     password = PasswordHash(salt, argon2["memory_kib"], argon2["iterations"], digest)
+
+    approver_key = None
+    if content.get("approver_key") is not None:
+        approver_key = from_base64(content["approver_key"])
+
     number = content.get("number", 0)
     mfa = content.get("mfa", False)
-    return User(Role(role), name, password, content["failures"], number, None if key is None else from_base64(key), mfa)
+    return User(Role(role), name, password, content["failures"], number, approver_key, mfa)
 
 
 def encode_settings(settings: Settings) -> tuple[bytes, bytes]:
@@ -203,24 +242,33 @@ def encode_settings(settings: Settings) -> tuple[bytes, bytes]:
     later = {"ecdh_without_kdf": content.pop("ecdh_without_kdf")}
     if content.pop("weak_hash"):  # only if set: some older versions refuse unknown names in both parts
         later["weak_hash"] = True
+
     for name in _RECORDS:
         content[name] = content[name]._asdict()
-    return _dump(content | {"trust_anchors": [anchor._asdict() for anchor in settings.trust_anchors]}), _dump(later)
+    content["trust_anchors"] = [anchor._asdict() for anchor in settings.trust_anchors]
+    return _dump(content), _dump(later)
 
 
 def decode_settings(readable: bytes = b"{}", later: bytes = b"") -> Settings:
     """Decode the settings; without arguments, return those of old homes, which have no such record."""
     content = json.loads(readable)
+
     # Before this setting existed, it was on in non-FIPS mode with clear extraction.
     is_non_fips = content.get("mode", Mode.NON_FIPS) == Mode.NON_FIPS
     content["ecdh_without_kdf"] = is_non_fips and content.get("clear_extraction", False)
-    content |= json.loads(later or b"{}")
+    if later:
+        content |= json.loads(later)
+
     # Fields that an older record lacks get their defaults.
-    typed: dict[str, Any] = {name: kind(content[name]) for name, kind in _ENUMS.items() if name in content}
-    typed |= {name: record(**content[name]) for name, record in _RECORDS.items() if name in content}
+    for name, kind in _ENUMS.items():
+        if name in content:
+            content[name] = kind(content[name])
+    for name, record in _RECORDS.items():
+        if name in content:
+            content[name] = record(**content[name])
     if "trust_anchors" in content:
-        typed["trust_anchors"] = tuple(TrustAnchor(**anchor) for anchor in content["trust_anchors"])
-    return Settings(**content | typed)
+        content["trust_anchors"] = tuple(TrustAnchor(**anchor) for anchor in content["trust_anchors"])
+    return Settings(**content)
 
 
 def _dump(content: dict[str, Any]) -> bytes:
@@ -238,6 +286,8 @@ def _parse_attributes(values: Mapping[str, Any]) -> dict[Attribute, Value]:
     for name in _BYTES.intersection(values):
         attributes[_BY_NAME[name]] = bytes.fromhex(values[name])
     for name in _TEMPLATES.intersection(values):
-        inner = values[name]
-        attributes[_BY_NAME[name]] = tuple(sorted(_parse_attributes(inner).items())) if inner else ()
+        if inner := values[name]:
+            attributes[_BY_NAME[name]] = tuple(sorted(_parse_attributes(inner).items()))
+        else:
+            attributes[_BY_NAME[name]] = ()
     return attributes

@@ -39,7 +39,11 @@ class Sealer:
         return nonce + AESGCM(key).encrypt(nonce, secret, bound)
 
     def open(self, name: bytes, generation: int, readable: bytes, sealed: bytes) -> bytes:
-        """Return the secret part of a record; raises SealBroken if any argument differs from the sealed one."""
+        """Return the secret part of a record.
+
+        Raises:
+            SealBroken: if any argument differs from the sealed one.
+        """
         key, bound = self._context(name, generation, readable)
         try:
             return AESGCM(key).decrypt(sealed[:_NONCE], sealed[_NONCE:], bound)
@@ -56,6 +60,7 @@ class Sealer:
         return hmac.digest(self._chain_key, previous + sequence.to_bytes(8, "big") + content, hashlib.sha256)
 
     def _context(self, name: bytes, generation: int, readable: bytes) -> tuple[bytes, bytes]:
+        """Return the key and the associated data for one version of a record."""
         version = self.home_id + generation.to_bytes(8, "big") + len(name).to_bytes(2, "big") + name
         return self.derive(b"record" + version), version + readable
 

@@ -13,7 +13,11 @@ _FILE = Path("uses", "accepted")
 
 
 def set_accepted(home: Path, names: Iterable[str]) -> None:
-    """Replace the accepted rows of a home, its clusters and its API of AWS; raises OSError."""
+    """Replace the accepted rows of a home, its clusters and its API of AWS.
+
+    Raises:
+        OSError: if the home cannot be written.
+    """
     file = home / _FILE
     text = "".join(f"{name}\n" for name in names)
     if not text:

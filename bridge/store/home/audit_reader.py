@@ -33,10 +33,15 @@ _SELECT_ANY = "SELECT sequence FROM audit UNION SELECT length FROM audit_head"
 def read_audit(
     home: Path, since: int = 0, pause: Callable[[], object] | None = None, folder: Path | None = None
 ) -> Iterator[Record]:
-    """Read the log of the HSM in ``folder``, or of the home's first, from the sequence number ``since`` on.
+    """Read the log of an HSM without verifying it; see :class:`AuditReader`.
 
-    At the end of the log it calls ``pause`` to wait for more, or returns if that is None. Raises ``DEVICE_ERROR`` for
-    an unreadable record, and as :func:`bridge.store.open_home`. See :class:`AuditReader`.
+    Args:
+        since: the first sequence number.
+        pause: is called at the end of the log, to wait for more; None to stop there.
+        folder: that of the HSM; None for the home's first.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` for an unreadable record; and as :func:`bridge.store.open_home`.
     """
     require_home(home)
     with closing(AuditReader(folder or home)) as reader:
@@ -45,6 +50,7 @@ def read_audit(
             for sequence, content in rows:
                 yield decode_record(reader.folder, sequence, content)
                 since = sequence + 1
+
             if len(rows) < _BATCH:
                 if pause is None:
                     return
@@ -89,6 +95,7 @@ def copy_audit(folder: Path, target: Path) -> None:
         make_folder(target)
         draft = draft_of(target / DATABASE)
         write_new(draft, b"")
+
         try:
             with closing(open_for_reading(folder / DATABASE)) as database, closing(sqlite3.connect(draft)) as copy:
                 migrate(copy, target)
@@ -103,19 +110,27 @@ def copy_audit(folder: Path, target: Path) -> None:
 def verify_audit(home: Path, passphrase: Passphrase) -> int:
     """Verify the logs of all HSMs of a home, which may be in use, and return the number of records.
 
-    Raises ``DEVICE_ERROR`` for the first wrong record or for a wrong head, and as :func:`bridge.store.open_home`.
+    Raises:
+        HsmError: ``DEVICE_ERROR`` for the first wrong record or a wrong head; and as :func:`bridge.store.open_home`.
     """
     with translate_errors(home):
         require_home(home)
         key = read_master_key(home, passphrase)
-        return sum(retry_if_modified(folder / DATABASE, partial(_verify, folder, key)) for folder in hsm_folders(home))
+
+        count = 0
+        for folder in hsm_folders(home):
+            count += retry_if_modified(folder / DATABASE, partial(_verify, folder, key))
+        return count
 
 
 def _verify(home: Path, key: bytes) -> int:
     with closing(open_read_only(home, key)) as storage, closing(open_for_reading(home / DATABASE)) as database:
+        count = 0
         with database.read_transaction() as connection:
             # Homes that are older than the log have none.
-            count = _verify_chain(connection, home, storage.sealer) if connection.execute(_SELECT_ANY).fetchone() else 0
+            if connection.execute(_SELECT_ANY).fetchone():
+                count = _verify_chain(connection, home, storage.sealer)
+
         # Reading the whole state checks the ledger, which detects an older or a missing head.
         storage.changes_since(0)
     return count
@@ -127,10 +142,13 @@ def _verify_chain(connection: Connection, home: Path, sealer: Sealer) -> int:
     length = None
     last = FIRST_LINK
     try:
-        length, _, _, last = AuditLog(home, sealer).head(connection)
+        head = AuditLog(home, sealer).head(connection)
+        length = head.length
+        last = head.link
     except HsmError as error:
         # Report a wrong record first, if there is one: that is more useful.
         problem = error
+
     expected = 0
     link = FIRST_LINK
     # Close the cursor, or an early exit would keep a snapshot of the database.
@@ -140,6 +158,7 @@ def _verify_chain(connection: Connection, home: Path, sealer: Sealer) -> int:
                 raise wrong_record_error(home, expected, "is missing")
             if length is not None and expected >= length:
                 raise wrong_record_error(home, expected, "was not written by the HSM")
+
             try:
                 link = sealer.link(link, sequence, content)
             except (TypeError, ValueError, OverflowError):
@@ -147,6 +166,7 @@ def _verify_chain(connection: Connection, home: Path, sealer: Sealer) -> int:
             if link != stored:
                 raise wrong_record_error(home, expected, "is not what was written, or one was put in its place")
             expected += 1
+
     if problem is not None:
         raise problem
     if length is not None and expected < length:

@@ -21,7 +21,8 @@ _KEEP = "in-checkpoint"  # an empty file in the folder of an HSM
 def hsm_folders(home: Path) -> Sequence[Path]:
     """Return the folders of a home's HSMs, the home itself first."""
     with translate_errors(home):
-        return [home, *sorted(path.parent for path in (home / HSMS).glob(f"[!.]*/{DATABASE}"))]
+        databases = (home / HSMS).glob(f"[!.]*/{DATABASE}")
+        return [home, *sorted(path.parent for path in databases)]
 
 
 def add_hsm(home: Path, key: bytes, masking: Masker, records: Iterable[Encoded], membership: Membership) -> None:

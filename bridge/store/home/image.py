@@ -50,7 +50,11 @@ class HomeImage:
     """The content of a home without a passphrase. ``size`` is in bytes."""
 
     def __init__(self, home: Path) -> None:
-        """Read a home that no process has open; raises as :func:`bridge.store.open_home`."""
+        """Read a home that no process has open.
+
+        Raises:
+            HsmError: as :func:`bridge.store.open_home`.
+        """
         with translate_errors(home):
             self._master_key = read_master_key(home, lambda: None)
             self._hsms = [self._read_hsm(folder) for folder in hsm_folders(home)]
@@ -62,14 +66,17 @@ class HomeImage:
         with closing(open_storage(folder, self._master_key)) as storage:
             content = storage.changes_since(0)
             rows = {row[0]: row for row in storage.rows_since(0)}
-        # Closing the last connection has moved the write-ahead log into the file.
         users = [user for user in content.users.values() if user is not None]
-        return _HsmImage((folder / DATABASE).read_bytes(), content.generation, rows, users, content.membership)
+
+        # Closing the last connection has moved the write-ahead log into the file.
+        database = (folder / DATABASE).read_bytes()
+        return _HsmImage(database, content.generation, rows, users, content.membership)
 
     def write(self, home: Path, passwords: Mapping[Role, PasswordHash], rename: Renaming) -> dict[Path, Snapshot]:
         """Write a copy into an existing folder, with one password for all users of each role; return its HSMs.
 
-        Raises as :func:`bridge.store.home.creation.create_home`; the caller then removes the folder.
+        Raises:
+            HsmError: as :func:`bridge.store.create_home`; the caller then removes the folder.
         """
         masking = MaskingKey.new()
         snapshots = {}
@@ -77,16 +84,23 @@ class HomeImage:
             require_local(home)
             for number, hsm in enumerate(self._hsms):
                 serial = secrets.token_bytes(16)
-                membership = hsm.membership and rename(hsm.membership, serial)
-                folder = home / HSMS / membership.identifier if number and membership else home
+                membership = None
+                folder = home
+                if hsm.membership is not None:
+                    membership = rename(hsm.membership, serial)
+                    if number > 0:
+                        folder = home / HSMS / membership.identifier
+
                 make_folder(folder)
                 write_new(folder / DATABASE, hsm.database)
+
                 records = _own_records(hsm._replace(membership=membership), serial, masking, passwords)
-                rows = ChainMap(self._overwrite(folder, records, hsm.rows), hsm.rows)
+                own_rows = self._overwrite(folder, records, hsm.rows)
+                rows = ChainMap(own_rows, hsm.rows)
                 snapshots[folder] = Snapshot(hsm.generation, rows, membership or Membership())
 
             # The master key makes it a home, so it comes last.
-            for name in sorted(self._files, key=MASTER_KEY.__eq__):
+            for name in sorted(self._files, key=lambda name: name == MASTER_KEY):
                 write_new(home / name, self._files[name])
         return snapshots
 
@@ -96,8 +110,9 @@ class HomeImage:
         with closing(Database(folder / DATABASE)) as database, database.write_transaction() as connection:
             sealer = Sealer(self._master_key, read_hsm(connection, folder).home_id)
             for name, readable, secret in records:
-                generation = old[name][1]
-                rows[name] = name, generation, readable, sealer.seal(name, generation, readable, secret)
+                _, generation, _, _ = old[name]
+                sealed = sealer.seal(name, generation, readable, secret)
+                rows[name] = (name, generation, readable, sealed)
             connection.executemany(INSERT, rows.values())
         return rows
 

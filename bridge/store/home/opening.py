@@ -44,20 +44,32 @@ def open_home(
 ) -> Hsm:
     """Open a home's first HSM, without its cluster; other processes may have it open too.
 
-    The passphrase is asked for only if the master key is sealed. The clock returns seconds since 1970. Raises
-    ``TOKEN_NOT_PRESENT`` for a missing, unreadable or newer home, ``PIN_INCORRECT`` for the passphrase, and
-    ``DEVICE_ERROR`` if the stored data was changed.
+    Args:
+        passphrase: is called only if the master key is sealed.
+        clock: returns seconds since 1970.
+
+    Raises:
+        HsmError: ``TOKEN_NOT_PRESENT`` for a missing, unreadable or newer home; ``ACTION_PROHIBITED`` for another
+            user's; ``PIN_INCORRECT`` for a missing or wrong passphrase; ``DEVICE_ERROR`` if the stored data was
+            changed; ``FUNCTION_FAILED`` if an older hsmbridge has it open; and as :func:`translate_errors`.
     """
     with translate_errors(home):
         require_home(home)
         warn_unless_local(home)
-        return open_hsm(home, read_master_key(home, passphrase), HomePresence(home), clock, profiles)
+        key = read_master_key(home, passphrase)
+        return open_hsm(home, key, HomePresence(home), clock, profiles)
 
 
 def read_master_key(home: Path, passphrase: Passphrase) -> bytes:
-    """Return the master key of a home; raises as :func:`open_home`."""
+    """Return the master key of a home.
+
+    Raises:
+        HsmError, OSError: as :func:`master_key.read`.
+    """
     file = home / MASTER_KEY
-    return master_key.read(file, passphrase() if master_key.needs_passphrase(file) else None)
+    if master_key.needs_passphrase(file):
+        return master_key.read(file, passphrase())
+    return master_key.read(file, None)
 
 
 def open_hsm(
@@ -70,18 +82,30 @@ def open_hsm(
     """Open the HSM in a folder with the home's master key."""
     with translate_errors(folder):
         make_private(folder / DATABASE)
-        storage = open_read_only(folder, key) if is_read_only(folder / DATABASE) else open_storage(folder, key)
+        storage: ReadOnlyStorage | SqlStorage
+        if is_read_only(folder / DATABASE):
+            storage = open_read_only(folder, key)
+        else:
+            storage = open_storage(folder, key)
+
         with close_on_error(storage):
             hsm = Hsm(storage, presence, clock, profiles)
+
         # A cluster drops a removed HSM without closing it, because other threads may be using it.
-        finalize(hsm, storage.close).atexit = False
+        finalizer = finalize(hsm, storage.close)
+        finalizer.atexit = False
         return hsm
 
 
 def open_storage(home: Path, key: bytes, *, durable: bool = True) -> SqlStorage:
-    """Open the storage of an HSM, and migrate it if it is old; raises as :func:`open_home`.
+    """Open the storage of an HSM, and migrate it if it is old.
 
-    Unless it is ``durable``, a crash of the machine may lose its last transactions.
+    Args:
+        durable: commits wait for the disk. Otherwise a crash of the machine may lose the last ones.
+
+    Raises:
+        HsmError: as :func:`open_home`.
+        OSError, sqlite3.Error: for the caller's :func:`translate_errors`.
     """
     unsynced = Database(home / DATABASE, connect_without_sync)
     database = Database(home / DATABASE) if durable else unsynced
@@ -90,24 +114,32 @@ def open_storage(home: Path, key: bytes, *, durable: bool = True) -> SqlStorage:
             if 0 < version_of(connection, home) < VERSION and in_use(home / GENERATION):
                 raise HsmError(
                     ReturnCode.FUNCTION_FAILED,
-                    f"The home {home} was written by an older hsmbridge, which has it open: stop its daemon with "
-                    f"`hsmbridge serve --stop{options_for_hsm(home)}`, or end the program that uses it, and try again.",
+                    f"The home {home} was written by an older hsmbridge, which has it open: "
+                    f"stop its daemon with `hsmbridge serve --stop{options_for_hsm(home)}`, "
+                    "or end the program that uses it, and try again.",
                 )
             migrate(connection, home)
             home_id = _home_id(connection, home)
-        with close_on_error(SqlStorage(home, database, unsynced, Sealer(key, home_id))) as storage:
+
+        storage = SqlStorage(home, database, unsynced, Sealer(key, home_id))
+        with close_on_error(storage):
             storage.count_start()
     return storage
 
 
 def open_read_only(home: Path, key: bytes) -> ReadOnlyStorage:
-    """Open the storage of an HSM without changing it; raises as :func:`open_home`."""
+    """Open the storage of an HSM without changing it.
+
+    Raises:
+        HsmError, OSError, sqlite3.Error: as :func:`open_storage`.
+    """
 
     def read_home_id() -> bytes:
         with closing(open_for_reading(home / DATABASE)) as database, database.read_transaction() as connection:
             return _home_id(connection, home)
 
-    return ReadOnlyStorage(home, Sealer(key, retry_if_modified(home / DATABASE, read_home_id)))
+    home_id = retry_if_modified(home / DATABASE, read_home_id)
+    return ReadOnlyStorage(home, Sealer(key, home_id))
 
 
 def _home_id(connection: Connection, folder: Path) -> bytes:

@@ -46,53 +46,65 @@ class HomePresence(Presence, Locking):
 
     @override
     def enter(self, user: Actor) -> None:
+        account = (user.role, user.name)
         with translate_errors(self._home), self._lock:
-            lock = self._locks.get(user[:2])
+            lock = self._locks.get(account)
             if lock is None:
-                lock = self._locks[user[:2]] = _UserLock(self._share(user[:2]))
+                descriptor = self._share(account)
+                lock = _UserLock(descriptor)
+                self._locks[account] = lock
             lock.logins += 1
 
     @override
     def leave(self, user: Actor) -> None:
+        account = (user.role, user.name)
         with self._lock:
-            lock = self._locks.get(user[:2])
+            lock = self._locks.get(account)
             if lock is not None:
                 lock.logins -= 1
                 if not lock.logins:
-                    del self._locks[user[:2]]
+                    del self._locks[account]
                     _release(lock)
 
     @override
     def has_other_login(self, user: Actor, asking: Actor | None) -> bool:
+        account = (user.role, user.name)
+        own_logins = 0
+        if asking is not None and (asking.role, asking.name) == account:
+            own_logins = 1
+
         with translate_errors(self._home), self._lock:
-            lock = self._locks.get(user[:2])
+            lock = self._locks.get(account)
             if lock is None:
-                return self._is_shared_by_others(user[:2])
-            if lock.logins > (asking is not None and asking[:2] == user[:2]):
+                return self._is_shared_by_others(account)
+            if lock.logins > own_logins:
                 return True
             return lock.descriptor is not None and not is_alone(lock.descriptor)
 
     @override
     def is_revoked(self, user: Actor) -> bool:
         with translate_errors(self._home), self._lock:
-            lock = self._locks.get(user[:2])
+            lock = self._locks.get((user.role, user.name))
             return lock is not None and lock.is_revoked()
 
     @override
     def close(self) -> None:
         with self._lock:
             while self._locks:
-                _release(self._locks.popitem()[1])
+                _, lock = self._locks.popitem()
+                _release(lock)
 
     @override
     def renew_locks(self) -> None:
         self._lock = threading.Lock()
+
         # A fork stays logged in when its parent logs out, so it needs its own share of each lock.
         for user, lock in self._locks.items():
             with suppress(OSError):  # the home was removed
                 if lock.is_revoked():
                     continue
-                inherited, lock.descriptor = lock.descriptor, self._share(user)
+                inherited = lock.descriptor
+                lock.descriptor = self._share(user)
                 if inherited is not None:
                     os.close(inherited)
 
@@ -100,6 +112,7 @@ class HomePresence(Presence, Locking):
         """Take a user's shared lock and return its descriptor; None in a read-only home, where no user can change."""
         if is_read_only(self._home / DATABASE):
             return None
+
         path = self._path(user)
         path.parent.mkdir(mode=0o700, exist_ok=True)
         descriptor = open_shared(path, os.O_CREAT)
@@ -112,6 +125,7 @@ class HomePresence(Presence, Locking):
             descriptor = open_shared(self._path(user))
         except FileNotFoundError:
             return False
+
         try:
             return not is_alone(descriptor)
         finally:
@@ -122,7 +136,11 @@ class HomePresence(Presence, Locking):
 
 
 def revoke_logins(home: Path, *, except_of: Iterable[tuple[Role, str]]) -> None:
-    """Revoke the logins of all other users; see :meth:`Presence.is_revoked`. Raises OSError."""
+    """Revoke the logins of all other users; see :meth:`Presence.is_revoked`.
+
+    Raises:
+        OSError: if the home cannot be written.
+    """
     try:
         names = set(os.listdir(home / LOGINS))
     except FileNotFoundError:

@@ -22,7 +22,11 @@ _EARLIER = "earlier"
 
 
 def retire_uses(cluster_home: Path) -> None:
-    """Move the counts out of a named cluster's home, which is about to be deleted; raises OSError."""
+    """Move the counts out of a named cluster's home, which is about to be deleted.
+
+    Raises:
+        OSError: if they cannot be read or moved.
+    """
     home = cluster_home.parents[1]
     _move_uses(cluster_home, home / _RETIRED / cluster_home.name)
 

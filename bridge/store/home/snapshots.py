@@ -49,9 +49,11 @@ class Snapshots:
         self.membership = Membership()
         self.stack = CheckpointStack()
         self.users: set[tuple[Role, str]] = set()
+
         # The rows that the HSM had, or had again, at a generation. Snapshots share them.
         self._rows: Mapping[bytes, Row] = {}
         self._rows_generation = 0
+
         with close_on_error(self._storage):
             self._catch_up()
 
@@ -63,15 +65,22 @@ class Snapshots:
     def take(self) -> Snapshot:
         """Return the HSM as it is now."""
         self.refresh()
-        if self._rows_generation != self._generation and (changed := self._rows_since(self._rows_generation)):
-            self._rows = {name: row for name, row in {**self._rows, **changed}.items() if row[2] != NEVER_HERE}
+        if self._rows_generation != self._generation:
+            changed = self._rows_since(self._rows_generation)
+            if changed:
+                rows = {**self._rows, **changed}
+                self._rows = {name: row for name, row in rows.items() if not _was_never_here(row)}
+
         self._rows_generation = self._generation
         return Snapshot(self._generation, self._rows, self.membership)
 
     def rewind(self, snapshot: Snapshot) -> None:
         """Give the HSM the keys, certificates, users, quorum tokens and settings of a snapshot."""
         self.refresh()
-        last_equal = self._rows_generation if self._rows is snapshot.rows else snapshot.generation
+        if self._rows is snapshot.rows:
+            last_equal = self._rows_generation
+        else:
+            last_equal = snapshot.generation
         if last_equal == self._generation:
             return
 
@@ -79,27 +88,37 @@ class Snapshots:
             self.refresh()
             for name, row in self._rows_since(last_equal).items():
                 self._write_back(transaction, name, snapshot.rows.get(name), row)
+
         self._rows = snapshot.rows
-        self._rows_generation = transaction.generation if transaction.versions else self._generation
+        if transaction.versions:
+            self._rows_generation = transaction.generation
+        else:
+            self._rows_generation = self._generation
         self.refresh()
 
     def _write_back(self, transaction: SqlTransaction, name: bytes, old: Row | None, new: Row) -> None:
         if old is None:
-            if new[2] != NEVER_HERE:
+            if not _was_never_here(new):
                 transaction.delete_named(name, NEVER_HERE)
-        elif old[3] is None:
-            if new[2:] != old[2:]:
+            return
+
+        _, _, old_readable, old_sealed = old
+        _, _, new_readable, new_sealed = new
+        if old_sealed is None:  # a tombstone
+            if new_sealed is not None or new_readable != old_readable:
                 transaction.delete_named(name)
-        else:
-            record = self._storage.unseal(old)
-            if new[3] is None or self._storage.unseal(new) != record:
-                transaction.put_encoded(*record)
+            return
+
+        record = self._storage.unseal(old)
+        if new_sealed is None or self._storage.unseal(new) != record:
+            transaction.put_encoded(*record)
 
     def put(self, record: Record) -> None:
         """Write a stack of checkpoints, or a membership."""
         with self._storage.transaction() as transaction:
             self.refresh()
             transaction.put(record)
+
         if self._rows_generation == self._generation:
             self._rows_generation = transaction.generation
         self._catch_up()
@@ -121,5 +140,12 @@ class Snapshots:
         self.membership = changes.membership or self.membership
         self.stack = changes.checkpoints or self.stack
 
-        unchanged = set() if changes.complete else self.users - changes.users.keys()
-        self.users = unchanged | {name for name, user in changes.users.items() if user is not None}
+        users = {name for name, user in changes.users.items() if user is not None}
+        if not changes.complete:
+            users |= self.users - changes.users.keys()
+        self.users = users
+
+
+def _was_never_here(row: Row) -> bool:
+    _, _, readable, _ = row
+    return bool(readable == NEVER_HERE)

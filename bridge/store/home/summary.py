@@ -29,7 +29,11 @@ class Contents(NamedTuple):
 
 
 def contents(home: Path) -> Contents:
-    """Count the keys and users of the home's HSM that has the most keys."""
+    """Count the keys and users of the home's HSM that has the most keys.
+
+    Raises:
+        HsmError: as :func:`require_home` and :func:`device`.
+    """
     require_home(home)
     return max(map(count_contents, hsm_folders(home)), key=lambda each: (each.keys, each.users))
 
@@ -44,8 +48,9 @@ def count_contents(folder: Path) -> Contents:
 class Device(NamedTuple):
     """The description of an HSM.
 
-    It is ``activated`` if its admin has a password. ``lineage`` is that of the masking key; it
-    is empty for old homes, which derive it from the master key.
+    Attributes:
+        activated: whether its admin has a password.
+        lineage: that of the masking key; empty for old homes, which derive it from the master key.
     """
 
     serial: bytes
@@ -57,19 +62,27 @@ class Device(NamedTuple):
 
 
 def device(folder: Path) -> Device:
-    """Describe the HSM in a folder."""
+    """Describe the HSM in a folder.
+
+    Raises:
+        HsmError: ``DEVICE_ERROR`` if a record cannot be decoded; and as :func:`translate_errors`.
+    """
     with _read_unverified(folder) as connection:
         serial = _readable_part(connection, record_format.SERIAL_NAME)
         lineage = _readable_part(connection, record_format.CLUSTER_NAME)
-        record = _readable_part(connection, record_format.MEMBERSHIP_NAME)
-        membership = record_format.decode_membership(record) if record else Membership()
+
+        membership = Membership()
+        if record := _readable_part(connection, record_format.MEMBERSHIP_NAME):
+            membership = record_format.decode_membership(record)
+
         activated = not _count(connection, record_format.user_name(Role.UNACTIVATED_ADMIN, ""))
         return Device(serial, membership, _settings(connection), activated, folder, lineage)
 
 
 def _count(connection: Connection, prefix: bytes) -> int:
     query = "SELECT count(*) FROM records WHERE sealed IS NOT NULL AND name BETWEEN ? AND ?"
-    return int(connection.execute(query, (prefix, prefix + b"\xff")).fetchone()[0])
+    (count,) = connection.execute(query, (prefix, prefix + b"\xff")).fetchone()
+    return int(count)
 
 
 def _readable_part(connection: Connection, name: bytes) -> bytes:

@@ -23,9 +23,12 @@ class UnseenChanges:
     """Those of the cluster in a home, which need not exist yet. A new HSM's change is named by its identifier."""
 
     def __init__(self, home: Path) -> None:
-        is_named = home.parent.name == CLUSTERS
-        self._folder = (home.parent.parent if is_named else home) / _FOLDER
-        self._prefix = f"{home.name if is_named else 'default'}."
+        if home.parent.name == CLUSTERS:
+            self._folder = home.parent.parent / _FOLDER
+            self._prefix = f"{home.name}."
+        else:
+            self._folder = home / _FOLDER
+            self._prefix = "default."
 
     def add(self, name: str, seconds: float) -> None:
         """Add a change that takes this long, and delete the files of all changes that are over."""

@@ -34,6 +34,7 @@ _SLOT = 256
 _COUNT = 8
 _SIZE = 256 * 1024  # files from before version 0.4.0 have half of it, and grow when they are used
 _CLEARED_AT = _SIZE - _COUNT
+_MAX_COUNT = 2**56  # only a damaged file has such a count
 
 _FREE_AFTER_CLEARING = 896
 """With fewer free slots, a process whose counts were cleared starts with empty slots again."""
@@ -96,13 +97,11 @@ class Uses(Tally, Locking):
         with self._lock:
             if self._times_cleared[0] != self._times_seen:
                 self._begin_round()
-            memory = self._memory or self._open()
-            for parts, room in ((name, detail, place), _FREE_FOR_PLACES), ((name, detail), _FREE_FOR_DETAILS):
-                key = _slot_key(*parts)
-                if key in self._counters or len(self._free) > room:
-                    break
-            else:
-                key = _slot_key(name)
+            memory = self._memory
+            if memory is None:
+                memory = self._open()
+
+            key = self._key_that_fits(name, detail, place)
             if key not in self._counters:
                 if not self._free:  # closed, or a damaged file
                     return super().counter(name)
@@ -111,15 +110,30 @@ class Uses(Tally, Locking):
                 self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
             return self._counters[key]
 
+    def _key_that_fits(self, name: str, detail: str, place: str) -> bytes:
+        """Return the most detailed key of a use that has a slot already, or for which enough slots are free."""
+        key = _slot_key(name, detail, place)
+        if key in self._counters or len(self._free) > _FREE_FOR_PLACES:
+            return key
+
+        key = _slot_key(name, detail)
+        if key in self._counters or len(self._free) > _FREE_FOR_DETAILS:
+            return key
+        return _slot_key(name)
+
     def _open(self) -> mmap.mmap:
         try:
             memory = _map_free_file(self._home / FOLDER)
         except OSError:
             memory = mmap.mmap(-1, _SIZE)
+
         used = _used_slots(memory)
         for at in reversed(used):
-            self._counters[memory[at + _COUNT : at + _SLOT]] = memoryview(memory)[at : at + _COUNT].cast("Q")
-        self._free = sorted(set(range(0, _SIZE - _SLOT, _SLOT)).difference(used), reverse=True)
+            key = memory[at + _COUNT : at + _SLOT]
+            self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
+        slots = set(range(0, _SIZE - _SLOT, _SLOT))
+        self._free = sorted(slots.difference(used), reverse=True)
+
         self._memory = memory
         self._times_cleared = memoryview(memory)[_CLEARED_AT:].cast("Q")
         self._times_seen = self._times_cleared[0]
@@ -138,8 +152,10 @@ def _count(slot: bytes) -> int:
 
 def _used_slots(content: bytes | mmap.mmap) -> list[int]:
     """Return the offsets of the slots with a count, unless it is so high that the file must be damaged."""
-    counts = memoryview(content)[: len(content) - len(content) % _COUNT].cast("Q")[:: _SLOT // _COUNT]
-    return [number * _SLOT for number, count in enumerate(counts.tolist()) if 0 < count < 2**56]
+    end = len(content) - len(content) % _COUNT
+    words = memoryview(content)[:end].cast("Q")
+    counts = words[:: _SLOT // _COUNT].tolist()  # the first word of each slot
+    return [number * _SLOT for number, count in enumerate(counts) if 0 < count < _MAX_COUNT]
 
 
 def _slot_key(name: str, detail: str = "", place: str = "") -> bytes:
@@ -151,7 +167,8 @@ def _map_free_file(folder: Path) -> mmap.mmap:
     """Map the first file that no process has locked; the lock lasts as long as the mapping."""
     folder.mkdir(mode=0o700, exist_ok=True)
     for number in itertools.count():
-        with open(open_shared(folder / str(number), os.O_CREAT), "r+b") as file, suppress(BlockingIOError):
+        descriptor = open_shared(folder / str(number), os.O_CREAT)
+        with open(descriptor, "r+b") as file, suppress(BlockingIOError):
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             _grow(folder, file.fileno())
             return mmap.mmap(file.fileno(), _SIZE)
@@ -166,8 +183,11 @@ def _grow(folder: Path, descriptor: int) -> None:
         return
 
     try:
-        # No holes: on a full disk, writing into one through the mapping would kill the process.
-        if not has_spare_room(folder, missing) or os.pwrite(descriptor, bytes(missing), size) < missing:
+        written = 0
+        if has_spare_room(folder, missing):
+            # No holes: on a full disk, writing into one through the mapping would kill the process.
+            written = os.pwrite(descriptor, bytes(missing), size)
+        if written < missing:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
     except OSError:
         os.ftruncate(descriptor, size)
@@ -175,7 +195,11 @@ def _grow(folder: Path, descriptor: int) -> None:
 
 
 def read_uses(home: Path) -> Counter[Use]:
-    """Return the counts of all processes in a home; raises OSError."""
+    """Return the counts of all processes in a home.
+
+    Raises:
+        OSError: if one of their files cannot be read.
+    """
     found = Counter[Use]()
     for path in _files(home):
         with path.open("rb") as file:
@@ -186,9 +210,12 @@ def read_uses(home: Path) -> Counter[Use]:
 
 
 def take_uses(home: Path) -> Counter[Use]:
-    """Return the counts and set them to zero, in place, because processes keep counting there; raises OSError.
+    """Return the counts and set them to zero, in place, because processes keep counting there.
 
     Each of these processes begins a new :meth:`Tally.round`.
+
+    Raises:
+        OSError: if one of their files cannot be written.
     """
     found = Counter[Use]()
     for path in _files(home):
@@ -205,7 +232,11 @@ def take_uses(home: Path) -> Counter[Use]:
 
 
 def has_room_for_uses(home: Path) -> bool:
-    """Return whether a home's disk has room for the counters of another process. Raises OSError."""
+    """Return whether a home's disk has room for the counters of another process.
+
+    Raises:
+        OSError: if the home cannot be reached.
+    """
     return has_spare_room(home, _SIZE)
 
 
@@ -221,5 +252,6 @@ def _files(home: Path) -> Iterator[Path]:
 def _slots(content: bytes) -> Iterator[tuple[int, Use, int]]:
     """Yield the position, the use and the count of each slot that has counted something."""
     for at in _used_slots(content):
-        parts = content[at + _COUNT : at + _SLOT].rstrip(b"\0").decode(errors="ignore").split("\t")
+        key = content[at + _COUNT : at + _SLOT]
+        parts = key.rstrip(b"\0").decode(errors="ignore").split("\t")
         yield at, Use(*parts[:3]), _count(content[at : at + _COUNT])
