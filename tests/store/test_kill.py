@@ -1,10 +1,12 @@
-"""``kill -9`` at random moments."""
+"""``kill -9`` at random moments, and before each step."""
 
 import json
 import random
+import signal
 import time
 from pathlib import Path
 
+import forking
 import pytest
 from conftest import log_in
 
@@ -46,8 +48,10 @@ def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home, rounds,
         # An operation that began and did not return may have happened or not.
         creating = set[str]()
         destroying = dict[int, str]()
-        for step, subject, *handles in churn_and_kill(home, seed := seed + 1, rng.uniform(0.02, 0.3)):
-            operations -= step in ("created", "destroyed")
+        seed += 1
+        for step, subject, *handles in churn_and_kill(home, seed, rng.uniform(0.02, 0.3)):
+            if step in ("created", "destroyed"):
+                operations -= 1
             if step == "creating":
                 creating.add(subject)
             elif step == "created":
@@ -57,11 +61,13 @@ def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home, rounds,
                 destroying[subject] = keys.pop(subject)
             else:
                 del destroying[subject]
+
         with opened(home) as hsm:
             session = log_in(hsm, "alice")
             found = {handle: session.attributes(handle)[Attribute.LABEL] for handle in session.find({})}
             for handle in session.find({Attribute.SIGN: True})[-5:]:
                 assert session.sign(handle, MechanismType.ECDSA, DIGEST)
+
         unreported = {handle: label for handle, label in found.items() if label in creating}
         assert len(unreported) == 2 * len(set(unreported.values()))  # both halves of a pair, or none
         keys |= unreported | {handle: label for handle, label in destroying.items() if handle in found}
@@ -71,24 +77,78 @@ def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home, rounds,
     assert keys
 
 
-@pytest.mark.parametrize("rounds", [6, pytest.param(300, marks=pytest.mark.soak)])
-def test_killed_init_leaves_a_whole_home_or_none(tmp_path, rounds):
-    program = (
-        "import sys; from pathlib import Path; from bridge.store import create_home; print('on', flush=True)\n"
-        "create_home(Path(sys.argv[1]), admin_password=b'admin-password', user='alice', password=b'alice-password')"
-    )
+INIT = """
+import signal, sys
+from pathlib import Path
+from bridge.store import create_home
+
+home = Path(sys.argv[1])
+steps_left = int(sys.argv[2])
+
+def count_step(event, arguments):
+    global steps_left
+    is_step = event in ("open", "os.mkdir", "os.rename", "os.rmdir", "sqlite3.connect")
+    if is_step and home.parent.name in str(arguments[0]):
+        if steps_left == 0:
+            signal.raise_signal(signal.SIGKILL)
+        steps_left -= 1
+
+sys.addaudithook(count_step)
+print("on", flush=True)
+create_home(home, admin_password=b"admin-password", user="alice", password=b"alice-password")
+"""
+"""A program that creates a home, and kills itself after a number of file operations there; never after -1."""
+
+MAX_STEPS = 200
+
+
+def assert_whole(home: Path) -> None:
+    with opened(home) as hsm:
+        assert log_in(hsm, "alice").find({}) == []
+        assert log_in(hsm, "admin").find({}) == []
+
+
+def test_init_killed_at_each_step_leaves_a_whole_home_or_none(tmp_path):
+    outcomes = []
+    for steps in range(MAX_STEPS):
+        home = tmp_path / f"killed-after-{steps}" / "home"
+        ran = forking.run(["-c", INIT, str(home), str(steps)], {})
+        if ran.returncode != -signal.SIGKILL:
+            break
+
+        outcomes.append(home.exists())
+        if home.exists():
+            assert_whole(home)
+
+    assert ran.returncode == 0, ran.stderr
+    assert outcomes == sorted(outcomes)  # the home appears in one step, and stays
+    assert set(outcomes) == {True, False}
+
+
+def kill_inits(folder: Path, rounds: int) -> set[bool]:
+    """Kill programs that create homes, ever later; check the homes, and return for each whether it exists."""
     rng = random.Random(rounds)
     outcomes = set()
     for number in range(rounds):
-        home = tmp_path / str(number)
-        process, output = start("-c", program, str(home))
+        home = folder / str(number)
+        process, output = start("-c", INIT, str(home), "-1")
         with output:
             assert output.readline() == b"on\n"
+
         time.sleep(number / rounds * 0.15 + rng.uniform(0, 0.02))
         process.kill()
         process.wait()
+
         outcomes.add(home.exists())
         if home.exists():
-            with opened(home) as hsm:
-                assert log_in(hsm, "alice").find({}) == log_in(hsm, "admin").find({}) == []
-    assert outcomes == {True, False} or rounds < 100
+            assert_whole(home)
+    return outcomes
+
+
+def test_killed_init_leaves_a_whole_home_or_none(tmp_path):
+    kill_inits(tmp_path, 6)
+
+
+@pytest.mark.soak
+def test_many_killed_inits_have_both_outcomes(tmp_path):
+    assert kill_inits(tmp_path, 300) == {True, False}
