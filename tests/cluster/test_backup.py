@@ -23,8 +23,7 @@ from engine.samples import new_aes, new_pair, refused
 from store.tampering import DIGEST, execute
 
 from bridge.ca.authority import Authority
-from bridge.cluster import Cluster, hsm_lifecycle
-from bridge.cluster import backups as backup_and_restore
+from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.model.objects import Certificate, HsmObject
 from bridge.engine.model.quorum import Service
@@ -49,7 +48,7 @@ def no_progress(_what: str, _done: int, _total: int) -> None:
 
 
 def restore_to(taken: Backup, home: Path, passphrase: str | None = None) -> Path:
-    backup_and_restore.restore(taken, home, passphrase, no_progress)
+    backups.restore(taken, home, passphrase, no_progress)
     return home
 
 
@@ -94,7 +93,7 @@ def log_in_without_key_check(clone: Cluster, name: str) -> Session:
 
 def test_a_clone_has_everything_but_session_keys_tokens_and_logs(cluster, tmp_path):
     populate(cluster)
-    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backups.take(cluster), PASSPHRASE, no_progress)
     with opened(restore_to(unseal(FILE, data, PASSPHRASE), tmp_path / "clone")) as clone:
         assert shared_state(clone) == shared_state(cluster)
         assert len(shared_state(clone)[2]) == 3  # type: ignore[arg-type]
@@ -105,11 +104,11 @@ def test_a_clone_has_everything_but_session_keys_tokens_and_logs(cluster, tmp_pa
 
 def test_new_keys_of_clones_have_handles_of_their_own(cluster, tmp_path):
     new_aes(log_in(cluster, "alice"), TOKEN=True)
-    first = restore_to(backup_and_restore.take(cluster), tmp_path / "first")
+    first = restore_to(backups.take(cluster), tmp_path / "first")
     with opened(first) as clone:
         made = {new_aes(log_in_without_key_check(clone, "alice"), TOKEN=True)}
         hsm_lifecycle.add(clone)
-        with opened(restore_to(backup_and_restore.take(clone), tmp_path / "second")) as second:
+        with opened(restore_to(backups.take(clone), tmp_path / "second")) as second:
             made.add(new_aes(log_in_without_key_check(second, "alice"), TOKEN=True))
     assert {handle // HANDLES_PER_HSM for handle in made} == {2, 4}
 
@@ -117,7 +116,7 @@ def test_new_keys_of_clones_have_handles_of_their_own(cluster, tmp_path):
 def test_clone_with_one_hsm_creates_no_keys_unless_the_check_is_off(cluster, tmp_path):
     """AWS does the same, and a rehearsal should show it."""
     hsm_lifecycle.add(cluster)
-    with opened(restore_to(backup_and_restore.take(cluster), tmp_path / "clone")) as clone:
+    with opened(restore_to(backups.take(cluster), tmp_path / "clone")) as clone:
         with refused(ReturnCode.FUNCTION_FAILED, "--disable-key-availability-check"):
             new_aes(log_in(clone, "alice"), TOKEN=True)
         assert new_aes(log_in_without_key_check(clone, "alice"), TOKEN=True)
@@ -131,7 +130,7 @@ def test_backup_takes_the_hsm_with_the_most_keys(cluster, tmp_path):
     bob = second.open_session(SessionRules(min_hsms=1, local=True))
     bob.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
     new_aes(bob, TOKEN=True, LABEL="bob's")
-    with opened(restore_to(backup_and_restore.take(cluster), tmp_path / "clone")) as clone:
+    with opened(restore_to(backups.take(cluster), tmp_path / "clone")) as clone:
         assert [key.label for key in clone.first().all()] == ["bob's"]
 
 
@@ -148,18 +147,21 @@ def test_backup_is_a_consistent_snapshot(cluster):
     with ThreadPoolExecutor(2) as pool:
         workers = [pool.submit(work) for _ in range(2)]
         try:
-            backups = [done.wait(0.02) or backup_and_restore.take(cluster) for _ in range(5)]
+            snapshots = []
+            for _ in range(5):
+                done.wait(0.02)
+                snapshots.append(backups.take(cluster))
         finally:
             done.set()
     assert [worker.result() for worker in workers] == [None, None]
-    for taken in backups:
+    for taken in snapshots:
         keys = [record for record in starmap(decode, taken.records) if isinstance(record, HsmObject)]
         private = {key.label for key in keys if key.object_class is ObjectClass.PRIVATE_KEY}
         assert {key.label for key in keys} == private
 
 
 def test_changed_or_truncated_backup_is_refused(cluster):
-    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backups.take(cluster), PASSPHRASE, no_progress)
     assert b"alice" not in data
     for at, byte in enumerate(data):
         for changed in (data[:at], data[:at] + bytes([byte ^ 1 << at % 8]) + data[at + 1 :]):
@@ -174,14 +176,14 @@ def test_changed_or_truncated_backup_is_refused(cluster):
 
 
 def test_wrong_passphrase_is_refused(cluster):
-    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backups.take(cluster), PASSPHRASE, no_progress)
     with refused(ReturnCode.PIN_INCORRECT, "monday.backup"):
         unseal(FILE, data, "wrong")
     assert unseal(FILE, data, f"{PASSPHRASE}\n").created
 
 
 def test_backup_of_a_newer_version_is_refused(cluster, monkeypatch):
-    taken = backup_and_restore.take(cluster)
+    taken = backups.take(cluster)
     with monkeypatch.context() as patch:
         patch.setattr("bridge.store.backup._FORMAT", b"hsmbridge backup 2")
         newer = seal(taken, PASSPHRASE, no_progress)
@@ -195,7 +197,7 @@ def test_backup_of_a_newer_version_is_refused(cluster, monkeypatch):
 
 def test_backup_with_other_files_than_certificates_is_refused(cluster):
     for name in ("../outside", "/outside", "certs/../../outside", "command"):
-        data = seal(replace(backup_and_restore.take(cluster), files={name: b""}), PASSPHRASE, no_progress)
+        data = seal(replace(backups.take(cluster), files={name: b""}), PASSPHRASE, no_progress)
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID):
             unseal(FILE, data, PASSPHRASE)
 
@@ -204,7 +206,7 @@ def test_a_certificate_that_is_being_written_is_left_out(cluster):
     (cluster.home / CERTIFICATES).mkdir()
     for name in ("ca.crt", ".hsmbridge-01234567"):
         (cluster.home / CERTIFICATES / name).touch()
-    assert list(backup_and_restore.take(cluster).files) == ["certs/", "certs/ca.crt"]
+    assert list(backups.take(cluster).files) == ["certs/", "certs/ca.crt"]
 
 
 def test_damaged_key_fails_the_backup(home):
@@ -212,11 +214,11 @@ def test_damaged_key_fails_the_backup(home):
         new_aes(log_in(cluster, "alice"), TOKEN=True)
     execute(home, "UPDATE records SET readable = readable || ' ' WHERE CAST(name AS TEXT) LIKE 'key%'")
     with opened(home) as cluster, refused(ReturnCode.DEVICE_ERROR, "integrity check"):
-        backup_and_restore.take(cluster)
+        backups.take(cluster)
 
 
 def test_clone_has_its_own_passphrase(cluster, tmp_path):
-    home = restore_to(backup_and_restore.take(cluster), tmp_path / "clone", PASSPHRASE)
+    home = restore_to(backups.take(cluster), tmp_path / "clone", PASSPHRASE)
     assert needs_passphrase(home / "master.key")
     with opened(home, PASSPHRASE) as clone:
         assert log_in(clone, "alice").find({}) == []
@@ -225,22 +227,25 @@ def test_clone_has_its_own_passphrase(cluster, tmp_path):
 @pytest.mark.parametrize("last", [False, True])
 def test_killed_restore_leaves_no_home_and_the_next_one_cleans_up(cluster, tmp_path, last):
     populate(cluster)
-    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backups.take(cluster), PASSPHRASE, no_progress)
     (tmp_path / FILE).write_bytes(data)
     home = tmp_path / "there" / "home"
     code = (
         "import os, sys; from pathlib import Path\n"
-        "from bridge.cluster import backup_and_restore\n"
-        "from bridge.store import backup_file_format as files, master_key\n"
+        "from bridge.cluster import backups\n"
+        "from bridge.store import backup as files\n"
+        "from bridge.store.home import master_key\n"
         "def kill(*_): os.kill(os.getpid(), 9)\n"
         f"if {last}: master_key.write = kill\n"
         "taken = files.unseal(Path(sys.argv[1]), Path(sys.argv[1]).read_bytes(), 'correct horse')\n"
-        f"backup_and_restore.restore(taken, Path(sys.argv[2]), None, (lambda *_: None) if {last} else kill)\n"
+        f"backups.restore(taken, Path(sys.argv[2]), None, (lambda *_: None) if {last} else kill)\n"
     )
     killed = forking.run(["-c", code, str(tmp_path / FILE), str(home)], {})
     assert killed.returncode == -signal.SIGKILL, killed.stderr
     assert not home.exists()
-    assert last or not [*home.parent.rglob("*.key")]
+    if not last:
+        assert list(home.parent.rglob("*.key")) == []
+    assert list(home.parent.rglob("master.key")) == []
     with opened(restore_to(unseal(FILE, data, PASSPHRASE), home)) as clone:
         assert shared_state(clone) == shared_state(cluster)
     assert [*home.parent.iterdir()] == [home]

@@ -28,7 +28,8 @@ def test_session_works_again_when_the_only_hsm_comes_back(cluster, other):
 @pytest.mark.parametrize("use", [lambda session, key: session.attributes(key), lambda session, _: session.random(1)])
 def test_fast_path_fails_over_to_an_hsm_that_was_added_later(cluster, other, use):
     alice = log_in(cluster, "alice")
-    use(alice, key := new_aes(alice, TOKEN=True))
+    key = new_aes(alice, TOKEN=True)
+    use(alice, key)
     hsm_lifecycle.add(other)
     hsm_lifecycle.stop(other, "0")
     assert use(alice, key)
@@ -53,7 +54,8 @@ def test_close_ends_the_login_while_no_hsm_is_reachable(cluster, other):
 
 def test_password_is_hashed_once_per_call_for_all_hsms(cluster, monkeypatch):
     admin = log_in(cluster, "admin")
-    monkeypatch.setattr(passwords, "Argon2id", argon2 := Mock(wraps=passwords.Argon2id))
+    argon2 = Mock(wraps=passwords.Argon2id)
+    monkeypatch.setattr(passwords, "Argon2id", argon2)
     for _ in range(3):
         argon2.reset_mock()
         guess_password(cluster)
@@ -65,7 +67,8 @@ def test_password_is_hashed_once_per_call_for_all_hsms(cluster, monkeypatch):
 
 def test_challenge_is_used_up_even_if_an_hsm_fails_before_checking_it(cluster, second):
     fault_settings.order(cluster, second, fail="login")
-    session = cluster.open_session(state=(state := SessionState(cluster.presence)))
+    state = SessionState(cluster.presence)
+    session = cluster.open_session(state=state)
     session.mfa_token()
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     assert state.challenge(None) is None

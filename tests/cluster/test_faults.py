@@ -117,7 +117,8 @@ def test_session_with_retries_survives_three_busy_answers(cluster, start):
 
 
 def test_operation_that_discovers_a_new_order_still_runs_correctly(cluster, start):
-    session = (program := start()).session
+    program = start()
+    session = program.session
     key = program.key
     known = key, MechanismType.AES_CMAC, b"data"
     signature = session.sign(*known)

@@ -163,16 +163,19 @@ def test_a_listing_waits_only_for_the_key_that_is_being_copied(two, destroys):
 
         def change() -> None:
             with two.killed():
-                two.writer.destroy(old) if destroys else new_aes(two.writer, TOKEN=True)
+                if destroys:
+                    two.writer.destroy(old)
+                else:
+                    new_aes(two.writer, TOKEN=True)
 
         def finish() -> None:
             synchronise(two.cluster.refreshed_hsms())
             two.cluster.lock.__exit__()
 
-        def finish_then_enter(lock: InterProcessLock, waits: bool = True) -> None:
-            if waits and lock is two.listing.lock:
+        def finish_then_enter(lock: InterProcessLock) -> None:
+            if lock is two.listing.lock:
                 writer.submit(finish).result()
-            enter(lock, waits)
+            enter(lock)
 
         writer.submit(change).result()
         two.patch.setattr(InterProcessLock, "__enter__", finish_then_enter)
@@ -187,6 +190,7 @@ def test_no_lock_is_taken_while_all_copies_are_there(two):
     two.writer.set_attributes(key, {Attribute.LABEL: "new"})
     two.writer.destroy(new_aes(two.writer, TOKEN=True))
     two.patch.setattr(InterProcessLock, "__enter__", fail_if_called)
+    two.patch.setattr(InterProcessLock, "if_free", fail_if_called)
     assert log_in(two.listing, "alice").find({}) == two.lister.find({}) == [key]
 
 

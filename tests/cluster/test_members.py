@@ -184,7 +184,9 @@ def test_new_hsm_gets_the_current_tokens(cluster):
 
 
 def test_approval_is_used_up_on_an_hsm_that_refused_too(cluster):
-    create_carol_on_the_first_hsm(cluster, add(cluster), admin := log_in(cluster, "admin"))
+    two = add(cluster)
+    admin = log_in(cluster, "admin")
+    create_carol_on_the_first_hsm(cluster, two, admin)
     approvers(cluster, Role.ADMIN, "one", "two")
     admin.set_quorum_value(Service.QUORUM, 2)
     admin.set_quorum_value(Service.USER, 2, approval(admin.generate_token(Service.QUORUM), "one", "two"))
@@ -283,7 +285,8 @@ def test_a_new_key_is_used_at_once_by_another_process(cluster, other):
 
 def test_key_is_not_created_if_too_few_hsms_accept_it(cluster):
     """An HSM does not accept a key if it lacks the owner, or is full."""
-    create_carol_on_the_first_hsm(cluster, two := add(cluster), log_in(cluster, "admin"))
+    two = add(cluster)
+    create_carol_on_the_first_hsm(cluster, two, log_in(cluster, "admin"))
     carol = cluster.open_session()
     carol.login(*CAROL)
     with refused(ReturnCode.FUNCTION_FAILED, "at least 2 HSMs", "`hsmbridge user list`"):
@@ -296,7 +299,9 @@ def test_key_is_not_created_if_too_few_hsms_accept_it(cluster):
 
 
 def test_missing_user_is_added_only_with_the_same_password(cluster):
-    create_carol_on_the_first_hsm(cluster, add(cluster), admin := log_in(cluster, "admin"))
+    two = add(cluster)
+    admin = log_in(cluster, "admin")
+    create_carol_on_the_first_hsm(cluster, two, admin)
     assert admin.partial_users() == ["crypto-user carol"]
     admin.create_user(Role.CRYPTO_USER, "dave", b"daves-password")
     with refused(ReturnCode.ARGUMENTS_BAD, "with another password"):

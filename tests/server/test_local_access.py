@@ -7,7 +7,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import msgpack
 from cli.command import process
 from needs import needs
 
@@ -59,7 +58,7 @@ def test_another_user_is_refused_even_with_open_modes_and_a_token(daemon):
         for options in ({"session": peer.token}, {}):
             ran = hello_as_nobody(daemon.socket, **options)
             assert ran.returncode == 0, ran.stderr
-            assert not ran.stdout or msgpack.unpackb(ran.stdout[4:])[1] != 0
+            assert ran.stdout == b""
 
 
 def test_there_is_no_other_port_or_abstract_socket(shared):

@@ -51,6 +51,9 @@ def test_a_kill_ends_sessions_and_keeps_token_keys(daemon, victim):
 
 
 def test_repeated_kills_are_logged_and_leave_no_half_pair(daemon):
+    with daemon.alice() as peer:  # the kills may come before any other pair is made
+        peer.call("generateKeyPair", M.EC_KEY_PAIR_GEN, {**PAIR, "TOKEN": True}, {"TOKEN": True})
+
     victims = []
     for number in range(6):
         with daemon.alice() as doomed:
@@ -63,8 +66,11 @@ def test_repeated_kills_are_logged_and_leave_no_half_pair(daemon):
     log = map(json.loads, daemon.errors.read_text().splitlines())
     assert [line["worker"] for line in log if line["level"] == "ERROR"] == victims
     with daemon.alice() as later:
-        assert len(later.call("find", {"CLASS": 2})) == len(later.call("find", {"CLASS": 3}))
-        assert all(later.call("sign", key, M.ECDSA, None, bytes(32)) for key in later.call("find", {"CLASS": 3}))
+        private_keys = later.call("find", {"CLASS": 3})
+        assert private_keys
+        assert len(later.call("find", {"CLASS": 2})) == len(private_keys)
+        for key in private_keys:
+            assert later.call("sign", key, M.ECDSA, None, bytes(32))
 
 
 def test_pending_requests_are_answered_before_a_stop(daemon):
@@ -76,7 +82,7 @@ def test_pending_requests_are_answered_before_a_stop(daemon):
         assert idle.is_ended()
         assert working.is_ended()
     assert daemon.process.wait(10) == 0
-    assert not (daemon.home / "serve.json").exists() or not daemon.facts()["workers"]
+    assert not (daemon.home / "serve.json").exists()
 
 
 def test_stopping_does_not_wait_for_stalled_peers(pristine_home):

@@ -40,7 +40,7 @@ def test_hello_returns_a_token_the_common_version_and_limits(shared, versions):
     assert answer == {"protocol": 1, "max_frame": MIB, "max_data": MAX_DATA}
 
 
-@pytest.mark.parametrize("versions", [[], [0], [2], [2, 3, 4]])
+@pytest.mark.parametrize("versions", [[], [0], [2], [2, 3, 4], ["1"]])
 def test_hello_without_a_common_version_is_refused(shared, versions):
     with Peer.unix(shared.socket) as peer:
         with refused(ReturnCode.FUNCTION_FAILED, "1"):
@@ -48,20 +48,30 @@ def test_hello_without_a_common_version_is_refused(shared, versions):
         assert peer.is_ended()
 
 
-WRONG_OPTIONS = [{"cluster": b"home"}, {"session": "text"}, {"session": bytes(31)}, {"clear_extraction": "no"}]
-WRONG_OPTIONS += [{"min_hsms": "2"}, {"min_hsms": True}]
-WRONG_HELLOS = [(), ([1],), ([1], {}, {}), (1, {}), ({}, {}), ([1], []), ([1], None), (["1"], {})]
+WRONG_OPTIONS = [
+    {"cluster": b"home"},
+    {"session": "text"},
+    {"clear_extraction": "no"},
+    {"min_hsms": "2"},
+    {"min_hsms": True},
+]
+WRONG_HELLOS = [(), ([1],), ([1], {}, {}), (1, {}), ({}, {}), ([1], []), ([1], None)]
 WRONG_HELLOS += [([1], options) for options in WRONG_OPTIONS]
-WRONG_HELLO_CODES = {ReturnCode.ARGUMENTS_BAD, ReturnCode.FUNCTION_FAILED, ReturnCode.SESSION_HANDLE_INVALID}
 
 
 @pytest.mark.parametrize("arguments", WRONG_HELLOS, ids=repr)
 def test_a_wrong_hello_is_refused(shared, arguments):
     with Peer.unix(shared.socket) as peer:
-        peer.send("hello", *arguments)
-        code = peer.receive()[1]
-        assert code in WRONG_HELLO_CODES
-        assert code == ReturnCode.SESSION_HANDLE_INVALID or peer.is_ended()
+        with refused(ReturnCode.ARGUMENTS_BAD):
+            peer.call("hello", *arguments)
+        assert peer.is_ended()
+
+
+def test_hello_may_be_repeated_after_an_unknown_session(shared):
+    with Peer.unix(shared.socket) as peer:
+        with refused(ReturnCode.SESSION_HANDLE_INVALID):
+            peer.call("hello", [1], {"session": bytes(31)})
+        assert peer.call("hello", [1], {})["protocol"] == 1
 
 
 @pytest.mark.parametrize("method", ["info", "login", "random", "close", "nothing"])

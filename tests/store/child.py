@@ -76,10 +76,14 @@ class Commands:
                 yield transaction
             signal.raise_signal(signal.SIGKILL)
 
+        def announce_and_die(counter: ChangeCounter, generation: int) -> None:
+            announce(counter, generation)
+            signal.raise_signal(signal.SIGKILL)
+
         if after_commit:
             self.hsm._storage.transaction = commit_and_die
         else:
-            ChangeCounter.set = lambda *arguments: announce(*arguments) or signal.raise_signal(signal.SIGKILL)
+            ChangeCounter.set = announce_and_die
 
     def together(self, *commands: list) -> list[object]:
         """Run each command in its own thread."""
@@ -102,11 +106,13 @@ class Commands:
         handles = []
         for number in count():
             if handles and rng.random() < 0.4:
-                reply(["destroying", handle := handles.pop(rng.randrange(len(handles)))])
+                handle = handles.pop(rng.randrange(len(handles)))
+                reply(["destroying", handle])
                 self.session.destroy(handle)
                 reply(["destroyed", handle])
             else:
-                reply(["creating", label := f"{seed}-{number}"])
+                label = f"{seed}-{number}"
+                reply(["creating", label])
                 handles += self.pair(label)
                 reply(["created", label, *handles[-2:]])
 

@@ -35,9 +35,12 @@ class Process:
 
     def end(self) -> Any:
         """Return the result of the oldest pending command, or raise its error; EOFError if the process died."""
-        if not (line := self.output.readline()):
+        line = self.output.readline()
+        if not line:
             raise EOFError
-        if "error" in (reply := json.loads(line)):
+
+        reply = json.loads(line)
+        if "error" in reply:
             raise HsmError(ReturnCode[reply["error"]], reply["message"])
         return reply["ok"]
 

@@ -15,7 +15,8 @@ from store.tampering import DIGEST
 def test_change_is_visible_to_the_next_operation_of_another_process(home):
     with processes(home, 2) as two:
         for number, (writer, reader) in enumerate([two, two[::-1]] * 3):
-            public, private = writer("pair", label := f"key {number}")
+            label = f"key {number}"
+            public, private = writer("pair", label)
             assert reader("sign", private)
             assert reader("find", label) == [public, private]
             writer("relabel", private, "renamed")
@@ -79,7 +80,10 @@ def test_killed_writer_changes_state_and_log_exactly_if_it_committed(home, open_
         victim("die", committed)
         with pytest.raises(EOFError):
             victim(command, *arguments)
-    assert verify_audit(home, lambda: None) == records + (committed and command not in ("login", "configure"))
+
+    if committed and command not in ("login", "configure"):
+        records += 1
+    assert verify_audit(home, lambda: None) == records
     assert [has_happened(session) for session in (first, second, log_in(open_hsm(), "alice"))] == [committed] * 3
     # The survivors still see each other's changes.
     _, later = new_pair(first, TOKEN=True)

@@ -17,10 +17,14 @@ R = ReturnCode
 NEW_KEY = ("generateKey", 1, {})
 
 
-@pytest.mark.parametrize(("command", "failure"), [(SIGN, BREAK), (SIGN, R.DEVICE_BUSY), (NEW_KEY, R.DEVICE_BUSY)])
-def test_a_safe_retry_succeeds(client, fake, connect, command, failure):
+@pytest.mark.parametrize(
+    ("command", "failure", "result"),
+    [(SIGN, BREAK, SIGNATURE), (SIGN, R.DEVICE_BUSY, SIGNATURE), (NEW_KEY, R.DEVICE_BUSY, 7)],
+    ids=["sign-broken", "sign-busy", "generate-busy"],
+)
+def test_a_safe_retry_succeeds(client, fake, connect, command, failure, result):
     connect(scripted(failure, failure, failure))
-    assert client.call(*command) in (SIGNATURE, 7)
+    assert client.call(*command) == result
     assert len(fake.requests) == 4
     assert fake.connections == (4 if failure == BREAK else 1)
 
@@ -80,7 +84,8 @@ def test_a_request_times_out(client, connect):
 
 
 def test_hello_times_out(client, fake):
-    fake.hook, start = silent, time.monotonic()
+    fake.hook = silent
+    start = time.monotonic()
     assert "in time" in client.refused(R.DEVICE_REMOVED, "open", {"socket": str(fake.path)}, {"connect": 300})
     assert time.monotonic() - start < 2
 
@@ -96,7 +101,8 @@ def test_connecting_waits_while_the_backlog_is_full(client, short):
 
 def test_close_waits_at_most_a_second(client, fake, connect):
     connect()
-    fake.hook, start = silent, time.monotonic()
+    fake.hook = silent
+    start = time.monotonic()
     client.call("close")
     assert 0.5 < time.monotonic() - start < 2
     client.call("close")
@@ -193,7 +199,9 @@ def test_all_idle_connections_are_replaced_if_one_stays_silent(client, fake, con
     for waiting in [client.begin(*SIGN) for _ in range(2)]:
         client.end(waiting)
     assert fake.connections == 2
-    fake.handler, start = lambda request: scripted()(request) if fake.connections > 2 else None, time.monotonic()
+
+    fake.handler = lambda request: scripted()(request) if fake.connections > 2 else None
+    start = time.monotonic()
     assert client.call(*SIGN) == SIGNATURE
     assert 0.4 < time.monotonic() - start < 1.9
 

@@ -53,7 +53,8 @@ def test_a_refused_password_is_read_again_from_its_source(client, fake, connect)
 def test_a_locked_account_is_tried_again_after_a_pause(client, fake, connect):
     connect()
     client.call("readLogin", "alice", b"password")
-    passwords = lose_session(client, fake, refusals := {b"password": R.PIN_LOCKED})
+    refusals = {b"password": R.PIN_LOCKED}
+    passwords = lose_session(client, fake, refusals)
     client.refused(R.PIN_LOCKED, *SIGN)
     assert "unlock the account" in client.refused(R.PIN_LOCKED, *SIGN)
     assert len(passwords) == 1

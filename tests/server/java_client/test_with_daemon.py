@@ -127,7 +127,8 @@ def test_tls_works_with_this_provider_first(jdk, classes, door, files):
     names = {"hsm_ca_file": "ca.crt", "client_cert_path": "client.crt", "client_key_path": "client.key"}
     cluster = {setting: str(files / name) for setting, name in names.items()}
     cluster["servers"] = [{"hostname": door.address[0], "port": door.address[1], "enable": True}]
-    (config := files / "config.json").write_text(json.dumps({"clusters": [{"type": "hsm1", "cluster": cluster}]}))
+    config = files / "config.json"
+    config.write_text(json.dumps({"clusters": [{"type": "hsm1", "cluster": cluster}]}))
     environment = clean_environment(files, {**ALICE, "HSMBRIDGE_CONFIG": str(config)})
     with shell([jdk / "bin" / "java"], classes, environment=environment) as client:
         assert client.call("insert") == 1

@@ -155,7 +155,8 @@ def test_records_of_processes_threads_and_forks_form_one_chain(home):
 def test_writer_waits_for_a_locked_database(home, session):
     with closing(sqlite3.connect(home / "hsm.db", isolation_level=None, check_same_thread=False)) as holder:
         holder.execute("BEGIN IMMEDIATE")
-        (timer := threading.Timer(0.1, holder.commit)).start()
+        timer = threading.Timer(0.1, holder.commit)
+        timer.start()
         new_aes(session)
         timer.join()
     assert verify(home) == 7

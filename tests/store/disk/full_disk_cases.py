@@ -20,7 +20,8 @@ from store.tampering import new_home
 
 @pytest.fixture
 def disk(tmp_path: Path, request: pytest.FixtureRequest) -> Path:
-    (disk := tmp_path / "disk").mkdir()
+    disk = tmp_path / "disk"
+    disk.mkdir()
     subprocess.run(
         ["mount", "-t", "tmpfs", "-o", f"size={getattr(request, 'param', '700k')}", "tmpfs", disk], check=True
     )
@@ -90,7 +91,8 @@ def test_home_that_does_not_fit_is_not_created(disk, home):
 
 @pytest.mark.parametrize("disk", ["100k"], indirect=True)
 def test_twin_that_does_not_fit_names_its_home_and_leaves_nothing(disk, tmp_path):
-    (file := tmp_path / "users.json").write_text('{"username": "alice", "role": "crypto-user"}')
+    file = tmp_path / "users.json"
+    file.write_text('{"username": "alice", "role": "crypto-user"}')
     login = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_USER": "alice", "HSM_PASSWORD": "a-password"}
 
     result = run(disk / "new/home", login, "init", "--twin", file)

@@ -28,7 +28,8 @@ def key(home: Path) -> int:
 
 def mount_read_only(home: Path) -> Path:
     """Mount a home at another path, as a container does, and return that path."""
-    (target := home.with_name("read-only")).mkdir()
+    target = home.with_name("read-only")
+    target.mkdir()
     subprocess.run(["mount", "--bind", home, target], check=True)
     subprocess.run(["mount", "-o", "remount,ro,bind", target], check=True)
     return target
@@ -104,7 +105,8 @@ def test_wrong_passwords_are_counted_in_memory(home):
 
 
 def test_changes_through_a_writable_mount_are_seen(home, key):
-    length = verify(inside := mount_read_only(home))
+    inside = mount_read_only(home)
+    length = verify(inside)
     assert next(read_audit(inside, length, pause=lambda: log_in(open_home(home), "alice"))).sequence == length
     reader = log_in(open_home(inside), "alice")
     for _ in range(3):
@@ -140,7 +142,8 @@ def test_log_of_a_killed_process_is_read_only_with_its_index(home, session, tmp_
 
 def test_group_may_read_the_master_key_but_others_may_not(home, caplog):
     mount_with_fs_group(home)
-    open_home(inside := mount_read_only(home)).close()
+    inside = mount_read_only(home)
+    open_home(inside).close()
     assert caplog.messages == []
     (home / "master.key").chmod(0o644)
     with refused(ReturnCode.TOKEN_NOT_PRESENT, "has mode 0644"):

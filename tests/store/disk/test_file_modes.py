@@ -107,7 +107,8 @@ def test_other_file_in_a_home_is_fixed_alone(home):
 
 
 def test_only_regular_files_are_fixed(tmp_path):
-    os.mkfifo(pipe := tmp_path / "pipe")
+    pipe = tmp_path / "pipe"
+    os.mkfifo(pipe)
     pipe.chmod(0o666)
     with refused(ReturnCode.TOKEN_NOT_PRESENT, "mode 0666"):
         require_private(pipe)
@@ -122,7 +123,8 @@ def _as_another_user(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("_as_another_user")
 @pytest.mark.parametrize("file_mode", [0o440, 0o640], ids=oct)
 def test_another_users_file_may_be_read_by_its_group(tmp_path, caplog, file_mode):
-    require_private(key := write_secret(tmp_path / "client.key", file_mode))
+    key = write_secret(tmp_path / "client.key", file_mode)
+    require_private(key)
     assert mode(key) == file_mode
     assert caplog.messages == []
 

@@ -89,8 +89,8 @@ def test_unreadable_table_refuses_nothing(tmp_path, monkeypatch):
 def test_command_warns_once_on_standard_error(home):
     table = LINUX.format(folder=home.parent, kind="nfs4", source="server:/export")
     program = (
-        "import sys; from bridge.store import unsafe_mounts; from bridge.cli import main;"
-        f"unsafe_mounts.mount_table = lambda: {table!r}; sys.argv[0] = 'hsmbridge'; main()"
+        "import sys; from bridge.store.disk import mounts; from bridge.cli import main;"
+        f"mounts.mount_table = lambda: {table!r}; sys.argv[0] = 'hsmbridge'; main()"
     )
     done = forking.run(["-c", program, "key", "list"], clean_environment(home, ALICE))
     assert done.stdout.startswith("{")

@@ -62,7 +62,8 @@ def test_key_round_trips_and_is_searchable_without_parsing(obj):
 @given(data=st.data())
 def test_record_round_trips_with_its_types(records, data):
     record = data.draw(records)
-    assert repr(again := record_format.decode(*record_format.encode(record))) == repr(record)
+    again = record_format.decode(*record_format.encode(record))
+    assert repr(again) == repr(record)
     assert again == record
 
 
