@@ -50,6 +50,10 @@ class UnusableFile(HsmError):
         self.reason = reason
 
 
+class TlsOptionNeeded(HsmError):
+    """A refusal whose remedy is an option that names a TLS file. Commands without these options add their own way."""
+
+
 def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | None, timeout: float) -> socket.socket:
     """Connect to a daemon; :func:`bridge.server.client.connect` describes the arguments.
 
@@ -65,14 +69,16 @@ def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | N
         if ca is None and setting(CA_DATA):
             variable = CA_DATA
             where = f"in {CA_DATA}"
+            refusal = HsmError
         else:
             variable = _CA_FILE
             where = "with --hsm-ca-cert"
+            refusal = TlsOptionNeeded
 
         if _is_login(endpoint, ca, certificate) and error.verify_code not in _NOT_THE_CA:
             remedy = RULES["error.old_login"] % (endpoint, variable)
             raise HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy}.") from None
-        raise HsmError(
+        raise refusal(
             ReturnCode.DEVICE_REMOVED,
             f"The daemon at {endpoint} could not be authenticated ({error.verify_message}): "
             f"name its CA {where}, and the host as its certificate does.",
@@ -212,7 +218,7 @@ def ca_data() -> bytes | None:
 
 def missing_certificate_error() -> HsmError:
     """Return the error for a client without a certificate at a daemon that requires one."""
-    return HsmError(
+    return TlsOptionNeeded(
         ReturnCode.ARGUMENTS_BAD,
         "A daemon is reached over TLS with a client certificate and its private key: "
         "name their files with --client-cert and --client-key; `hsmbridge certs client` makes them. "
@@ -227,7 +233,7 @@ def has_client_identity(endpoint: str, certificate: Path | None) -> bool:
 
 def _context(ca: Path | bytes, certificate: Path | None, key: Path | None) -> ssl.SSLContext:
     if (certificate is None) != (key is None):
-        raise HsmError(
+        raise TlsOptionNeeded(
             ReturnCode.ARGUMENTS_BAD,
             "A client certificate requires its private key: name their files with --client-cert and --client-key; "
             "`hsmbridge certs client` makes them.",

@@ -75,16 +75,20 @@ def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tupl
     """Try the daemon as other commands do, before the login prompt, and return its address for Java."""
     from bridge.engine import HsmError
     from bridge.server.client import connect
-    from bridge.server.endpoint import UNIX
+    from bridge.server.endpoint import UNIX, TlsOptionNeeded
     from bridge.server.listeners import parse_address
 
     try:
         connect(endpoint, rules=rules).close()
+    except TlsOptionNeeded as error:
+        # The remedy names options, but here all options go to the tool.
+        raise HsmError(
+            error.code,
+            f"{error.message} This command has the address from HSMBRIDGE_ENDPOINT, "
+            "and takes those files from HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY instead.",
+        ) from None
     except HsmError as error:
-        # The remedy may name options, but here all options go to the tool.
-        files = ", and takes those files from HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY instead"
-        source = f"This command has the address from HSMBRIDGE_ENDPOINT{files if ' --' in error.message else ''}."
-        raise HsmError(error.code, f"{error.message} {source}") from None
+        raise HsmError(error.code, f"{error.message} This command has the address from HSMBRIDGE_ENDPOINT.") from None
 
     if endpoint.startswith(UNIX):
         return (endpoint.removeprefix(UNIX),)

@@ -102,3 +102,10 @@ def test_relative_class_path_works_in_a_non_ascii_folder_in_the_c_locale(home, c
     shutil.copytree(classes, folder)
     ran = process(home, {**ALICE, "LC_ALL": "C"}, "java", *QUICK_START, "-cp", ".", "ShowKeys", "LC_ALL", cwd=folder)
     assert ran.stdout == "0 keys, in the environment: C\n", ran.stderr
+
+
+def test_dashes_in_a_refusal_bring_no_advice_on_tls_files(home, tmp_path):
+    ran = process(home, {**ALICE, "HSMBRIDGE_ENDPOINT": "unix:no --daemon"}, *LISTING, cwd=tmp_path)
+    assert ran.returncode == 1
+    assert ran.stderr.startswith("hsmbridge: No daemon answers at unix:no --daemon ")
+    assert ran.stderr.endswith("This command has the address from HSMBRIDGE_ENDPOINT.\n")
