@@ -58,6 +58,9 @@ class Ec2(Service):
         """Return the permissions, as the service authorization reference lists them.
 
         Creating a network with tags also requires CreateTags (EC2 user guide, "supported-iam-actions-tagging").
+
+        Raises:
+            AwsError: ``DryRunOperation`` after the last permission, if the call is a dry run.
         """
         params = call.params
         action = f"ec2:{call.operation}"
@@ -145,6 +148,7 @@ class Ec2(Service):
             }
             for name in names
         ]
+
         return {"AvailabilityZones": _select(call, zones, "ZoneName", "ZoneId")}
 
     def describe_regions(self, call: Call) -> Record:
@@ -177,6 +181,7 @@ class Ec2(Service):
             for cluster in self._records.all(CLUSTER, call.place).values()
             if cluster["State"] != "DELETED"
         ]
+
         return {"SecurityGroups": _select(call, groups, "GroupId")}
 
     def describe_network_interfaces(self, call: Call) -> Record:
@@ -195,6 +200,7 @@ class Ec2(Service):
             for hsm in self._records.all(HSM, call.place).values()
             if "EniId" in hsm
         ]
+
         return {"NetworkInterfaces": _select(call, interfaces, "NetworkInterfaceId")}
 
     def create_vpc(self, call: Call) -> Record:

@@ -15,13 +15,13 @@ from heapq import merge
 from itertools import islice
 from pathlib import Path
 from shutil import rmtree
-from typing import Any
+from typing import Any, NamedTuple, TypedDict, TypeVar
 
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.pagination import next_token, offset_of
-from bridge.aws.core.records import Place, Record, Records
+from bridge.aws.core.records import Place, Record, RecordKind, Records
 from bridge.aws.core.service import Call, Resource, Service
 from bridge.engine import HsmError
 from bridge.engine.model import audit
@@ -40,13 +40,30 @@ _NEEDS_QUOTES = re.compile(r"[*:@\[`\\]+")  # AWS was seen to refuse these outsi
 
 _NEWEST_FIRST_SINCE = 1_704_067_200_000  # FilterLogEvents goes backward only with a startTime in 2024 or later
 
-LOG_GROUP = "log-group"  # the kind of record
 _DAY = 24 * 60 * 60 * 1000
-_YEARS = (365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288, 3653)
+_YEARS = (365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288, 3653)  # the retentions of a year or more, in days
 _RETENTION_DAYS = (1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, *_YEARS)
+
+_Item = TypeVar("_Item")
 
 _invalid = partial(AwsError, "InvalidParameterException")
 _wrong_token = partial(_invalid, "The specified nextToken is invalid.")
+
+
+class LogGroupRecord(TypedDict, total=False):
+    """The stored settings of a log group, under its name. A group that was never changed has no record."""
+
+    retentionInDays: int | None  # None keeps the events forever
+    _since: int  # just after the last DeleteLogGroup; older events are hidden
+
+
+LOG_GROUP = RecordKind[LogGroupRecord]("log-group")
+
+
+class _StreamEvent(NamedTuple):
+    stream: str
+    position: int
+    record: audit.Record
 
 
 class Logs(Service):
@@ -65,27 +82,38 @@ class Logs(Service):
         group were seen to be allowed by its ARN with and without a final ``:*``.
         """
         params = call.params
-        group = _arn(call, _group_name(call.params) or "")
-        stream = "" if "resourceArn" in params else f":log-stream:{params.get('logStreamName', '')}"
-        whole = call.operation not in ("DescribeLogGroups", "GetLogEvents")
-        yield f"logs:{call.operation}", Resource(group if whole else group + stream, legacy_arn=group + stream)
+        action = f"logs:{call.operation}"
+        group = _arn(call, _group_name(params) or "")
+        stream = group
+        if "resourceArn" not in params:
+            stream += f":log-stream:{params.get('logStreamName', '')}"
+
+        if call.operation in ("DescribeLogGroups", "GetLogEvents"):
+            yield action, Resource(stream, legacy_arn=stream)
+        else:
+            yield action, Resource(group, legacy_arn=stream)
 
     def describe_log_groups(self, call: Call) -> Record:
         params = call.params
         place = call.place
         available = self._homes.all() & self._records.all(CLUSTER, place).keys()
         names = [f"{PREFIX}{cluster}" for cluster in sorted(available | self._homes.clusters_with_logs(place))]
-        if (prefix := params.get("logGroupNamePrefix")) and params.get("logGroupNamePattern"):
+
+        prefix = params.get("logGroupNamePrefix") or ""
+        pattern = params.get("logGroupNamePattern") or ""
+        if prefix and pattern:
             raise _invalid("LogGroup name prefix and LogGroup name pattern are mutually exclusive parameters.")
+
         named = {identifier.rpartition(":log-group:")[2] for identifier in params.get("logGroupIdentifiers") or ()}
         chosen = [
             name
             for name in names
-            if name.startswith(prefix or "")
-            and (params.get("logGroupNamePattern") or "") in name
+            if name.startswith(prefix)
+            and pattern in name
             and params.get("logGroupClass") in (None, "STANDARD")
             and (not named or name in named)
         ]
+
         page, token_member = _page(chosen, params)
         return {"logGroups": [self._describe_group(call, name) for name in page], **token_member}
 
@@ -94,12 +122,14 @@ class Logs(Service):
         by_time = params.get("orderBy") == "LastEventTime"
         if by_time and params.get("logStreamNamePrefix"):
             raise _invalid("Cannot order by LastEventTime with a logStreamNamePrefix.")
+
         name, folders = self._require_group(call)
         streams = [
             _describe_stream(f"{_arn(call, name)}:log-stream:{stream}", stream, folder)
             for stream, folder in folders.items()
             if stream.startswith(params.get("logStreamNamePrefix") or "")
         ]
+
         order = "lastEventTimestamp" if by_time else "logStreamName"
         streams.sort(key=lambda stream: stream.get(order, 0), reverse=bool(params.get("descending")))
         page, token_member = _page(streams, params)
@@ -112,13 +142,20 @@ class Logs(Service):
         folder = folders.get(params["logStreamName"])
         if folder is None:
             raise AwsError("ResourceNotFoundException", "The specified log stream does not exist.")
+
         limit = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS)
         with closing(AuditReader(folder)) as log:
             available = _window(log, self._oldest_time(call, group), params.get("endTime"))
             forward, at = _get_position(params, available)
             at = _clamp(at, available)
-            first, last = (at, min(at + limit, available.stop)) if forward else (max(at - limit, available.start), at)
+            if forward:
+                first = at
+                last = min(at + limit, available.stop)
+            else:
+                first = max(at - limit, available.start)
+                last = at
             records = log.read(first, last - first)
+
         return {
             "events": [_event(record) for record in records],
             "nextForwardToken": f"f/{last}",
@@ -132,57 +169,69 @@ class Logs(Service):
         names = _select_streams(folders, params)
         matches = _compile_filter(params.get("filterPattern") or "")
         limit = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS)
-        events = list[Record]()
         forward, positions = _filter_positions(params)
         until = params.get("endTime")
-        streams = []
+        if until is not None:
+            until += 1  # unlike GetLogEvents, this operation includes its end time
+
+        events = list[Record]()
         with ExitStack() as stack:
-            for name in names if forward else names[::-1]:
+            streams = []
+            in_order = names if forward else names[::-1]
+            for name in in_order:
                 log = stack.enter_context(closing(AuditReader(folders[name])))
-                available = _window(log, self._oldest_time(call, group), None if until is None else until + 1)
-                at = positions[name] = _clamp(positions.get(name, 0 if forward else available.stop), available)
-                remaining = range(at, available.stop) if forward else range(available.start, at)[::-1]
+                available = _window(log, self._oldest_time(call, group), until)
+                positions[name], remaining = _resume(available, positions.get(name), forward=forward)
                 streams.append(_read_events(name, log, remaining))
-            merged = merge(*streams, key=lambda found: found[2].event.time, reverse=not forward)
-            for name, place, record in islice(merged, _MAX_SEARCHED_EVENTS):
-                positions[name] = place + forward
+
+            merged = merge(*streams, key=lambda found: found.record.event.time, reverse=not forward)
+            for name, position, record in islice(merged, _MAX_SEARCHED_EVENTS):
+                positions[name] = position + 1 if forward else position
                 if matches(format_record(record)):
                     identifier = f"{record.event.time:020}{record.sequence:012}"
                     events.append({**_event(record), "logStreamName": name, "eventId": identifier})
                     if len(events) == limit:
                         break
             has_more = next(merged, None) is not None
-        token = ("" if forward else "b;") + ";".join(f"{name}={positions[name]}" for name in names)
-        return {"events": events, "searchedLogStreams": [], **({"nextToken": token} if has_more else {})}
+
+        output: Record = {"events": events, "searchedLogStreams": []}
+        if has_more:
+            output["nextToken"] = _filter_token(names, positions, forward=forward)
+        return output
 
     def put_retention_policy(self, call: Call) -> None:
-        group = self._require_group(call)[0]
+        group, _ = self._require_group(call)
         days = call.params["retentionInDays"]
         if days not in _RETENTION_DAYS:
             raise _invalid(f"Invalid retention value. Valid values are: {list(_RETENTION_DAYS)}")
-        self._update_settings(call.place, group, retentionInDays=days)
+
+        self._update_settings(call.place, group, {"retentionInDays": days})
 
     def delete_retention_policy(self, call: Call) -> None:
-        self._update_settings(call.place, self._require_group(call)[0], retentionInDays=None)
+        group, _ = self._require_group(call)
+        self._update_settings(call.place, group, {"retentionInDays": None})
 
     def delete_log_group(self, call: Call) -> None:
         """Delete a group. If its cluster has HSMs, the group reappears at once without the old events."""
         name, _ = self._require_group(call)
-        self._update_settings(call.place, name, _since=_now() + 1, retentionInDays=None)
+        self._update_settings(call.place, name, {"_since": _now() + 1, "retentionInDays": None})
         for folder in self._homes.logs(call.place, name.removeprefix(PREFIX)).values():
             rmtree(folder, ignore_errors=True)
 
     def _oldest_time(self, call: Call, group: str) -> int:
         """Return the time of the oldest event that a call may see. The HSMs' own logs are never cut."""
         stored = self._settings(call.place, group)
-        days = stored.get("retentionInDays")
-        retained_since = 0 if days is None else _now() - int(days) * _DAY
-        return max(call.params.get("startTime") or 0, int(stored.get("_since", 0)), retained_since)
+        oldest = max(call.params.get("startTime") or 0, stored.get("_since", 0))
 
-    def _settings(self, place: Place, group: str) -> Record:
+        days = stored.get("retentionInDays")
+        if days is None:
+            return oldest
+        return max(oldest, _now() - days * _DAY)
+
+    def _settings(self, place: Place, group: str) -> LogGroupRecord:
         return self._records.get(LOG_GROUP, place, group) or {}
 
-    def _update_settings(self, place: Place, group: str, **members: int | None) -> None:
+    def _update_settings(self, place: Place, group: str, members: LogGroupRecord) -> None:
         with self._records.transaction():
             self._records.put(LOG_GROUP, place, group, self._settings(place, group) | members)
 
@@ -191,31 +240,36 @@ class Logs(Service):
         return {"tags": {}}
 
     def _describe_group(self, call: Call, name: str) -> Record:
-        arn = _arn(call, name)
-        begins = []
         days = self._settings(call.place, name).get("retentionInDays")
+        begins = []
         # A damaged log must not hide the other groups.
         with suppress(HsmError):
             for folder in self._log_folders(call.place, name).values():
                 with closing(AuditReader(folder)) as log:
-                    begins += [_event(record)["timestamp"] for record in log.read(0, 1)]
-        stored = {"storedBytes": 0, **({} if days is None else {"retentionInDays": days})}
-        return {
+                    begins += [_time_of(record) for record in log.read(0, 1)]
+
+        arn = _arn(call, name)
+        group: Record = {
             "logGroupName": name,
             "arn": f"{arn}:*",
             "logGroupArn": arn,
             "logGroupClass": "STANDARD",
             "creationTime": min(begins, default=0),
             "metricFilterCount": 0,
-            **({} if call.params.get("logGroupNamePattern") else stored),
         }
+        if not call.params.get("logGroupNamePattern"):
+            group["storedBytes"] = 0
+            if days is not None:
+                group["retentionInDays"] = days
+        return group
 
     def _log_folders(self, place: Place, group: str) -> Mapping[str, Path]:
         """Return the audit log folders of a group's HSMs by HSM ID; empty if the cluster does not exist."""
         cluster = group.removeprefix(PREFIX)
-        stored = self._records.get(CLUSTER, place, cluster) and cluster in self._homes.all()
-        available = self._homes.devices(cluster) if stored else ()
-        return {**self._homes.logs(place, cluster), **{hsm.membership.identifier: hsm.folder for hsm in available}}
+        present = {}
+        if self._records.get(CLUSTER, place, cluster) and cluster in self._homes.all():
+            present = {hsm.membership.identifier: hsm.folder for hsm in self._homes.devices(cluster)}
+        return {**self._homes.logs(place, cluster), **present}
 
     def _require_group(self, call: Call) -> tuple[str, Mapping[str, Path]]:
         name = _group_name(call.params)
@@ -223,10 +277,10 @@ class Logs(Service):
             raise _invalid("Either logGroupName or logGroupIdentifier is required.")
         if call.params.get("logGroupName") and call.params.get("logGroupIdentifier"):
             raise AwsError("ValidationException", "LogGroup name and LogGroup ARN are mutually exclusive parameters.")
-        folders = self._log_folders(call.place, name) if name.startswith(PREFIX) else {}
-        if not folders:
-            raise AwsError("ResourceNotFoundException", "The specified log group does not exist.")
-        return name, folders
+
+        if name.startswith(PREFIX) and (folders := self._log_folders(call.place, name)):
+            return name, folders
+        raise AwsError("ResourceNotFoundException", "The specified log group does not exist.")
 
 
 def _now() -> int:
@@ -235,7 +289,9 @@ def _now() -> int:
 
 def _group_name(params: Mapping[str, Any]) -> str | None:
     identifier = params.get("logGroupName") or params.get("logGroupIdentifier") or params.get("resourceArn")
-    return identifier and str(identifier).rpartition(":log-group:")[2].removesuffix(":*")
+    if identifier is None:
+        return None
+    return str(identifier).rpartition(":log-group:")[2].removesuffix(":*")
 
 
 def _arn(call: Call, group: str) -> str:
@@ -249,26 +305,38 @@ def _select_streams(folders: Mapping[str, Path], params: Mapping[str, Any]) -> S
         raise _invalid("logStreamNames and logStreamNamePrefix are mutually exclusive parameters.")
     if unknown := set(wanted or ()) - folders.keys():
         raise AwsError("ResourceNotFoundException", f"The specified log stream does not exist: {min(unknown)}")
+
     return [name for name in wanted or folders if name.startswith(prefix)]
 
 
 def _describe_stream(arn: str, name: str, folder: Path) -> Record:
+    stream: Record = {"logStreamName": name, "arn": arn, "storedBytes": 0}
     with closing(AuditReader(folder)) as log:
         length = log.length()
-        ends = [_event(record)["timestamp"] for at in (0, length - 1) for record in log.read(at, 1)] if length else []
-    names = ("creationTime", "firstEventTimestamp"), ("lastEventTimestamp", "lastIngestionTime")
-    times = {name: end for end, each in zip(ends, names, strict=False) for name in each}
-    return {"logStreamName": name, "arn": arn, "storedBytes": 0, **times}
+        if not length:
+            return stream
+
+        for first in log.read(0, 1):
+            stream["creationTime"] = _time_of(first)
+            stream["firstEventTimestamp"] = _time_of(first)
+        for last in log.read(length - 1, 1):
+            stream["lastEventTimestamp"] = _time_of(last)
+            stream["lastIngestionTime"] = _time_of(last)
+    return stream
 
 
-def _page(items: Sequence[Any], params: Mapping[str, Any]) -> tuple[Sequence[Any], dict[str, str]]:
+def _page(items: Sequence[_Item], params: Mapping[str, Any]) -> tuple[Sequence[_Item], dict[str, str]]:
     start = offset_of(params.get("nextToken"), _wrong_token())
     end = start + (params.get("limit") or _LIST_PAGE_SIZE)
     return items[start:end], next_token("nextToken", end, len(items))
 
 
+def _time_of(record: audit.Record) -> int:
+    return record.event.time // 1000  # the audit log counts microseconds
+
+
 def _event(record: audit.Record) -> Record:
-    moment = record.event.time // 1000
+    moment = _time_of(record)
     return {"timestamp": moment, "message": format_record(record), "ingestionTime": moment}
 
 
@@ -277,10 +345,12 @@ def _window(log: AuditReader, since: int, until: int | None) -> range:
     length = log.length()
 
     def first(moment: int) -> int:
-        return bisect_left(range(length), moment, key=lambda place: log.read(place, 1)[0].event.time // 1000)
+        return bisect_left(range(length), moment, key=lambda position: _time_of(log.read(position, 1)[0]))
 
     start = first(since) if since else 0
-    return range(start, max(start, length if until is None else first(until)))
+    if until is None:
+        return range(start, length)
+    return range(start, max(start, first(until)))
 
 
 def _clamp(position: int, window: range) -> int:
@@ -292,8 +362,9 @@ def _get_position(params: Mapping[str, Any], available: range) -> tuple[bool, in
     token = params.get("nextToken")
     if token is None:
         if params.get("startFromHead"):
-            return (True, available.start)
-        return (False, available.stop)
+            return True, available.start
+        return False, available.stop
+
     found = re.fullmatch(r"([fb])/([0-9]{1,18})", token)
     if found is None:
         raise _wrong_token()
@@ -308,37 +379,72 @@ def _filter_positions(params: Mapping[str, Any]) -> tuple[bool, dict[str, int]]:
         if not forward and (params.get("startTime") or 0) < _NEWEST_FIRST_SINCE:
             raise _invalid("startFromHead can be false only with a startTime on or after Jan 1, 2024 00:00:00 UTC.")
         return forward, {}
+
     if "=" not in token:
         raise _wrong_token()
     positions = re.findall(r"([^;=]+)=([0-9]{1,18})(?=;|$)", token)
-    return not token.startswith("b;"), {name: int(place) for name, place in positions}
+    return not token.startswith("b;"), {name: int(position) for name, position in positions}
 
 
-def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[tuple[str, int, audit.Record]]:
-    """Yield the stream's name, the position and the record for each position. The range may descend."""
+def _filter_token(streams: Sequence[str], positions: Mapping[str, int], *, forward: bool) -> str:
+    """Return the token that :func:`_filter_positions` reads."""
+    token = ";".join(f"{name}={positions[name]}" for name in streams)
+    if forward:
+        return token
+    return f"b;{token}"
+
+
+def _resume(available: range, position: int | None, *, forward: bool) -> tuple[int, range]:
+    """Return where a search goes on in a stream, and the positions left to read. None means the first page."""
+    if position is None:
+        position = available.start if forward else available.stop
+    position = _clamp(position, available)
+
+    if forward:
+        return position, range(position, available.stop)
+    return position, range(available.start, position)[::-1]
+
+
+def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[_StreamEvent]:
+    """Yield the event at each position. The range may descend."""
     for start in range(0, len(available), _READ_BATCH):
-        part = available[start : start + _READ_BATCH]
-        for place, record in list(enumerate(log.read(min(part), len(part)), min(part)))[:: available.step]:
-            yield stream, place, record
+        batch = available[start : start + _READ_BATCH]
+        first = min(batch)
+        numbered = list(enumerate(log.read(first, len(batch)), first))
+        for position, record in numbered[:: available.step]:
+            yield _StreamEvent(stream, position, record)
 
 
 def _compile_filter(pattern: str) -> Callable[[str], bool]:
     """Compile a filter pattern of terms (CloudWatch Logs user guide, "FilterAndPatternSyntax").
 
-    A message matches if it has all plain terms, no ``-term``, and one of the ``?terms`` if there are any. Patterns for
-    JSON or columns raise ``InvalidParameterException``.
+    A message matches if it has all plain terms, no ``-term``, and one of the ``?terms`` if there are any.
+
+    Raises:
+        AwsError: ``InvalidParameterException`` for a malformed pattern, a regular expression, or a pattern for JSON
+            or columns.
     """
-    terms: dict[str, list[str]] = {"": [], "-": [], "?": []}
     whole = pattern.strip()
     if whole.startswith(("{", "[", "%")) or _TERM.sub("", whole):
         raise _invalid("Invalid filter pattern: hsmbridge supports only terms.")
+
+    required: list[str] = []
+    excluded: list[str] = []
+    optional: list[str] = []
+    terms = {"": required, "-": excluded, "?": optional}
     for found in _TERM.finditer(whole):
-        quoted = found["quoted"]
-        if wrong := _NEEDS_QUOTES.search(found["plain"] or ""):
+        term = found["plain"]
+        if term is None:
+            term = re.sub(r"\\(.)", r"\1", found["quoted"])
+        elif wrong := _NEEDS_QUOTES.search(term):
             raise _invalid(f"Invalid character(s) in term '{wrong[0]}'. Put the term in quotation marks.")
-        terms[found["kind"]].append(found["plain"] if quoted is None else re.sub(r"\\(.)", r"\1", quoted))
-    return lambda message: (
-        all(term in message for term in terms[""])
-        and not any(term in message for term in terms["-"])
-        and (not terms["?"] or any(term in message for term in terms["?"]))
-    )
+        terms[found["kind"]].append(term)
+
+    def matches(message: str) -> bool:
+        return (
+            all(term in message for term in required)
+            and not any(term in message for term in excluded)
+            and (not optional or any(term in message for term in optional))
+        )
+
+    return matches

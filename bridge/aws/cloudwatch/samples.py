@@ -38,9 +38,9 @@ CREATE TABLE IF NOT EXISTS samples (
 """
 _INDEX = "CREATE INDEX IF NOT EXISTS by_hsm ON samples (account, region, cluster, hsm, time)"
 _INSERT = "INSERT INTO samples (account, region, cluster, hsm, time, content) VALUES (?, ?, ?, ?, ?, ?)"
-_DELETE_OLD = (
-    "DELETE FROM samples WHERE number <= (SELECT max(number) FROM samples) - ?",
-    "DELETE FROM samples WHERE number < (SELECT number FROM samples WHERE time >= ? ORDER BY number LIMIT 1)",
+_DELETE_SURPLUS = "DELETE FROM samples WHERE number <= (SELECT max(number) FROM samples) - ?"
+_DELETE_EXPIRED = (
+    "DELETE FROM samples WHERE number < (SELECT number FROM samples WHERE time >= ? ORDER BY number LIMIT 1)"
 )
 _BETWEEN = """
 SELECT cluster, hsm, time, content FROM samples
@@ -64,7 +64,7 @@ class Sample(NamedTuple):
 
 
 class Samples:
-    """The database of samples. Thread-safe."""
+    """The database of samples. Thread-safe; methods raise HsmError if the disk fails. Times are seconds since 1970."""
 
     def __init__(self, file: Path) -> None:
         self._file = file
@@ -92,15 +92,16 @@ class Samples:
             self._open()
 
     def add(self, place: Place, samples: Sequence[Sample]) -> None:
-        """Add samples, and delete the expired ones. On a nearly full disk, nothing changes."""
-        rows = [(*place, *sample[:3], json.dumps(sample.values)) for sample in samples]
+        """Add at least one sample, and delete the expired ones. On a nearly full disk, nothing changes."""
+        rows = [(*place, sample.cluster, sample.hsm, sample.time, json.dumps(sample.values)) for sample in samples]
         with self._lock, translate_errors(self._folder), self._reset_if_damaged():
             if not has_spare_room(self._folder):
                 return
+
             self._database.execute("BEGIN")
             self._database.executemany(_INSERT, rows)
-            for statement, limit in zip(_DELETE_OLD, (_MAX_SAMPLES, samples[0].time - _RETENTION_SECONDS), strict=True):
-                self._database.execute(statement, (limit,))
+            self._database.execute(_DELETE_SURPLUS, (_MAX_SAMPLES,))
+            self._database.execute(_DELETE_EXPIRED, (samples[0].time - _RETENTION_SECONDS,))
             self._database.execute("COMMIT")
 
     def between(self, place: Place, cluster: str, start: float, end: float, hsm: str = "") -> Iterator[Sample]:
@@ -129,6 +130,7 @@ def take_samples(records: Records, homes: Homes, samples: Samples, request_total
     for place, cluster, _ in records.scan(CLUSTER):
         if cluster not in existing:
             continue
+
         cluster_home = homes.folder(cluster)
         try:
             by_hsm: dict[str, Mapping[str, float]] = {
@@ -138,8 +140,10 @@ def take_samples(records: Records, homes: Homes, samples: Samples, request_total
         except HsmError as error:
             _log.warning("an HSM cannot be sampled", extra={"cluster": cluster, "reason": error.message})
             continue
+
         found = [Sample(cluster, hsm, minute, values) for hsm, values in by_hsm.items()]
         by_place.setdefault(place, []).extend(found)
+
     for place, taken in by_place.items():
         samples.add(place, taken)
 
@@ -151,8 +155,11 @@ def _has_counters(home: Path) -> bool:
 
 def _new_requests(home: Path, request_totals: dict[Path, int]) -> int:
     """Return the number of requests that a home's daemon answered since the last sample; 0 the first time."""
-    counts = read(home / COUNTERS).requests.values() if _has_counters(home) else ()
-    total = sum(each.succeeded + each.failed for each in counts)
+    total = 0
+    if _has_counters(home):
+        counts = read(home / COUNTERS).requests.values()
+        total = sum(each.succeeded + each.failed for each in counts)
+
     before = request_totals.get(home, total)
     request_totals[home] = total
     # A restarted daemon counts from 0.
@@ -166,6 +173,7 @@ def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, fl
     usage = count_contents(hsm.folder)
     daemons = [daemon for daemon in {home, cluster_home} if _has_counters(daemon)]
     tallies = [read_tally(daemon, cluster_home) for daemon in daemons]
+
     values = {
         "HsmUnhealthy": int(not hsm.membership.reachable),
         "HsmKeysSessionOccupied": sum(tally.keys.get(str(hsm.membership.number), 0) for tally in tallies),
@@ -173,6 +181,7 @@ def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, fl
         "HsmSessionCount": sum(tally.sessions for tally in tallies),
         "HsmUsersAvailable": max(usage.max_users - usage.users, 0),
     }
+
     if hsm.settings.hsm_type is HsmType.HSM1_MEDIUM:
         counted = [read(daemon / COUNTERS).scalars for daemon in daemons]
         values |= {

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from math import ceil
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudwatch.samples import MINUTE, REQUESTS, Samples, take_samples
@@ -18,7 +18,8 @@ from bridge.aws.core.pagination import next_token, offset_of
 from bridge.aws.core.records import Place, Record, Records
 from bridge.aws.core.service import Call, Resource, Service
 
-NAMESPACE, OWN_NAMESPACE = "AWS/CloudHSM", "hsmbridge"  # the second has the metrics that AWS lacks
+NAMESPACE = "AWS/CloudHSM"
+OWN_NAMESPACE = "hsmbridge"  # for the metrics that AWS lacks
 
 _UNIT = "Count"
 _LIST_PAGE_SIZE = 500
@@ -36,7 +37,37 @@ _STATISTICS: Mapping[str, Callable[[Sequence[float]], float]] = {
 }
 
 _Periods = Sequence[tuple[int, Sequence[float]]]  # each period's start time and values
-_Result = tuple[str, str, Sequence[tuple[int, float]]]  # a query's ID, label and points
+
+
+class _Metric(NamedTuple):
+    """A metric that ListMetrics can list. The order of the fields is that of the list."""
+
+    namespace: str
+    name: str
+    dimensions: tuple[tuple[str, str], ...]  # names and values
+
+    def matches(self, params: Mapping[str, Any]) -> bool:
+        if params.get("Namespace") not in (None, self.namespace) or params.get("MetricName") not in (None, self.name):
+            return False
+
+        values = dict(self.dimensions)
+        for wanted in params.get("Dimensions") or ():
+            name = wanted["Name"]
+            if name not in values or wanted.get("Value") not in (None, values[name]):
+                return False
+        return True
+
+    def describe(self) -> Record:
+        dimensions = [{"Name": name, "Value": value} for name, value in self.dimensions]
+        return {"Namespace": self.namespace, "MetricName": self.name, "Dimensions": dimensions}
+
+
+class _Result(NamedTuple):
+    """The answer to one query of GetMetricData."""
+
+    identifier: str
+    label: str
+    points: Sequence[tuple[int, float]]  # times and values
 
 
 class CloudWatch(Service):
@@ -75,25 +106,20 @@ class CloudWatch(Service):
     def list_metrics(self, call: Call) -> Record:
         """List each metric once per HSM, and once for the whole cluster."""
         params = call.params
-        found = set[tuple[str, str, tuple[tuple[str, str], ...]]]()
-        since = self._clock() - (_THREE_HOURS if params.get("RecentlyActive") else _TWO_WEEKS)
-        for sample in self._samples.newest(call.place, since):
+        age = _THREE_HOURS if params.get("RecentlyActive") else _TWO_WEEKS
+
+        found = set[_Metric]()
+        for sample in self._samples.newest(call.place, self._clock() - age):
             cluster = ("ClusterId", sample.cluster)
-            variants = ((cluster,), (cluster, ("HsmId", sample.hsm))) if sample.hsm else ((cluster,),)
-            found |= {(_namespace(name), name, dimensions) for name in sample.values for dimensions in variants}
-        wanted = [(each["Name"], each.get("Value")) for each in params.get("Dimensions") or ()]
-        metrics = [
-            {"Namespace": namespace, "MetricName": name, "Dimensions": [{"Name": k, "Value": v} for k, v in dimensions]}
-            for namespace, name, dimensions in sorted(found)
-            if params.get("Namespace") in (None, namespace)
-            and params.get("MetricName") in (None, name)
-            and all(key in dict(dimensions) and value in (None, dict(dimensions)[key]) for key, value in wanted)
-        ]
+            for name in sample.values:
+                found.add(_Metric(_namespace(name), name, (cluster,)))
+                if sample.hsm:
+                    found.add(_Metric(_namespace(name), name, (cluster, ("HsmId", sample.hsm))))
+        metrics = [metric.describe() for metric in sorted(found) if metric.matches(params)]
+
         start = _offset(params)
-        return {
-            "Metrics": metrics[start : start + _LIST_PAGE_SIZE],
-            **next_token("NextToken", start + _LIST_PAGE_SIZE, len(metrics)),
-        }
+        end = start + _LIST_PAGE_SIZE
+        return {"Metrics": metrics[start:end], **next_token("NextToken", end, len(metrics))}
 
     def get_metric_statistics(self, call: Call) -> Record:
         params = call.params
@@ -102,13 +128,16 @@ class CloudWatch(Service):
         extended = params.get("ExtendedStatistics") or []
         if not names and not extended:
             raise AwsError("MissingParameter", "The request must have Statistics or ExtendedStatistics.")
+
         start, end = _time_range(params)
-        if (end - start) / period > _MAX_STATISTICS_POINTS:
+        count = ceil((end - start) / period)
+        if count > _MAX_STATISTICS_POINTS:
             raise AwsError(
                 "InvalidParameterCombination",
-                f"You have requested up to {ceil((end - start) / period)} datapoints, which exceeds the limit of "
-                f"{_MAX_STATISTICS_POINTS}. Ask for a longer period or a shorter time.",
+                f"You have requested up to {count} datapoints, which exceeds the limit of {_MAX_STATISTICS_POINTS}. "
+                "Ask for a longer period or a shorter time.",
             )
+
         points = []
         functions = {name: _statistic(name) for name in (*names, *extended)}
         for timestamp, values in self._points(call.place, params, period, start, end):
@@ -121,12 +150,14 @@ class CloudWatch(Service):
     def get_metric_data(self, call: Call) -> Record:
         """Return metric data. Expressions are not supported."""
         params = call.params
-        results = list[_Result]()
         start, end = _time_range(params)
+
+        results = list[_Result]()
         for query in params["MetricDataQueries"]:
             metric_stat = query.get("MetricStat")
             if metric_stat is None:
                 raise AwsError("ValidationError", f"Query {query['Id']}: hsmbridge does not support expressions.")
+
             statistic = _statistic(metric_stat["Stat"])
             metric = metric_stat["Metric"] | {"Unit": metric_stat.get("Unit")}
             points = self._points(call.place, metric, _period(metric_stat["Period"]), start, end)
@@ -134,7 +165,9 @@ class CloudWatch(Service):
                 points = points[::-1]
             if query.get("ReturnData", True):
                 label = query.get("Label") or metric["MetricName"]
-                results.append((query["Id"], label, [(timestamp, statistic(values)) for timestamp, values in points]))
+                computed = [(timestamp, statistic(values)) for timestamp, values in points]
+                results.append(_Result(query["Id"], label, computed))
+
         limit = min(params.get("MaxDatapoints") or _MAX_DATA_POINTS, _MAX_DATA_POINTS)
         return _data_page(results, _offset(params), limit)
 
@@ -149,6 +182,7 @@ class CloudWatch(Service):
             or dimensions.keys() not in ({"ClusterId"}, {"ClusterId", "HsmId"})
         ):
             return []
+
         found = defaultdict[int, list[float]](list)
         first = start // period * period
         cluster = dimensions["ClusterId"]
@@ -181,11 +215,18 @@ def _period(seconds: int) -> int:
 def _statistic(name: str) -> Callable[[Sequence[float]], float]:
     if name in _STATISTICS:
         return _STATISTICS[name]
+
     found = re.fullmatch(r"p(\d{1,2}(?:\.\d{1,10})?|100)", name)
     if found is None:
         raise AwsError("InvalidParameterValue", f"hsmbridge does not support the statistic {name!r}.")
+
     share = float(found[1]) / 100
-    return lambda values: sorted(values)[max(ceil(share * len(values)) - 1, 0)]
+
+    def percentile(values: Sequence[float]) -> float:
+        rank = max(ceil(share * len(values)), 1)
+        return sorted(values)[rank - 1]
+
+    return percentile
 
 
 def _offset(params: Mapping[str, Any]) -> int:
@@ -194,18 +235,21 @@ def _offset(params: Mapping[str, Any]) -> int:
 
 def _data_page(results: Sequence[_Result], start: int, limit: int) -> Record:
     """Return up to ``limit`` points from offset ``start``, counted across all queries. Each page lists every query."""
+    end = start + limit
     page = []
     before = 0
     for identifier, label, points in results:
-        part = points[max(start - before, 0) : max(start + limit - before, 0)]
+        part = points[max(start - before, 0) : max(end - before, 0)]
         before += len(points)
+        status = "Complete" if before <= end else "PartialData"
         page.append(
             {
                 "Id": identifier,
                 "Label": label,
                 "Timestamps": [timestamp for timestamp, _ in part],
                 "Values": [value for _, value in part],
-                "StatusCode": "Complete" if before <= start + limit else "PartialData",
+                "StatusCode": status,
             }
         )
-    return {"MetricDataResults": page, "Messages": [], **next_token("NextToken", start + limit, before)}
+
+    return {"MetricDataResults": page, "Messages": [], **next_token("NextToken", end, before)}
