@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from bridge.aws.cloudwatch.logs import PREFIX
 from bridge.aws.console.page import HOUR, SPANS, Page, Visit
@@ -17,16 +17,31 @@ _SLICE_GROWTH = 4
 _MAX_SLICE_MS = 6 * HOUR * 1000
 
 
+class _Row(NamedTuple):
+    """An event in the page's table."""
+
+    time: float  # seconds since 1970
+    hsm: str
+    opcode: str
+    user: str
+    response: str
+    lines: Sequence[str]
+
+
 def _show(visit: Visit) -> Mapping[str, Any]:
     cluster = visit.describe()
     last = visit.span()
     search = visit.query.get("search", "")
     content = {"cluster": cluster, "last": last, "spans": list(SPANS), "search": search}
+
     group = f"{PREFIX}{cluster['ClusterId']}"
     now = int(time.time() * 1000)
     if not visit.call("logs", "DescribeLogGroups", logGroupNamePrefix=group)["logGroups"]:
         return content
-    end = min(parse_token(visit.query.get("after", "")) or now + 1, now + 1)
+
+    end = now + 1
+    if after := parse_token(visit.query.get("after", "")):
+        end = min(after, end)
     query = {"logGroupName": group, "filterPattern": search}
     events, next_end = _newest_events(visit, query, now - SPANS[last] * 1000, end)
     return content | {"events": [_row(event) for event in events], "after": next_end}
@@ -37,7 +52,7 @@ def _newest_events(
 ) -> tuple[Sequence[Mapping[str, Any]], int | None]:
     """Return the newest events before ``end``, and the ``end`` of the next page or None.
 
-    CloudWatch Logs returns the oldest first, so this searches slices of time backward.
+    Times are milliseconds. CloudWatch Logs returns the oldest first, so this searches slices of time backward.
     """
     found: list[Mapping[str, Any]] = []
     length = _FIRST_SLICE_MS
@@ -47,11 +62,16 @@ def _newest_events(
         found = [*_events_between(visit, query, begin, end), *found]
         end = begin
         length = min(length * _SLICE_GROWTH, _MAX_SLICE_MS)
+
     if len(found) > _PAGE_SIZE:
         # Keep events of the same millisecond together, since the next page starts before it.
         end = found[-_PAGE_SIZE]["timestamp"]
         found = [event for event in found if event["timestamp"] >= end]
-    return found[::-1], end if end > start else None
+
+    found.reverse()
+    if end > start:
+        return found, end
+    return found, None
 
 
 def _events_between(visit: Visit, query: Mapping[str, Any], start: int, end: int) -> Iterator[Mapping[str, Any]]:
@@ -64,17 +84,17 @@ def _events_between(visit: Visit, query: Mapping[str, Any], start: int, end: int
             return
 
 
-def _row(event: Mapping[str, Any]) -> Mapping[str, Any]:
+def _row(event: Mapping[str, Any]) -> _Row:
     lines = event["message"].strip().splitlines()
     fields = dict(line.split(" : ", 1) for line in lines if " : " in line)
-    return {
-        "time": event["timestamp"] / 1000,
-        "hsm": event["logStreamName"],
-        "opcode": fields.get("Opcode", "").partition(" ")[0],
-        "user": fields.get("User Name", ""),
-        "response": fields.get("Response", "").rpartition(": ")[2],
-        "lines": lines,
-    }
+    return _Row(
+        time=event["timestamp"] / 1000,
+        hsm=event["logStreamName"],
+        opcode=fields.get("Opcode", "").partition(" ")[0],
+        user=fields.get("User Name", ""),
+        response=fields.get("Response", "").rpartition(": ")[2],
+        lines=lines,
+    )
 
 
 PAGES = (Page("/clusters/{cluster}/log", "log.html", _show),)

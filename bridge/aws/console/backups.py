@@ -13,7 +13,10 @@ from bridge.aws.core.errors import AwsError
 
 def _list(visit: Visit) -> Mapping[str, Any]:
     cluster = visit.query.get("cluster", "")
-    filters = {"clusterIds": [cluster]} if cluster else None
+    filters = None
+    if cluster:
+        filters = {"clusterIds": [cluster]}
+
     found = visit.call("cloudhsmv2", "DescribeBackups", Filters=filters, NextToken=visit.query.get("after"))
     backups = found["Backups"]
     return {"backups": backups, "expiry": _expiry(visit, backups), "after": found.get("NextToken"), "cluster": cluster}
@@ -27,8 +30,13 @@ def _expiry(visit: Visit, backups: Sequence[Any]) -> Mapping[str, float]:
         with suppress(AwsError):
             found = visit.call("cloudhsmv2", "DescribeClusters", Filters={"clusterIds": sorted(names)})
             clusters = {cluster["ClusterId"]: cluster for cluster in found["Clusters"]}
-    times = {each["BackupId"]: expiry_time(each, clusters.get(each.get("ClusterId", ""))) for each in backups}
-    return {name: time for name, time in times.items() if time is not None}
+
+    times = {}
+    for backup in backups:
+        time = expiry_time(backup, clusters.get(backup.get("ClusterId", "")))
+        if time is not None:
+            times[backup["BackupId"]] = time
+    return times
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
@@ -40,16 +48,22 @@ def _show(visit: Visit) -> Mapping[str, Any]:
 def _set_never_expires(visit: Visit) -> Done:
     forever = visit.field("forever") == "yes"
     visit.call("cloudhsmv2", "ModifyBackupAttributes", BackupId=visit.path_params["backup"], NeverExpires=forever)
-    return Done("The backup never expires." if forever else "The backup expires with its cluster's retention time.")
+    if forever:
+        return Done("The backup never expires.")
+    return Done("The backup expires with its cluster's retention time.")
 
-
-_COPIED = "The copy is in {to}: choose that region to see it."
-_DELETED = "The backup will be deleted in seven days. Until then, you can restore it."
 
 _FORMS: Mapping[str, Form] = {
-    "copy": cloudhsm_form("CopyBackupToRegion", _COPIED, BackupId="backup", DestinationRegion="to"),
+    "copy": cloudhsm_form(
+        "CopyBackupToRegion",
+        "The copy is in {to}: choose that region to see it.",
+        BackupId="backup",
+        DestinationRegion="to",
+    ),
     "keep": _set_never_expires,
-    "delete": cloudhsm_form("DeleteBackup", _DELETED, BackupId="backup"),
+    "delete": cloudhsm_form(
+        "DeleteBackup", "The backup will be deleted in seven days. Until then, you can restore it.", BackupId="backup"
+    ),
     "restore": cloudhsm_form("RestoreBackup", "The backup is restored.", BackupId="backup"),
     **TAG_FORMS,
 }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import closing
-from typing import Any
+from typing import Any, NamedTuple
 
 from starlette.responses import Response
 
@@ -15,14 +15,23 @@ from bridge.aws.console.responses import download
 from bridge.aws.core.errors import AwsError
 from bridge.engine.model.profiles import HsmType
 
-_FILES: Mapping[str, tuple[str, str]] = {
-    "ClusterCsr": ("ClusterCsr.csr", "Cluster CSR, for your CA to sign"),
-    "ClusterCertificate": ("CustomerHsmCertificate.crt", "Cluster certificate that your CA signed"),
-    "HsmCertificate": ("HsmCertificate.crt", "HSM certificate"),
-    "AwsHardwareCertificate": ("AwsHardwareCertificate.crt", "AWS hardware certificate"),
-    "ManufacturerHardwareCertificate": ("ManufacturerHardwareCertificate.crt", "Manufacturer hardware certificate"),
+
+class _File(NamedTuple):
+    """A certificate that users can download."""
+
+    name: str  # as in AWS's guide
+    description: str
+
+
+_FILES: Mapping[str, _File] = {
+    "ClusterCsr": _File("ClusterCsr.csr", "Cluster CSR, for your CA to sign"),
+    "ClusterCertificate": _File("CustomerHsmCertificate.crt", "Cluster certificate that your CA signed"),
+    "HsmCertificate": _File("HsmCertificate.crt", "HSM certificate"),
+    "AwsHardwareCertificate": _File("AwsHardwareCertificate.crt", "AWS hardware certificate"),
+    "ManufacturerHardwareCertificate": _File(
+        "ManufacturerHardwareCertificate.crt", "Manufacturer hardware certificate"
+    ),
 }
-"""Each certificate's file name in AWS's guide, and its description."""
 
 
 def _list(visit: Visit) -> Mapping[str, Any]:
@@ -34,7 +43,11 @@ def _list(visit: Visit) -> Mapping[str, Any]:
 def _show_create_form(visit: Visit) -> Mapping[str, Any]:
     subnets = visit.call("ec2", "DescribeSubnets")["Subnets"]
     defaults = [subnet for subnet in subnets if subnet["DefaultForAz"]]
-    chosen = visit.form.get("subnet", []) if visit.form else [subnet["SubnetId"] for subnet in defaults]
+    if visit.form:
+        chosen = visit.form.get("subnet", [])
+    else:
+        chosen = [subnet["SubnetId"] for subnet in defaults]
+
     vpc = defaults[0]["VpcId"] if defaults else ""
     types = {each.value: each.value == CREATABLE for each in HsmType}
     source = visit.query.get("backup", "")
@@ -42,8 +55,11 @@ def _show_create_form(visit: Visit) -> Mapping[str, Any]:
 
 
 def _create(visit: Visit) -> Done:
-    name = visit.field("name")
-    cluster = visit.call(
+    tags = None
+    if name := visit.field("name"):
+        tags = [{"Key": "Name", "Value": name}]
+
+    output = visit.call(
         "cloudhsmv2",
         "CreateCluster",
         HsmType=visit.field("type"),
@@ -51,8 +67,9 @@ def _create(visit: Visit) -> Done:
         SubnetIds=visit.form.get("subnet", []),
         SourceBackupId=visit.field("source"),
         BackupRetentionPolicy={"Type": "DAYS", "Value": visit.field("days")},
-        TagList=[{"Key": "Name", "Value": name}] if name else None,
-    )["Cluster"]["ClusterId"]
+        TagList=tags,
+    )
+    cluster = output["Cluster"]["ClusterId"]
     return Done(f"You created {cluster}.", f"/clusters/{cluster}")
 
 
@@ -61,10 +78,11 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     states = [cluster["State"], *(hsm["State"] for hsm in cluster["Hsms"])]
     # AWS notices the activation a little later.
     activated = "INITIALIZED" in states and any(each.activated for each in visit.homes.devices(cluster["ClusterId"]))
+
     return {
         "cluster": cluster,
         "other_type": _other_type(visit, cluster),
-        "files": [(name, meaning) for name, (_, meaning) in _FILES.items() if name in cluster["Certificates"]],
+        "files": [(name, file.description) for name, file in _FILES.items() if name in cluster["Certificates"]],
         "changing": activated or any(map(is_changing, states)),
     }
 
@@ -101,16 +119,18 @@ def _certificate(visit: Visit) -> Response:
     name = visit.path_params["name"]
     if name not in _FILES or name not in cluster["Certificates"]:
         raise AwsError("CloudHsmResourceNotFoundException", "The cluster has no such certificate.", 404)
-    return download(f"{cluster['ClusterId']}_{_FILES[name][0]}", cluster["Certificates"][name])
+    return download(f"{cluster['ClusterId']}_{_FILES[name].name}", cluster["Certificates"][name])
 
-
-_UPLOADED = "You uploaded both certificates."
 
 _FORMS: Mapping[str, Form] = {
     "create-hsm": cloudhsm_form("CreateHsm", "You created {Hsm[HsmId]}.", ClusterId="cluster", AvailabilityZone="zone"),
     "delete-hsm": cloudhsm_form("DeleteHsm", "You deleted {hsm}.", ClusterId="cluster", HsmId="hsm"),
     "initialize": cloudhsm_form(
-        "InitializeCluster", _UPLOADED, ClusterId="cluster", SignedCert="signed", TrustAnchor="anchor"
+        "InitializeCluster",
+        "You uploaded both certificates.",
+        ClusterId="cluster",
+        SignedCert="signed",
+        TrustAnchor="anchor",
     ),
     "activate": _activate,
     "keep": _set_retention,

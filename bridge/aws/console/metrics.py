@@ -5,8 +5,8 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
-from itertools import count
-from typing import Any
+from math import ceil
+from typing import Any, NamedTuple
 
 from bridge.aws.cloudwatch.samples import MINUTE, REQUESTS
 from bridge.aws.cloudwatch.service import NAMESPACE, OWN_NAMESPACE
@@ -14,29 +14,52 @@ from bridge.aws.console.page import SPANS, Page, Visit
 
 _MAX_POINTS = 360
 
-_METRICS = {
-    "requests": ("Requests per minute", OWN_NAMESPACE, REQUESTS, "Average"),
-    "keys": ("Keys", NAMESPACE, "HsmKeysTokenOccupied", "Maximum"),
-    "session_keys": ("Session keys", NAMESPACE, "HsmKeysSessionOccupied", "Maximum"),
-    "sessions": ("Sessions", NAMESPACE, "HsmSessionCount", "Maximum"),
-}
-"""Each plot's title, namespace, metric and statistic."""
 
-_WIDTH, _HEIGHT = 600, 120  # in SVG units; the page stretches the drawing
+class _Metric(NamedTuple):
+    """What a plot shows."""
+
+    title: str
+    namespace: str
+    name: str
+    statistic: str
+
+
+class _Plot(NamedTuple):
+    """A drawn metric."""
+
+    title: str
+    lines: Sequence[str]  # the points of each SVG polyline
+    top: float  # the value at the top edge
+    last: float | None  # the newest value, if there is one
+
+
+_METRICS = {
+    "requests": _Metric("Requests per minute", OWN_NAMESPACE, REQUESTS, "Average"),
+    "keys": _Metric("Keys", NAMESPACE, "HsmKeysTokenOccupied", "Maximum"),
+    "session_keys": _Metric("Session keys", NAMESPACE, "HsmKeysSessionOccupied", "Maximum"),
+    "sessions": _Metric("Sessions", NAMESPACE, "HsmSessionCount", "Maximum"),
+}
+
+# In SVG units; the page stretches the drawing.
+_WIDTH = 600
+_HEIGHT = 120
+
 _MAX_GAP_PERIODS = 2.5  # a longer gap between values breaks the line
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
     cluster = visit.describe()
     last = visit.span()
-    period = -(-SPANS[last] // _MAX_POINTS // MINUTE) * MINUTE
+    period = ceil(SPANS[last] / (_MAX_POINTS * MINUTE)) * MINUTE
     end = time.time() // MINUTE * MINUTE + MINUTE
     start = end - SPANS[last]
+
     dimensions = [{"Name": "ClusterId", "Value": cluster["ClusterId"]}]
     queries = []
-    for identifier, (_, namespace, name, statistic) in _METRICS.items():
-        metric = {"Namespace": namespace, "MetricName": name, "Dimensions": dimensions}
-        queries.append({"Id": identifier, "MetricStat": {"Metric": metric, "Period": period, "Stat": statistic}})
+    for identifier, shown in _METRICS.items():
+        metric = {"Namespace": shown.namespace, "MetricName": shown.name, "Dimensions": dimensions}
+        queries.append({"Id": identifier, "MetricStat": {"Metric": metric, "Period": period, "Stat": shown.statistic}})
+
     found = visit.call(
         "cloudwatch",
         "GetMetricData",
@@ -45,36 +68,45 @@ def _show(visit: Visit) -> Mapping[str, Any]:
         EndTime=datetime.fromtimestamp(end, UTC),
         ScanBy="TimestampAscending",
     )["MetricDataResults"]
-    plots = [
-        _plot(_METRICS[each["Id"]][0], list(zip(each["Timestamps"], each["Values"], strict=True)), start, end, period)
-        for each in found
-    ]
+
+    plots = []
+    for result in found:
+        points = list(zip(result["Timestamps"], result["Values"], strict=True))
+        plots.append(_plot(_METRICS[result["Id"]].title, points, start, end, period))
+
     drawing = {"width": _WIDTH, "height": _HEIGHT, "start": start, "end": end}
     return {"cluster": cluster, "last": last, "spans": list(SPANS), "plots": plots, **drawing}
 
 
-def _plot(
-    title: str, points: Sequence[tuple[float, float]], start: float, end: float, period: float
-) -> Mapping[str, Any]:
-    """Return a plot's SVG lines, the value at its top edge, and its newest value."""
+def _plot(title: str, points: Sequence[tuple[float, float]], start: float, end: float, period: float) -> _Plot:
     top = _round_up(max((value for _, value in points), default=0))
     lines: list[list[str]] = []
     previous = None
     for timestamp, value in points:
         if previous is None or timestamp - previous > _MAX_GAP_PERIODS * period:
             lines.append([])
+
         x = _WIDTH * (timestamp - start) / (end - start)
         y = _HEIGHT * (1 - value / top)
-        # A line needs two points, even for a single value.
-        lines[-1] += [f"{x:.1f},{y:.1f}"] if lines[-1] else [f"{x - 1:.1f},{y:.1f}", f"{x:.1f},{y:.1f}"]
+        if not lines[-1]:
+            # A line needs two points, even for a single value.
+            lines[-1].append(f"{x - 1:.1f},{y:.1f}")
+        lines[-1].append(f"{x:.1f},{y:.1f}")
         previous = timestamp
+
     drawn = [" ".join(line) for line in lines]
-    return {"title": title, "lines": drawn, "top": top, "last": points[-1][1] if points else None}
+    last = points[-1][1] if points else None
+    return _Plot(title, drawn, top, last)
 
 
 def _round_up(value: float) -> float:
     """Round up to 1, 2 or 5 times a power of ten."""
-    return next(float(step * 10**power) for power in count() for step in (1, 2, 5) if value <= step * 10**power)
+    power = 1
+    while True:
+        for step in (1, 2, 5):
+            if value <= step * power:
+                return float(step * power)
+        power *= 10
 
 
 PAGES = (Page("/clusters/{cluster}/metrics", "metrics.html", _show),)

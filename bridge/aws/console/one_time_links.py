@@ -5,14 +5,24 @@ from __future__ import annotations
 import secrets
 import time
 from hashlib import sha256
+from typing import TypedDict
 
-from bridge.aws.core.records import GLOBAL, Records
+from bridge.aws.core.records import GLOBAL, RecordKind, Records
 from bridge.aws.iam.credentials_file import FIRST_USER
 from bridge.aws.iam.identities import Identities
 
 PATH = "/console"
-_KIND = "console-link"
 _VALID_SECONDS = 600.0
+
+
+class _LinkRecord(TypedDict):
+    """A stored link, under the hash of its code."""
+
+    key: str  # the ID of the access key that it logs in
+    until: float  # seconds since 1970, in real time
+
+
+_KIND = RecordKind[_LinkRecord]("console-link")
 
 
 def new_link(records: Records, url: str) -> str:
@@ -21,6 +31,7 @@ def new_link(records: Records, url: str) -> str:
     key = next((key for user in users if user["user"] == FIRST_USER for key in user["access-keys"]), None)
     if key is None:
         return f"{url}{PATH}/login"
+
     code = secrets.token_urlsafe(24)
     now = time.time()
     with records.transaction():
@@ -28,6 +39,7 @@ def new_link(records: Records, url: str) -> str:
             if link["until"] < now:
                 records.delete(_KIND, GLOBAL, name)
         records.put(_KIND, GLOBAL, _record_name(code), {"key": key, "until": now + _VALID_SECONDS})
+
     return f"{url}{PATH}/login?code={code}"
 
 
@@ -36,8 +48,9 @@ def redeem(records: Records, code: str) -> str | None:
     with records.transaction():
         link = records.get(_KIND, GLOBAL, _record_name(code))
         records.delete(_KIND, GLOBAL, _record_name(code))
+
     if link and link["until"] >= time.time():
-        return str(link["key"])
+        return link["key"]
     return None
 
 

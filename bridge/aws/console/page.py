@@ -32,6 +32,13 @@ SPANS: Mapping[str, int] = {"hour": HOUR, "day": DAY, "week": 7 * DAY, "two week
 """The time ranges that pages offer, in seconds."""
 
 
+class PathResource(NamedTuple):
+    """The cluster or backup that a page's path names."""
+
+    kind: str
+    identifier: str
+
+
 class Visit(NamedTuple):
     """A logged-in user's request. ``region`` is the one that was selected when it arrived."""
 
@@ -46,7 +53,11 @@ class Visit(NamedTuple):
     region: str
 
     def call(self, service: str, operation: str, **params: Any) -> Mapping[str, Any]:
-        """Call an operation as an AWS client would, leaving out members that are None or empty."""
+        """Call an operation as an AWS client would, leaving out members that are None or an empty text.
+
+        Raises:
+            AwsError: the error that a client would get.
+        """
         content = {name: value for name, value in params.items() if value not in (None, "")}
         return self.api.execute(service, self._new_call(operation, content))
 
@@ -55,34 +66,50 @@ class Visit(NamedTuple):
         return Call(operation, params, self.caller, place, self.api.clock(), str(uuid.uuid4()), self.client)
 
     @property
-    def resource(self) -> tuple[str, str]:
-        """The kind and ID of the cluster or backup in the page's path."""
-        return next(iter(self.path_params.items()))
+    def resource(self) -> PathResource:
+        """The cluster or backup in the page's path: its first parameter."""
+        kind, identifier = next(iter(self.path_params.items()))
+        return PathResource(kind, identifier)
 
     def describe(self) -> Mapping[str, Any]:
-        """Describe that resource, adding a cluster's published ``port``; raise AwsError if it is missing."""
+        """Describe that resource, adding a cluster's published ``port``.
+
+        Raises:
+            AwsError: ``CloudHsmResourceNotFoundException`` if it is missing, or as :meth:`call`.
+        """
         kind, name = self.resource
         members = f"{kind.capitalize()}s"
         found: Mapping[str, Any] = {}
         with suppress(InvalidInput):  # an invalid ID matches nothing
             found = self.call("cloudhsmv2", f"Describe{members}", Filters={f"{kind}Ids": [name]})
+
         if not found.get(members):
-            message = f"There is no {kind} {name} in {self.region}."
-            raise AwsError("CloudHsmResourceNotFoundException", message, 404)
+            raise AwsError("CloudHsmResourceNotFoundException", f"There is no {kind} {name} in {self.region}.", 404)
         return {**found[members][0], "port": found.get(HEADERS, {}).get(PORTS)}
 
     def connect(self, cluster: str) -> Login:
-        """Open a session with a cluster, not yet logged in, if the user may connect."""
+        """Open a session with a cluster, not yet logged in. The caller must close the result's ``cluster``.
+
+        Raises:
+            AwsError: as :meth:`login`.
+            HsmError: if the cluster cannot be opened.
+        """
         self.login(cluster)
+
         opened = self.homes.open(cluster)
         try:
-            return Login(opened, opened.open_session(SessionRules(door=Door.NETWORK)))
+            session = opened.open_session(SessionRules(door=Door.NETWORK))
+            return Login(opened, session)
         except BaseException:
             opened.close()
             raise
 
     def login(self, cluster: str) -> Login | None:
-        """Return the current or unfinished login to a cluster; end it and raise if ``cloudhsm:Connect`` is denied."""
+        """Return the current or unfinished login to a cluster; None if there is none.
+
+        Raises:
+            AwsError: as :meth:`require_cluster`. The login has ended then.
+        """
         try:
             self.require_cluster(cluster)
         except AwsError:
@@ -91,11 +118,19 @@ class Visit(NamedTuple):
         return self.session.logins.get(cluster)
 
     def require_cluster(self, cluster: str) -> None:
-        """Raise AwsError unless the user has ``cloudhsm:Connect`` on a cluster."""
+        """Check that the user has ``cloudhsm:Connect`` on a cluster.
+
+        Raises:
+            AwsError: ``CloudHsmAccessDeniedException`` if not.
+        """
         self.api.authorize_action("cloudhsmv2", self._new_call("Connect", {"ClusterId": cluster}))
 
     def require_all_clusters(self) -> None:
-        """Raise AwsError unless the user has ``cloudhsm:Connect`` on ``*``, and no policy excepts a cluster."""
+        """Check that the user has ``cloudhsm:Connect`` on ``*``, and that no policy excepts a cluster.
+
+        Raises:
+            AwsError: ``CloudHsmAccessDeniedException`` if not.
+        """
         call = self._new_call("Connect", {})
         self.api.authorize_action("cloudhsmv2", call)
 
@@ -138,13 +173,16 @@ Form = Callable[[Visit], Done]
 def operation_form(service: str, operation: str, notice: str, path: str = "", **sources: str) -> Form:
     """Return a form that calls one operation.
 
-    ``sources`` maps each input member to a path parameter or else a form field. ``{name}`` in ``notice`` stands for a
-    value of the input or output.
+    Args:
+        notice: the text after a success. ``{name}`` stands for a value of the input or output.
+        path: the next page; empty for the same one.
+        sources: for each input member, the name of a path parameter or else of a form field.
     """
 
     def submit(visit: Visit) -> Done:
         values = {name: visit.path_params.get(name) or visit.field(name) for name in sources.values()}
-        output = visit.call(service, operation, **{member: values[name] for member, name in sources.items()})
+        params = {member: values[name] for member, name in sources.items()}
+        output = visit.call(service, operation, **params)
         return Done(notice.format_map({**output, **values}), path)
 
     return submit
@@ -156,14 +194,14 @@ kms_form = partial(operation_form, "kms")
 
 def _tag(visit: Visit) -> Done:
     tag = {"Key": visit.field("key"), "Value": visit.field("value")}
-    visit.call("cloudhsmv2", "TagResource", ResourceId=visit.resource[1], TagList=[tag])
+    visit.call("cloudhsmv2", "TagResource", ResourceId=visit.resource.identifier, TagList=[tag])
     return Done(f"The tag {tag['Key']} is now {tag['Value'] or 'empty'}.")
 
 
 def _untag(visit: Visit) -> Done:
     # Not field(): a trailing space is part of the key.
     key = visit.form.get("key", [""])[0]
-    visit.call("cloudhsmv2", "UntagResource", ResourceId=visit.resource[1], TagKeyList=[key])
+    visit.call("cloudhsmv2", "UntagResource", ResourceId=visit.resource.identifier, TagKeyList=[key])
     return Done(f"The tag {key} is removed.")
 
 

@@ -27,6 +27,7 @@ def _show_home(visit: Visit) -> Mapping[str, Any]:
             "Open a cluster to see its own report.",
             403,
         )
+
     visit.require_all_clusters()
     return _content(visit, visit.homes.home)
 
@@ -41,6 +42,7 @@ def _content(visit: Visit, home: Path) -> Mapping[str, Any]:
     rate = _rate(visit)
     with translate_errors(home):
         record_older_daemons(folders_of(home))
+
     report = report_of(collect(home), rate)
     return {"report": report, "verdict": VERDICTS[report["verdict"]], "titles": SECTIONS, "max_hsms": MAX_HSMS}
 

@@ -57,8 +57,13 @@ _DISPLAY_NAMES: Mapping[str, str] = {
 """The pages' words for member names in error messages."""
 
 _STATE_STYLES = {
-    **dict.fromkeys(("Active", "Ready", "Enabled"), "good"),
-    **dict.fromkeys(("Degraded", "Pending deletion", "Deleted", "Unavailable"), "bad"),
+    "Active": "good",
+    "Ready": "good",
+    "Enabled": "good",
+    "Degraded": "bad",
+    "Pending deletion": "bad",
+    "Deleted": "bad",
+    "Unavailable": "bad",
 }
 
 _MAX_FIELDS = 200
@@ -75,7 +80,9 @@ def render(template: str, status: int = 200, **content: Any) -> Response:
     if content.get("refusal"):
         content["refusal"] = content["refusal"].replace("`hsmbridge ", f"`{prefix}hsmbridge ")
     content |= {"container": bool(prefix), "hsmbridge": f"{prefix}hsmbridge"}
-    return HTMLResponse(_templates().get_template(template).render(content), status, _HEADERS)
+
+    html = _templates().get_template(template).render(content)
+    return HTMLResponse(html, status, _HEADERS)
 
 
 def _container_prefix() -> str:
@@ -106,7 +113,8 @@ def with_form_fields(handler: Callable[[Request, Fields], Response]) -> Callable
 
     async def endpoint(request: Request) -> Response:
         try:
-            return await run_in_threadpool(handle, request, await read_body(request))
+            body = await read_body(request)
+            return await run_in_threadpool(handle, request, body)
         except AwsError as error:
             return render("unreadable.html", error.status, refusal=error.message)
         except ClientDisconnect:
@@ -119,18 +127,24 @@ def for_display(error: AwsError | HsmError) -> AwsError:
     """Convert an error to the words that pages use."""
     if isinstance(error, HsmError):
         return AwsError("HsmError", error.message)
+
     message = error.message or f"AWS does not allow this ({error.code})."
     if isinstance(error, InvalidInput):
         names = {name for path in error.paths for name in path.split(".")}
         hints = dict.fromkeys(text for name, text in _INPUT_HINTS.items() if name in names)
         message = " ".join(hints) or "The address or the form has a value that AWS does not accept."
+
     for name, words in _DISPLAY_NAMES.items():
         message = message.replace(name, words)
     return AwsError(error.code, message, error.status)
 
 
 def _parse_form(content_type: str, body: bytes) -> Fields:
-    """Parse a form, with files as text; raise ``ValidationException`` for one that no browser would send."""
+    """Parse a form, with files as text.
+
+    Raises:
+        AwsError: ``ValidationException`` for a form that no browser would send.
+    """
     try:
         if content_type.startswith("multipart/form-data"):
             return _parse_multipart(content_type, body)
@@ -144,14 +158,18 @@ def _parse_multipart(content_type: str, body: bytes) -> Fields:
     boundary = _BOUNDARY.search(content_type)
     if boundary is None:
         raise ValueError(content_type)
-    parts = (b"\r\n" + body).split(b"\r\n--" + boundary[1].encode("latin-1"), _MAX_FIELDS + 1)
+
+    delimiter = b"\r\n--" + boundary[1].encode("latin-1")
+    parts = (b"\r\n" + body).split(delimiter, _MAX_FIELDS + 1)
     if len(parts) > _MAX_FIELDS:
         raise ValueError(content_type)
+
     found: dict[str, list[str]] = {}
     for part in parts:
         head, _, content = part.partition(b"\r\n\r\n")
         if name := _NAME.search(head):
-            found.setdefault(name[1].decode(errors="replace"), []).append(content.decode(errors="replace"))
+            values = found.setdefault(name[1].decode(errors="replace"), [])
+            values.append(content.decode(errors="replace"))
     return found
 
 
@@ -165,9 +183,14 @@ def _templates() -> Environment:
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    environment.filters |= {"moment": _format_time, "words": _format_state, "look": _state_style}
-    environment.filters["with_code"] = _with_code
+    environment.filters |= {
+        "moment": _format_time,
+        "words": _format_state,
+        "look": _state_style,
+        "with_code": _with_code,
+    }
     environment.globals |= {"console": PATH, "version": __version__, "limits": limits, "retention": RETENTION_DAYS}
+
     for name in ("parts.html", "cluster_parts.html"):
         macros = vars(environment.get_template(name).module)
         environment.globals |= {key: each for key, each in macros.items() if callable(each)}
@@ -184,7 +207,9 @@ def _visible_text(value: object) -> object:
 def _with_code(text: str) -> Markup:
     """Escape a text of hsmbridge's own, and show what it has in backticks as code."""
     parts = printable(text).split("`")
-    return Markup().join(Markup("<code>{}</code>").format(part) if at % 2 else part for at, part in enumerate(parts))
+    for index in range(1, len(parts), 2):
+        parts[index] = Markup("<code>{}</code>").format(parts[index])
+    return Markup().join(parts)
 
 
 def _format_time(seconds: float, more: str = "") -> str:

@@ -61,8 +61,10 @@ class Console:
             "/login": self._log_in,
             "/logout": self._log_out,
             "/region": self._choose_region,
-            **{page.path: partial(self._handle_page, page) for page in _PAGES},
         }
+        for page in _PAGES:
+            handlers[page.path] = partial(self._handle_page, page)
+
         files = Route("/files/{name}", send_file)
         pages = [Route(path, with_form_fields(handler), methods=["GET", "POST"]) for path, handler in handlers.items()]
         return [
@@ -75,14 +77,17 @@ class Console:
         visit = self._visit(request, fields)
         if visit is None:
             return redirect("/login")
+
         failure: AwsError | None = None
         try:
             if request.method == "POST":
-                result = _submitted_form(page, visit)(visit)
+                submit = _submitted_form(page, visit)
+                result = submit(visit)
                 visit.session.notice = result.notice
                 return redirect(result.path or request.url.path.removeprefix(PATH))
         except (AwsError, HsmError) as error:
             failure = for_display(error)
+
         return _render_page(page, visit, failure)
 
     def _visit(self, request: Request, fields: Fields) -> Visit | None:
@@ -91,20 +96,29 @@ class Console:
         session = self.sessions.find(_cookie_value(request))
         if session is None:
             return None
+
         try:
             caller = self._api.identities.caller(session.access_key)
         except AwsError:
             self.sessions.end(_cookie_value(request))
             return None
-        client = client_of(request)
-        names = request.path_params
-        query = dict(request.query_params)
-        return Visit(self._api, session, caller, client, self._homes, names, query, fields, session.region)
+
+        return Visit(
+            api=self._api,
+            session=session,
+            caller=caller,
+            client=client_of(request),
+            homes=self._homes,
+            path_params=request.path_params,
+            query=dict(request.query_params),
+            form=fields,
+            region=session.region,
+        )
 
     def _log_in(self, request: Request, fields: Fields) -> Response:
         code = request.query_params.get("code")
         if request.method == "POST":
-            key = self._verified_key(*((fields.get(name) or [""])[0].strip() for name in ("key", "secret")))
+            key = self._verified_key(fields)
             message = "The access key or its secret is wrong."
         elif request.method == "GET" and code:  # link previews send HEAD, and must not use up the link
             key = redeem(self._records, code)
@@ -112,17 +126,24 @@ class Console:
         else:
             key = None
             message = ""
+
         if key is not None:
             self.sessions.end(_cookie_value(request))
             response = redirect("/")
             cookie = self.sessions.begin(key)
             response.set_cookie(_cookie_name(request), cookie, path=PATH, httponly=True, samesite="strict")
             return response
+
         if request.method == "GET" and self._visit(request, fields):
             return redirect("/")
-        return render("login.html", 403 if message else 200, refusal=message)
+        status = 403 if message else 200
+        return render("login.html", status, refusal=message)
 
-    def _verified_key(self, key: str, secret: str) -> str | None:
+    def _verified_key(self, fields: Fields) -> str | None:
+        """Return the access key of the login form; None if it or its secret is wrong."""
+        key = fields.get("key", [""])[0].strip()
+        secret = fields.get("secret", [""])[0].strip()
+
         expected = self._api.identities.secret(key)
         if expected is not None and hmac.compare_digest(expected.encode(), secret.encode()):
             return key
@@ -132,6 +153,7 @@ class Console:
         visit = self._visit(request, fields)
         if not visit or not _has_valid_token(visit):
             return redirect("/")
+
         self.sessions.end(_cookie_value(request))
         return redirect("/login")
 
@@ -145,7 +167,9 @@ class Console:
 
 def cross_site_page(request: Request) -> Response:
     """Return the page for a link from another site. Browsers send the login cookie only with links from here."""
-    url = request.url if request.url.path.startswith(f"{PATH}/") else request.url.replace(path=f"{PATH}/", query="")
+    url = request.url
+    if not url.path.startswith(f"{PATH}/"):
+        url = url.replace(path=f"{PATH}/", query="")
     return render("elsewhere.html", url=url)
 
 
@@ -166,6 +190,7 @@ def _has_valid_token(visit: Visit) -> bool:
 def _submitted_form(page: Page, visit: Visit) -> Form:
     if not _has_valid_token(visit):
         raise AwsError("AccessDeniedException", "The page is older than your login. Try again.", 403)
+
     found = page.forms.get(visit.field("do"))
     if found is None:
         raise AwsError("ValidationException", "There is no such form on this page.")
@@ -180,13 +205,26 @@ def _render_page(page: Page, visit: Visit, failure: AwsError | None) -> Response
         found = page.show(visit)
         if isinstance(found, Response):
             return found
-        section = next((path for path in ("/backups", "/kms", "/report") if page.path.startswith(path)), "/")
-        content = {**found, "section": section, "strictness": visit.strictness(visit.path_params.get("cluster"))}
+        strictness = visit.strictness(visit.path_params.get("cluster"))
+        content = {**found, "section": _section_of(page), "strictness": strictness}
         template = page.template
     except (AwsError, HsmError) as error:
         failure = failure or for_display(error)
+
     notice = visit.session.notice
     visit.session.notice = ""
-    content |= {"visit": visit, "regions": regions(), "notice": notice, "refusal": failure and failure.message}
+    content |= {"visit": visit, "regions": regions(), "notice": notice, "refusal": None}
     content["moved"] = visit.api.clock() - time.time() > _MOVED_CLOCK_SECONDS
-    return render(template, failure.status if failure else 200, **content)
+    if failure is None:
+        return render(template, **content)
+
+    content["refusal"] = failure.message
+    return render(template, failure.status, **content)
+
+
+def _section_of(page: Page) -> str:
+    """Return the path of the menu entry that a page belongs to."""
+    for path in ("/backups", "/kms", "/report"):
+        if page.path.startswith(path):
+            return path
+    return "/"

@@ -94,7 +94,8 @@ class Sessions:
         """End all sessions."""
         with self._lock:
             while self._sessions:
-                self._sessions.popitem()[1].log_out()
+                _, session = self._sessions.popitem()
+                session.log_out()
 
 
 def _lookup_key(cookie: str) -> bytes:

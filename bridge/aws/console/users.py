@@ -6,7 +6,7 @@ import base64
 import re
 from collections.abc import Mapping, Sequence
 from contextlib import closing
-from typing import Any
+from typing import Any, NamedTuple
 
 from starlette.responses import Response
 
@@ -27,43 +27,69 @@ _REFERENCE = re.compile(r"(0x)?[0-9a-f]{1,16}", re.IGNORECASE)
 _ROLES = {role.value: role for role in (Role.CRYPTO_USER, Role.ADMIN)}
 
 
+class _KeyRow(NamedTuple):
+    """A key as the pages name it."""
+
+    reference: str
+    label: str
+    kind: str  # its type and size
+    role: str  # such as "private key"
+    owner: str
+    shared: Sequence[str]
+
+
 def _show(visit: Visit) -> Mapping[str, Any]:
     cluster = visit.describe()
     login = visit.login(cluster["ClusterId"])
     if login is None or login.role is None:
-        digest = base64.b64encode(login.digest).decode() if login else ""
+        digest = ""
+        if login is not None:
+            digest = base64.b64encode(login.digest).decode()
         return {"cluster": cluster, "login": None, "roles": _login_roles(visit, cluster["ClusterId"]), "digest": digest}
-    wanted = visit.query.get("label", "")
-    first = parse_token(visit.query.get("after", "")) or 0
-    handles = login.hsm.find({Attribute.LABEL: wanted} if wanted else {})
-    keys = [_key_row(key) for key in describe_keys(login.hsm, handles[first : first + _PAGE_SIZE])]
-    after = str(first + _PAGE_SIZE) if first + _PAGE_SIZE < len(handles) else None
+
+    keys_section = _keys_section(visit, login.hsm)
     users = [user for user in login.hsm.users() if user.role in _ROLES.values()]
-    keys_section = {"keys": keys, "count": len(handles), "after": after, "label": wanted}
     return {"cluster": cluster, "login": login, "roles": list(_ROLES), "users": users, **keys_section}
+
+
+def _keys_section(visit: Visit, session: Session) -> Mapping[str, Any]:
+    """Return the template's variables for one page of the keys that a login sees."""
+    label = visit.query.get("label", "")
+    template = {}
+    if label:
+        template[Attribute.LABEL] = label
+    handles = session.find(template)
+
+    start = parse_token(visit.query.get("after", "")) or 0
+    end = start + _PAGE_SIZE
+    keys = [_key_row(key) for key in describe_keys(session, handles[start:end])]
+    after = str(end) if end < len(handles) else None
+    return {"keys": keys, "count": len(handles), "after": after, "label": label}
 
 
 def _login_roles(visit: Visit, cluster: str) -> Sequence[str]:
     """Return the roles that have users. A newly activated cluster has only its admin."""
     if not any(device.activated for device in visit.homes.devices(cluster)):
         return []
+
     with closing(visit.homes.open(cluster)) as opened:
         existing = {user.role for user in opened.open_session().users()}
     return [name for name, role in _ROLES.items() if role in existing]
 
 
-def _key_row(key: KeyInfo) -> Mapping[str, Any]:
+def _key_row(key: KeyInfo) -> _KeyRow:
     attributes = key.attributes
-    names = KeyType(number(attributes, Attribute.KEY_TYPE)), ObjectClass(number(attributes, Attribute.CLASS))
-    kind, role = (name.name.replace("_", " ") for name in names)
-    return {
-        "reference": f"0x{key.handle:016x}",
-        "label": attributes.get(Attribute.LABEL) or "",
-        "kind": f"{kind} {size_name(attributes)}",
-        "role": role.lower(),
-        "owner": key.owner,
-        "shared": sorted(key.shared_with),
-    }
+    key_type = KeyType(number(attributes, Attribute.KEY_TYPE))
+    key_class = ObjectClass(number(attributes, Attribute.CLASS))
+
+    return _KeyRow(
+        reference=f"0x{key.handle:016x}",
+        label=str(attributes.get(Attribute.LABEL) or ""),
+        kind=f"{key_type.name.replace('_', ' ')} {size_name(attributes)}",
+        role=key_class.name.replace("_", " ").lower(),
+        owner=key.owner,
+        shared=sorted(key.shared_with),
+    )
 
 
 def _show_key(visit: Visit) -> Mapping[str, Any] | Response:
@@ -104,7 +130,11 @@ def _selected_role(visit: Visit) -> Role:
 def _log_in(visit: Visit) -> Done:
     cluster = visit.describe()["ClusterId"]
     signature = _signature(visit)
-    login = _pending_login(visit, cluster) if signature else visit.connect(cluster)
+    if signature:
+        login = _pending_login(visit, cluster)
+    else:
+        login = visit.connect(cluster)
+
     try:
         role = _selected_role(visit)
         login.hsm.login(role, visit.field("name"), visit.secret("password"), signature)
@@ -114,6 +144,7 @@ def _log_in(visit: Visit) -> Done:
         else:
             login.cluster.close()
         raise
+
     if not signature:
         visit.session.log_out(cluster)
     visit.session.logins[cluster] = login._replace(role=role, name=login.hsm.user_name, digest=b"")
@@ -144,7 +175,8 @@ def _start_second_factor(visit: Visit) -> Done:
 
 
 def _await_signature(visit: Visit, cluster: str, login: Login) -> None:
-    visit.session.logins[cluster] = login._replace(digest=login.hsm.mfa_token())
+    digest = login.hsm.mfa_token()
+    visit.session.logins[cluster] = login._replace(digest=digest)
 
 
 def _log_out(visit: Visit) -> Done:
