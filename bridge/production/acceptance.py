@@ -21,10 +21,15 @@ TOO_FEW_HSMS = "too-few-hsms"
 """The one finding that has no uses: it follows from the rate, when the report is built."""
 
 _ACCEPTED = " is accepted: "
+_MAX_NAME_LENGTH = 64  # of an unknown row in a message
 
 
 def checked_reasons(reasons: Mapping[str, object]) -> dict[str, str]:
-    """Return the reasons, each on one line; raises ``ARGUMENTS_BAD`` for an unknown row or a blank reason."""
+    """Return the reasons, each on one line.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for an unknown row or a blank reason.
+    """
     checked = {}
     for name, reason in reasons.items():
         if name not in ADDITIONS:
@@ -38,7 +43,11 @@ def checked_reasons(reasons: Mapping[str, object]) -> dict[str, str]:
 
 
 def parse_reasons(texts: Iterable[str]) -> dict[str, str]:
-    """Parse texts of the form ``ROW=REASON``; raises as :func:`checked_reasons`."""
+    """Parse texts of the form ``ROW=REASON``.
+
+    Raises:
+        HsmError: as :func:`checked_reasons`.
+    """
     reasons = {}
     for text in texts:
         name, _, reason = text.partition("=")
@@ -47,9 +56,12 @@ def parse_reasons(texts: Iterable[str]) -> dict[str, str]:
 
 
 def _unknown_row(name: str) -> str:
-    nearest = difflib.get_close_matches(name[:64].lower(), ADDITIONS, n=1)
-    guess = f" Did you mean {nearest[0]}?" if nearest else ""
-    return f"There is no finding {name[:64]!r} to accept.{guess} `hsmbridge report --table` lists all."
+    name = name[:_MAX_NAME_LENGTH]
+    sentences = [f"There is no finding {name!r} to accept."]
+    if nearest := difflib.get_close_matches(name.lower(), ADDITIONS, n=1):
+        sentences.append(f"Did you mean {nearest[0]}?")
+    sentences.append("`hsmbridge report --table` lists all.")
+    return " ".join(sentences)
 
 
 def with_reasons(uses: Mapping[Use, int], reasons: Reasons) -> Counter[Use]:

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple, NotRequired, TypedDict
 
 from bridge.engine.additions.rows import Effect, Evidence
 from bridge.engine.additions.table import ADDITIONS, DEPRECATED, FORBIDDEN, needs_hsm2m, needs_non_fips
@@ -22,9 +22,41 @@ from bridge.store.disk.layout import SERVICE, clusters_in
 from bridge.store.home.retired_uses import retired_folders
 from bridge.store.home.use_counts import Use
 
-__all__ = ["FailOn", "Report", "Use", "collect", "failing_findings", "folders_of", "report_of", "was_forbidden"]
+__all__ = [
+    "FailOn",
+    "Finding",
+    "Report",
+    "Sections",
+    "Use",
+    "collect",
+    "failing_findings",
+    "folders_of",
+    "report_of",
+    "was_forbidden",
+]
 
 Report = dict[str, Any]  # as in JSON; docs/production.md explains the fields
+
+Finding = TypedDict(
+    "Finding",
+    {
+        "row": str,
+        "evidence": str,
+        "source": str,
+        "see": str,  # the same as source
+        "use": str,
+        "at-aws": str,
+        "remedy": str,
+        "details": list[str],
+        "places": list[str],
+        "section": NotRequired[str],  # only if it fails a test
+        "reason": NotRequired[str],  # only if it is accepted
+        "what": NotRequired[str],  # only in the list of what is deprecated
+    },
+)
+"""A row of the table of additions, with the uses that have met it."""
+
+Sections = dict[str, list[Finding]]
 
 SECTIONS = {
     "refused": "AWS refuses",
@@ -65,13 +97,22 @@ class FailOn(StrEnum):
 _FAILING_SECTIONS = {FailOn.MAY_FAIL: ("refused", *_DOUBTS, "needs"), FailOn.FAILS: ("refused",), FailOn.NEVER: ()}
 
 
+class _Acceptance(NamedTuple):
+    row: str
+    reason: str
+
+
 def folders_of(home: Path) -> list[Path]:
     """Return the folders with a home's counts: its own, its clusters', also deleted ones', and that of AWS's API."""
     return [home, *clusters_in(home).values(), *retired_folders(home), home / SERVICE]
 
 
 def collect(home: Path, *, take: bool = False) -> Counter[Use]:
-    """Return the uses in all :func:`folders_of` a home, and with ``take`` clear them."""
+    """Return the uses in all :func:`folders_of` a home, and with ``take`` clear them.
+
+    Raises:
+        HsmError: if the disk fails.
+    """
     uses = Counter[Use]()
     with translate_errors(home):
         for folder in folders_of(home):
@@ -79,14 +120,14 @@ def collect(home: Path, *, take: bool = False) -> Counter[Use]:
     return uses
 
 
-def failing_findings(uses: Sequence[Use], fail_on: FailOn) -> list[Report]:
+def failing_findings(uses: Sequence[Use], fail_on: FailOn) -> list[Finding]:
     """Return the findings that fail a test, the gravest first, each with its ``section``."""
     sections = _sections(uses)
     sections["needs"] = list(filter(was_forbidden, sections["needs"]))
     return [{**finding, "section": name} for name in _FAILING_SECTIONS[fail_on] for finding in sections[name]]
 
 
-def was_forbidden(finding: Report) -> bool:
+def was_forbidden(finding: Finding) -> bool:
     """Return whether the type or mode of the test's HSM has refused a use; that makes a need count for the verdict."""
     return FORBIDDEN in finding["details"]
 
@@ -97,49 +138,66 @@ def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
     # Accepting a finding does not change the cluster that the program needs.
     uses = _without_reasons(uses)
     used = {use.name for use in uses}
-    twin = _smallest_twin(uses)
-    production_hsms = twin.hsms if twin and twin.hsms else None
 
-    tested_type = HsmType.HSM1_MEDIUM if "hsm1" in used else HsmType.HSM2M_MEDIUM
-    hsm_type = twin.hsm_type if twin else tested_type
+    hsm_type = HsmType.HSM2M_MEDIUM
+    production_hsms = None
+    if twin := _smallest_twin(uses):
+        hsm_type = twin.hsm_type
+        production_hsms = twin.hsms or None
+    elif "hsm1" in used:
+        hsm_type = HsmType.HSM1_MEDIUM
+
     searches = _searches_per_request(uses)
-    sizes = _sizes(uses, hsm_type, rate, searches) if rate else {}
+    sizes = _sizes(uses, hsm_type, rate, searches)
     largest = max(sizes.values(), key=lambda size: size.hsms, default=None)
     fewest = min(MIN_KEY_COPIES, production_hsms or MIN_KEY_COPIES)
+    hsms = max(largest.hsms, fewest) if largest else None
 
     sections = _sections(counted)
-    few_hsms = {key: accepted.pop(key) for key in list(accepted) if key[0] == TOO_FEW_HSMS}
-    if largest is not None and largest.hsms > (production_hsms or MAX_HSMS):
-        accepted |= few_hsms
-        if not few_hsms:
-            sections["limits"].append({**_finding(TOO_FEW_HSMS, []), "evidence": largest.evidence.value})
+    if largest is None or largest.hsms <= (production_hsms or MAX_HSMS):
+        # There are enough HSMs, so there is nothing to accept.
+        accepted = {key: each for key, each in accepted.items() if key.row != TOO_FEW_HSMS}
+    elif not any(key.row == TOO_FEW_HSMS for key in accepted):
+        sections["limits"].append({**_finding(TOO_FEW_HSMS, []), "evidence": largest.evidence.value})
 
     return {
         "verdict": _verdict(sections, counted, uses_a_key=any(map(_uses_a_key, uses))),
         **sections,
         "accepted": [{**_finding(name, each), "reason": reason} for (name, reason), each in sorted(accepted.items())],
-        "hsm-type": HsmType.HSM2M_MEDIUM.value if any(map(needs_hsm2m, used)) else "any",
-        "mode": "NON_FIPS" if any(map(needs_non_fips, used)) else "any",
+        "hsm-type": _needed_type(used),
+        "mode": _needed_mode(used),
         "deprecated": [{**_finding(name, []), "what": what} for name, what in DEPRECATED.items() if name in used],
         "operations": _operations(uses, sizes, fewest),
         "rate": rate,
         "searches-per-request": searches,
-        "hsms": max(largest.hsms, fewest) if largest else None,
+        "hsms": hsms,
         "advised-hsms": _advised_hsms(largest, checks_availability=AVAILABILITY_CHECK in used),
         "production-hsms": production_hsms,
     }
 
 
-def _split_accepted(uses: Mapping[Use, int]) -> tuple[list[Use], dict[tuple[str, str], list[Use]]]:
+def _needed_type(used: set[str]) -> str:
+    if any(map(needs_hsm2m, used)):
+        return HsmType.HSM2M_MEDIUM.value
+    return "any"
+
+
+def _needed_mode(used: set[str]) -> str:
+    if any(map(needs_non_fips, used)):
+        return "NON_FIPS"
+    return "any"
+
+
+def _split_accepted(uses: Mapping[Use, int]) -> tuple[list[Use], dict[_Acceptance, list[Use]]]:
     """Return the uses that count for the verdict, and the accepted ones by row and reason."""
     counted = []
-    accepted: dict[tuple[str, str], list[Use]] = {}
+    accepted: dict[_Acceptance, list[Use]] = {}
     for use in uses:
         name, reason = split_reason(use.name)
         if not reason:
             counted.append(use)
         elif name in ADDITIONS:
-            accepted.setdefault((name, reason), []).append(use)
+            accepted.setdefault(_Acceptance(name, reason), []).append(use)
     return counted, accepted
 
 
@@ -151,12 +209,14 @@ def _without_reasons(uses: Mapping[Use, int]) -> Counter[Use]:
     return plain
 
 
-def _verdict(sections: Report, uses: Sequence[Use], *, uses_a_key: bool) -> str:
+def _verdict(sections: Sections, uses: Sequence[Use], *, uses_a_key: bool) -> str:
     if sections["refused"]:
         return "fails"
     if any(sections[name] for name in _DOUBTS) or any(use.detail == FORBIDDEN for use in uses):
         return "may-fail"
-    return "passes" if uses_a_key else "empty"
+    if uses_a_key:
+        return "passes"
+    return "empty"
 
 
 def _uses_a_key(use: Use) -> bool:
@@ -165,12 +225,14 @@ def _uses_a_key(use: Use) -> bool:
     return use.name in _WITH_KEYS
 
 
-def _sections(uses: Sequence[Use]) -> Report:
+def _sections(uses: Sequence[Use]) -> Sections:
     """Return the findings of each section, in the order of the table."""
-    sections: Report = {section: [] for section in SECTIONS}
+    sections: Sections = {section: [] for section in SECTIONS}
     used = {use.name for use in uses} - _ONLY_DEPRECATED
-    for name in filter(used.__contains__, ADDITIONS):
-        sections[_section(name)].append(_finding(name, [use for use in uses if use.name == name]))
+    for name in ADDITIONS:
+        if name in used:
+            finding = _finding(name, [use for use in uses if use.name == name])
+            sections[_section(name)].append(finding)
     return sections
 
 
@@ -183,7 +245,7 @@ def _section(name: str) -> str:
     return _SECTION_OF[row.effect]
 
 
-def _finding(name: str, uses: Sequence[Use]) -> Report:
+def _finding(name: str, uses: Sequence[Use]) -> Finding:
     row = ADDITIONS[name]
     return {
         "row": name,
@@ -208,14 +270,19 @@ def _searches_per_request(uses: Mapping[Use, int]) -> float:
     """Return the searches that come with each operation; those of a program without the habit are its start-up."""
     if not any(use.name == "search-for-each-operation" for use in uses):
         return 0
+
     searches = sum(count for use, count in uses.items() if use.name == "find")
     operations = sum(count for use, count in uses.items() if is_sized(use))
-    operations = operations or sum(count for use, count in uses.items() if use.name in _WITH_KEYS)
+    if not operations:
+        operations = sum(count for use, count in uses.items() if use.name in _WITH_KEYS)
     return round(searches / max(1, operations), 1)
 
 
-def _sizes(uses: Mapping[Use, int], hsm_type: HsmType, rate: int, searches: float) -> dict[Use, Size]:
+def _sizes(uses: Mapping[Use, int], hsm_type: HsmType, rate: int | None, searches: float) -> dict[Use, Size]:
     """Return the HSMs that the rate takes, for each operation whose speed is known."""
+    if not rate:
+        return {}
+
     sizes = {use: size_for(use, hsm_type, rate, searches) for use in uses}
     return {use: size for use, size in sizes.items() if size is not None}
 
@@ -226,6 +293,7 @@ def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size], fewest: int)
     for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0])):
         if use.name in ADDITIONS or use.name in _NOT_OPERATIONS:
             continue
+
         operation: Report = {"operation": use.name, "key": use.detail, "count": count}
         if size := sizes.get(use):
             operation |= {"hsms": max(size.hsms, fewest), "evidence": size.evidence.value, "source": SOURCE}
@@ -235,5 +303,12 @@ def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size], fewest: int)
 
 def _advised_hsms(for_rate: Size | None, *, checks_availability: bool) -> int | None:
     """Return the HSMs with which a program goes on while AWS replaces one; None if nothing depends on their number."""
-    needed = max(for_rate.hsms if for_rate else 0, MIN_KEY_COPIES if checks_availability else 0)
-    return needed + 1 if needed else None
+    needed = 0
+    if for_rate:
+        needed = for_rate.hsms
+    if checks_availability:
+        needed = max(needed, MIN_KEY_COPIES)
+
+    if not needed:
+        return None
+    return needed + 1

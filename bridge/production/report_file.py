@@ -82,7 +82,10 @@ class RunFile(NamedTuple):
                     f"It is from {part.origin.run}, but this run is {run}. Run the tests first; "
                     f"if they do not see the same variables as this command, give both the same {RUN}."
                 )
-            for file, changed in code_files(part.origin.code if part.is_finished else ()):
+            if not part.is_finished:
+                continue
+
+            for file, changed in code_files(part.origin.code):
                 if changed > part.written:
                     return f"{file} has changed since. Delete the report, and run the tests again."
         return ""
@@ -120,11 +123,14 @@ def read_run_file(path: Path) -> RunFile:
 
 
 def _parse(content: Report, changed: float) -> RunFile:
-    rate = None if content.get("rate") is None else _number(content["rate"], 1, MAX_RATE)
+    rate = content.get("rate")
+    if rate is not None:
+        rate = _number(rate, 1, MAX_RATE)
+
     if "parts" not in content:
         uses = _parse_uses(content["uses"])
         replace_former_rows(uses)
-        return RunFile([Part("", _UNKNOWN, changed, True, uses)], rate)
+        return RunFile([Part(writer="", origin=_UNKNOWN, written=changed, is_finished=True, uses=uses)], rate)
 
     # Such a row would be taken for an operation, and pass.
     if any(finding["row"] not in ADDITIONS for section in SECTIONS for finding in content[section]):
@@ -135,11 +141,15 @@ def _parse(content: Report, changed: float) -> RunFile:
 
 
 def _parse_part(part: Any) -> Part:
-    run, program, launch = (_typed(part[name], str) for name in ("run", "program", "launch"))
-    code = [_typed(path, str) for path in _typed(part["code"], list)]
+    origin = Origin(
+        run=_typed(part["run"], str),
+        program=_typed(part["program"], str),
+        launch=_typed(part["launch"], str),
+        code=[_typed(path, str) for path in _typed(part["code"], list)],
+    )
     return Part(
         writer=_typed(part["writer"], str),
-        origin=Origin(run, program, launch, code),
+        origin=origin,
         written=_number(part["written"], 0, _LAST_TIME),
         is_finished=_typed(part["finished"], bool),
         uses=_parse_uses(part["uses"]),
@@ -149,7 +159,7 @@ def _parse_part(part: Any) -> Part:
 def _parse_uses(rows: Iterable[Any]) -> Counter[Use]:
     uses = Counter[Use]()
     for row in rows:
-        use = Use(*(_typed(text, str) for text in row[:3]))
+        use = Use(name=_typed(row[0], str), detail=_typed(row[1], str), place=_typed(row[2], str))
         uses[use] += _number(_typed(row[3], int), 1, _MAX_COUNT)
     return uses
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
 from bridge.engine.limits import MAX_HSMS
-from bridge.production.report import SECTIONS, Report
+from bridge.production.report import SECTIONS, Finding, Report, Sections
 from bridge.production.sizing import SOURCE
 from bridge.quoting import printable
 
@@ -28,30 +28,54 @@ _MAX_KINDS = 4
 def lines(report: Report, *, verbose: bool = False, how_to_ask: str = "--verbose") -> Iterator[str]:
     """Return the report as lines of text: at most five if it has no finding about the program, unless ``verbose``.
 
-    ``how_to_ask`` is what the reader types for the verbose form.
+    Args:
+        how_to_ask: what the reader types for the verbose form.
     """
     return map(printable, _lines(report, verbose, how_to_ask))
 
 
-def failure_lines(findings: Sequence[Report], test: str) -> Iterator[str]:
+def shown_findings(report: Report, *, verbose: bool) -> Sections:
+    """Return the findings of each section; those about the machine and the set-up only if ``verbose``."""
+    if verbose:
+        return {section: report[section] for section in SECTIONS}
+
+    hidden = ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
+    return {section: [each for each in report[section] if each["row"] not in hidden] for section in SECTIONS}
+
+
+def failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
     """Describe the ``failing_findings`` of a test. The first line can stand alone: CI pages show no more."""
     return map(printable, _failure_lines(findings, test))
 
 
-def _failure_lines(findings: Sequence[Report], test: str) -> Iterator[str]:
+def _failure_summary(findings: Sequence[Finding]) -> str:
     first, *others = findings
-    verdict = VERDICTS["fails" if first["section"] == "refused" else "may-fail"]
-    also = f" Also: {_first_few([finding['row'] for finding in others])}." if others else ""
-    yield f"{verdict} The program {first['use']} ({first['row']}).{also}"
+    verdict = "fails" if first["section"] == "refused" else "may-fail"
+
+    summary = f"{VERDICTS[verdict]} The program {first['use']} ({first['row']})."
+    if others:
+        rows = [finding["row"] for finding in others]
+        summary += f" Also: {_first_few(rows)}."
+    return summary
+
+
+def _use_sentence(finding: Finding) -> str:
+    if finding["details"]:
+        return f"The program {finding['use']}: {_first_few(finding['details'])}."
+    return f"The program {finding['use']}."
+
+
+def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
+    yield _failure_summary(findings)
 
     for finding in findings:
-        details = f": {_first_few(finding['details'])}" if finding["details"] else ""
         yield ""
         yield f"{finding['row']} ({SECTIONS[finding['section']]})"
-        yield f"  The program {finding['use']}{details}."
+        yield f"  {_use_sentence(finding)}"
         yield f"  AWS: {finding['at-aws']}."
         yield f"  Remedy: {finding['remedy']}."
         yield f"  Source: {finding['source'] or 'none'} ({finding['evidence']})"
+
         # Not "at": IDEs and Surefire take such a line of a message for a frame of the stack trace.
         places = finding["places"] or [test]
         yield from (f"  Place: {place}" for place in places[:_MAX_SHOWN] if place)
@@ -61,8 +85,8 @@ def _failure_lines(findings: Sequence[Report], test: str) -> Iterator[str]:
 
 def _lines(report: Report, verbose: bool, how_to_ask: str) -> Iterator[str]:
     yield f"hsmbridge: {VERDICTS[report['verdict']]}"
-    hidden = () if verbose else ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
-    shown = {section: [each for each in report[section] if each["row"] not in hidden] for section in SECTIONS}
+
+    shown = shown_findings(report, verbose=verbose)
     if verbose or report["deprecated"] or report["accepted"] or any(shown.values()):
         yield from _findings(report, shown)
         yield from _operations(report)
@@ -74,10 +98,10 @@ def _lines(report: Report, verbose: bool, how_to_ask: str) -> Iterator[str]:
 
     if verbose:
         yield "`hsmbridge report --table` prints all that hsmbridge can find."
+    elif set_up := [each["row"] for each in report["notes"] if each["row"] in ABOUT_THE_SET_UP]:
+        yield f"  {how_to_ask} adds what describes this machine, and the notes {', '.join(set_up)}."
     else:
-        set_up = [each["row"] for each in report["notes"] if each["row"] in ABOUT_THE_SET_UP]
-        also = f", and the notes {', '.join(set_up)}" if set_up else ""
-        yield f"  {how_to_ask} adds what describes this machine{also}."
+        yield f"  {how_to_ask} adds what describes this machine."
 
 
 def _summary(report: Report) -> Iterator[str]:
@@ -90,9 +114,14 @@ def _summary(report: Report) -> Iterator[str]:
 
 def needed_cluster(report: Report) -> str:
     """Describe the cluster that the run needs."""
-    hsm_type = "any type of HSM" if report["hsm-type"] == "any" else report["hsm-type"]
-    mode = "either mode" if report["mode"] == "any" else f"{report['mode']} mode"
-    text = f"{hsm_type} in {mode}"
+    hsm_type = report["hsm-type"]
+    if hsm_type == "any":
+        hsm_type = "any type of HSM"
+
+    if report["mode"] == "any":
+        text = f"{hsm_type} in either mode"
+    else:
+        text = f"{hsm_type} in {report['mode']} mode"
 
     advised = report["advised-hsms"]
     if advised is None or advised > MAX_HSMS:
@@ -100,7 +129,7 @@ def needed_cluster(report: Report) -> str:
     return f"{text}, and {advised} HSMs to go on while AWS replaces one"
 
 
-def _findings(report: Report, shown: Report) -> Iterator[str]:
+def _findings(report: Report, shown: Sections) -> Iterator[str]:
     for section, title in SECTIONS.items():
         if shown[section] or section == "needs":
             yield from ("", title)
@@ -121,10 +150,13 @@ def _findings(report: Report, shown: Report) -> Iterator[str]:
             yield f"  {each['row']}: {each['what']}."
 
 
-def _finding_lines(finding: Report) -> Iterator[str]:
-    yield f"  {finding['row']} ({': '.join(filter(None, (finding['evidence'], finding['source'])))})"
-    details = f": {_first_few(finding['details'])}" if finding["details"] else ""
-    yield from _wrap(f"The program {finding['use']}{details}. AWS: {finding['at-aws']}. {finding['remedy']}.")
+def _finding_lines(finding: Finding) -> Iterator[str]:
+    evidence = finding["evidence"]
+    if finding["source"]:
+        evidence += f": {finding['source']}"
+
+    yield f"  {finding['row']} ({evidence})"
+    yield from _wrap(f"{_use_sentence(finding)} AWS: {finding['at-aws']}. {finding['remedy']}.")
     yield from _place_lines(finding["places"])
 
 
@@ -137,10 +169,13 @@ def _place_lines(places: Sequence[str]) -> Iterator[str]:
 def _operations(report: Report) -> Iterator[str]:
     if not report["operations"]:
         return
+
     yield from ("", "Operations")
     for each in report["operations"]:
-        sized = f"{_number_of_hsms(each['hsms'])} ({each['evidence']})" if "hsms" in each else ""
-        yield f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}{sized}".rstrip()
+        line = f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}"
+        if "hsms" in each:
+            line += f"{_number_of_hsms(each['hsms'])} ({each['evidence']})"
+        yield line.rstrip()
     yield from _wrap(_size_advice(report), "  ")
 
 
@@ -149,11 +184,14 @@ def _size_advice(report: Report) -> str:
         return "Name production's requests a second (--rate or HSMBRIDGE_RATE) to learn how many HSMs they take."
     if report["hsms"] is None:
         return rate_sentence(report)
-    searches = report["searches-per-request"]
-    work = f"once, with {searches:g} searches on average" if searches else "once"
+
+    assumption = "This assumes that each request does the slowest of these once"
+    if searches := report["searches-per-request"]:
+        assumption += f", with {searches:g} searches on average"
     return (
-        f"{rate_sentence(report)} This assumes that each request does the slowest of these {work}. AWS publishes the "
-        f"speed of signatures with RSA 2048, secp256r1 and ML-DSA-44 only, and longer keys take more HSMs: {SOURCE}"
+        f"{rate_sentence(report)} {assumption}. "
+        "AWS publishes the speed of signatures with RSA 2048, secp256r1 and ML-DSA-44 only, "
+        f"and longer keys take more HSMs: {SOURCE}"
     )
 
 
@@ -162,18 +200,26 @@ def rate_sentence(report: Report) -> str:
     hsms = report["hsms"]
     if hsms is None:
         return "AWS publishes the speed of none of these operations: measure it with a cluster."
-    production = f", and production has {report['production-hsms']}" if report["production-hsms"] else ""
-    return f"{report['rate']:,} requests a second take {_number_of_hsms(hsms)}{production}."
+
+    needed = f"{report['rate']:,} requests a second take {_number_of_hsms(hsms)}"
+    if report["production-hsms"]:
+        return f"{needed}, and production has {report['production-hsms']}."
+    return f"{needed}."
 
 
 def _number_of_hsms(hsms: int) -> str:
     if hsms > MAX_HSMS:
         return f"more than {MAX_HSMS} HSMs"
-    return "1 HSM" if hsms == 1 else f"{hsms} HSMs"
+    if hsms == 1:
+        return "1 HSM"
+    return f"{hsms} HSMs"
 
 
 def _first_few(words: Sequence[str], most: int = _MAX_SHOWN) -> str:
-    return ", ".join(words[:most]) + (", …" if words[most:] else "")
+    listed = ", ".join(words[:most])
+    if len(words) > most:
+        return f"{listed}, …"
+    return listed
 
 
 def _wrap(text: str, indent: str = "    ") -> list[str]:

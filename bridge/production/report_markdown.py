@@ -5,9 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
-from bridge.production.report import SECTIONS, Report, was_forbidden
-from bridge.production.report_formats import VERDICTS, needed_cluster, rate_sentence
+from bridge.production.report import SECTIONS, Finding, Report, was_forbidden
+from bridge.production.report_formats import VERDICTS, needed_cluster, rate_sentence, shown_findings
 from bridge.quoting import printable, shorten
 
 _MAX_SHOWN = 3
@@ -22,8 +21,7 @@ def markdown_lines(report: Report, *, verbose: bool = False, warning: str = "") 
     else:
         yield f"### hsmbridge: {VERDICTS[report['verdict']]}"
 
-    hidden = () if verbose else ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
-    shown = {section: [each for each in report[section] if each["row"] not in hidden] for section in SECTIONS}
+    shown = shown_findings(report, verbose=verbose)
     named: list[str] = []
     for section, title in SECTIONS.items():
         described = [each for each in shown[section] if verbose or section not in _ONLY_NAMED or was_forbidden(each)]
@@ -40,15 +38,20 @@ def markdown_lines(report: Report, *, verbose: bool = False, warning: str = "") 
         yield from ("", f"Written at {report['written']} by {_code(report['run'])}.")
 
 
-def _finding(finding: Report) -> Iterator[str]:
-    details = f": {_first_few(finding['details'])}" if finding["details"] else ""
-    evidence = f"[{finding['evidence']}]({finding['source']})" if finding["source"] else finding["evidence"]
+def _finding(finding: Finding) -> Iterator[str]:
+    details = ""
+    if finding["details"]:
+        details = f": {_first_few(finding['details'])}"
+    evidence = finding["evidence"]
+    if finding["source"]:
+        evidence = f"[{evidence}]({finding['source']})"
+
     yield f"- **{finding['row']}**: The program {finding['use']}{details}. AWS: {finding['at-aws']} ({evidence})."
     yield f"  - {finding['remedy']}."
     yield from _places(finding)
 
 
-def _accepted(findings: Sequence[Report]) -> Iterator[str]:
+def _accepted(findings: Sequence[Finding]) -> Iterator[str]:
     if findings:
         yield from ("", "#### Accepted", "")
     for finding in findings[:_MAX_ACCEPTED]:
@@ -58,7 +61,7 @@ def _accepted(findings: Sequence[Report]) -> Iterator[str]:
         yield f"- and {len(findings) - _MAX_ACCEPTED} more"
 
 
-def _places(finding: Report) -> Iterator[str]:
+def _places(finding: Finding) -> Iterator[str]:
     if finding["places"]:
         yield f"  - At {_first_few(finding['places'])}"
 
@@ -74,8 +77,10 @@ def _closing_sentences(report: Report, named: Sequence[str]) -> Iterator[str]:
 
 
 def _first_few(texts: Sequence[str]) -> str:
-    more = f" and {len(texts) - _MAX_SHOWN} more" if len(texts) > _MAX_SHOWN else ""
-    return ", ".join(map(_code, texts[:_MAX_SHOWN])) + more
+    listed = ", ".join(map(_code, texts[:_MAX_SHOWN]))
+    if len(texts) > _MAX_SHOWN:
+        return f"{listed} and {len(texts) - _MAX_SHOWN} more"
+    return listed
 
 
 def _code(text: str) -> str:

@@ -9,12 +9,16 @@ _LAYOUT = b" \t\r\n\x00\xef\xbb\xbf\xfe\xff"  # with the byte order marks, and t
 
 
 def remove_report(path: Path) -> bool:
-    """Remove a report, even a damaged one, but no other file. Return whether none is left; raises OSError.
+    """Remove a report, even a damaged one, but no other file. Return whether none is left.
 
     A link, a mount point, or a file in a read-only folder stays, and becomes empty.
+
+    Raises:
+        OSError: if it cannot be read, or neither removed nor emptied.
     """
     if not path.is_file():
         return not path.exists()
+
     with path.open("rb") as file:
         head = file.read(_HEAD_BYTES)
     text = head.translate(None, _LAYOUT)
@@ -25,6 +29,7 @@ def remove_report(path: Path) -> bool:
     if path.is_symlink():
         os.truncate(path, 0)
         return True
+
     try:
         path.unlink(missing_ok=True)
     except OSError:

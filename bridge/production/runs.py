@@ -77,9 +77,14 @@ def origin_of(processes: Sequence[Process], folder: Path) -> Origin:
     program = processes[0]
     launchers = list(itertools.takewhile(_only_launches, processes[1:]))
     builds = [process for process in (program, *launchers) if _is_build(process)]
-    # Without a build, it is a process that may start many runs: a terminal's shell, an IDE, Gradle's daemon.
-    owner = builds[-1] if builds else processes[: len(launchers) + 2][-1]
+    if builds:
+        owner = builds[-1]
+    else:
+        # The process above the launchers may start many runs: a terminal's shell, an IDE, Gradle's daemon.
+        above_launchers = min(len(launchers) + 1, len(processes) - 1)
+        owner = processes[above_launchers]
     run = f"process {owner.identity}"
+
     # A script that repeats a command may give it other variables or files each time, so those results add up.
     launch = (program, *launchers)[-1].identity
 
@@ -88,7 +93,8 @@ def origin_of(processes: Sequence[Process], folder: Path) -> Origin:
     if maven is not None:
         return Origin(run, _digest([folder, *maven.command]), launch, code)
     if _GRADLE_WORKER in program.command:
-        return Origin(run, *_gradle_task(program, folder), code)
+        task, task_launch = _gradle_task(program, folder)
+        return Origin(run, task, task_launch, code)
 
     words = [word for word in program.command if not word.startswith(_AGENTS)]
     code += [str(folder / path) for path in _named_code(words)]
@@ -121,7 +127,10 @@ def _is_maven(process: Process) -> bool:
 
 def _shell_operand(process: Process) -> str:
     """Return a shell's script, or ``-c`` if its commands are an argument; empty for any other process."""
-    words = iter(process.command[1:] if process.name in _SHELLS else ())
+    if process.name not in _SHELLS:
+        return ""
+
+    words = iter(process.command[1:])
     for word in words:
         if re.fullmatch(r"-[a-zA-Z]*c[a-zA-Z]*", word):
             return "-c"
@@ -137,7 +146,11 @@ def _gradle_task(worker: Process, folder: Path) -> tuple[str, str]:
 
     Nothing tells the next fork of a task from the first of its next launch, except that the code has changed.
     """
-    class_path = [path for word in worker.command if word.startswith("@") for path in _paths_in(folder / word[1:])]
+    class_path = []
+    for word in worker.command:
+        if word.startswith("@"):
+            class_path += _paths_in(folder / word[1:])
+
     task = [word for word in worker.command if word.startswith(_GRADLE_TASK)] or class_path
     versions = [f"{file} {changed}" for file, changed in sorted(code_files(class_path))]
     return _digest([folder, *task]), _digest(versions)
@@ -149,16 +162,24 @@ def _paths_in(argument_file: Path) -> list[str]:
         text = os.fsdecode(file_bytes(argument_file))
     except OSError:
         return []
-    return [path for line in text.splitlines() for path in line.strip('"').split(":") if os.path.isabs(path)]
+
+    paths = []
+    for line in text.splitlines():
+        paths += [path for path in line.strip('"').split(":") if os.path.isabs(path)]
+    return paths
 
 
 def code_files(paths: Iterable[str]) -> Iterator[tuple[str, float]]:
     """Yield these files, and the class files in these folders, each with the time of its last change."""
     for path in paths:
         with suppress(OSError, ValueError):
-            for file in Path(path).rglob("*.class") if os.path.isdir(path) else [Path(path)]:
+            files: Iterable[Path] = [Path(path)]
+            if os.path.isdir(path):
+                files = Path(path).rglob("*.class")
+            for file in files:
                 yield str(file), file.stat().st_mtime
 
 
 def _digest(words: Iterable[object]) -> str:
-    return hashlib.sha256(os.fsencode("\0".join(map(str, words)))).hexdigest()[:16]
+    text = "\0".join(map(str, words))
+    return hashlib.sha256(os.fsencode(text)).hexdigest()[:16]

@@ -16,8 +16,16 @@ _FORMER_ROWS = {"fips-weak-hash": "ecdsa-weak-hash", "large-cipher": None}
 
 
 def settled_uses(folder: Path, *, take: bool = False) -> Counter[Use]:
-    """Return a folder's uses as the report needs them, and with ``take`` clear them; raises OSError."""
-    uses = take_uses(folder) if take else read_uses(folder)
+    """Return a folder's uses as the report needs them, and with ``take`` clear them.
+
+    Raises:
+        OSError: if the disk fails.
+    """
+    if take:
+        uses = take_uses(folder)
+    else:
+        uses = read_uses(folder)
+
     replace_former_rows(uses)
     _drop_cached_requests(uses)
     _notice_older_writers(uses)
@@ -25,7 +33,11 @@ def settled_uses(folder: Path, *, take: bool = False) -> Counter[Use]:
 
 
 def record_twin(folder: Path) -> None:
-    """Add what a twin's cluster decides to its counts, which outlast the folder; raises OSError."""
+    """Add what a twin's cluster decides to its counts, which outlast the folder.
+
+    Raises:
+        OSError: if the disk fails.
+    """
     judged = judged_by_twin(folder, read_uses(folder))
     with closing(Uses(folder)) as uses:
         for use, count in judged.items():
@@ -45,7 +57,8 @@ def _drop_cached_requests(uses: Counter[Use]) -> None:
     """Drop the habits whose requests have each served many operations, as when each of many threads caches a key."""
     for served in [use for use in uses if use.name == SERVED]:
         habit = Use(served.detail, "", served.place)
-        if uses.pop(served) > OPERATIONS_PER_REQUEST * uses[habit]:
+        operations = uses.pop(served)
+        if operations > OPERATIONS_PER_REQUEST * uses[habit]:
             uses.pop(habit, None)
 
 

@@ -43,9 +43,8 @@ _SPEEDS: Mapping[HsmType, Mapping[str, Speeds]] = {
     HsmType.HSM2M_MEDIUM: {
         "RSA": _speeds(HsmType.HSM2M_MEDIUM, KeyType.RSA, 5000),
         "EC": _speeds(HsmType.HSM2M_MEDIUM, KeyType.EC, 7000),
-        "ML-DSA": Speeds(
-            2 * RATES[HsmType.HSM2M_MEDIUM][KeyType.ML_DSA], 140, 190
-        ),  # ML-DSA-44; the larger sets are slower
+        # For ML-DSA-44; the larger sets are slower.
+        "ML-DSA": Speeds(two=2 * RATES[HsmType.HSM2M_MEDIUM][KeyType.ML_DSA], three=140, six=190),
     },
 }
 
@@ -65,8 +64,10 @@ def is_sized(use: Use) -> bool:
 def size_for(use: Use, hsm_type: HsmType, rate: int, searches: float) -> Size | None:
     """Return the size for requests that each do an operation once; None if AWS publishes no speed of its kind.
 
-    Each request also makes ``searches`` searches. Every HSM serves each of them, and AWS does not say how quickly.
-    This assumes that a search costs an HSM as much as a signature with its quickest kind of key.
+    Args:
+        rate: requests per second.
+        searches: how many each request also makes. Every HSM serves each of them, and AWS does not say how quickly.
+            This assumes that a search costs an HSM as much as a signature with its quickest kind of key.
     """
     free = 1 - rate * searches / max(RATES[hsm_type].values())  # the part of each HSM's time that searches leave
     if free <= 0:
@@ -80,13 +81,18 @@ def size_for(use: Use, hsm_type: HsmType, rate: int, searches: float) -> Size | 
 
     hsms = _hsms(speeds, rate / free)
     is_published = (use.name, use.detail) in _PUBLISHED and hsms <= _LARGEST_PUBLISHED and not searches
-    return Size(hsms, Evidence.DOCUMENTED if is_published else Evidence.INFERRED)
+    if is_published:
+        return Size(hsms, Evidence.DOCUMENTED)
+    return Size(hsms, Evidence.INFERRED)
 
 
 def _hsms(speeds: Speeds, rate: float) -> int:
+    if rate <= speeds.two / 2:
+        return 1
     if rate <= speeds.two:
-        return 1 if rate <= speeds.two / 2 else 2
+        return 2
     if rate <= speeds.three:
         return 3
+
     each_further = (speeds.six - speeds.three) / 3
     return 3 + math.ceil(round((rate - speeds.three) / each_further, 6))

@@ -43,18 +43,26 @@ def production_of(text: str) -> Production | None:
 
 
 def write_production(home: Path, production: Production) -> None:
-    """Mark a home as the twin of a cluster; raises OSError."""
+    """Mark a home as the twin of a cluster.
+
+    Raises:
+        OSError: if the file cannot be written.
+    """
     replace_file(home / TWIN, f"{production}\n".encode())
 
 
 def judged_by_twin(home: Path, uses: Mapping[Use, int]) -> Counter[Use]:
     """Return a twin's cluster as a use, and what it would refuse; nothing for another or an unused home.
 
-    Raises OSError.
+    Raises:
+        OSError: if the twin's file cannot be read.
     """
     judged = Counter[Use]()
     file = home / TWIN
-    production = production_of(file.read_text("ascii", "replace")) if uses and file.is_file() else None
+    if not uses or not file.is_file():
+        return judged
+
+    production = production_of(file.read_text("ascii", "replace"))
     if production is None:
         return judged
 
