@@ -55,12 +55,14 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         self.uses: list[Any] = []
         self.twin_summary = ""
         self._accepted: list[str] = []
+
         command = [sys.executable, "-m", "bridge.cli", "temporary", "--aws"]
         # The report's file is written by this process.
         variables = {name: value for name, value in os.environ.items() if name != "HSMBRIDGE_REPORT"}
         self._process = subprocess.Popen(
             command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8", env=variables
         )
+
         self.region = ""
         self._read_address()
 
@@ -71,25 +73,39 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         self.variables: Mapping[str, str] = response["variables"]
         self.access_key = self.variables["AWS_ACCESS_KEY_ID"]
         self.secret_key = self.variables["AWS_SECRET_ACCESS_KEY"]
+
         if self.region != self.variables["AWS_REGION"]:
             self.region = self.variables["AWS_REGION"]
             vars(self).pop("session", None)
 
     def _send(self, request: str, **shape: Any) -> Any:
         for name, given in (self.shape | shape).items():
-            for value in given if isinstance(given, list | tuple) else [given]:
-                request += f" --{name.replace('_', '-')}={shlex.quote(str(value))}"
+            option = name.replace("_", "-")
+            values = given if isinstance(given, list | tuple) else [given]
+            for value in values:
+                request += f" --{option}={shlex.quote(str(value))}"
+
         assert self._process.stdout  # noqa: S101 - for mypy
         print(request, file=self._process.stdin, flush=True)
-        response = json.loads(self._process.stdout.readline() or '{"error": "AWS\'s API for tests has ended."}')
+        line = self._process.stdout.readline()
+        if not line:
+            raise RuntimeError("AWS's API for tests has ended.")
+
+        response = json.loads(line)
         if "error" in response:
             raise RuntimeError(response["error"])
+
         self.twin_summary = response.pop("twin_summary", self.twin_summary)
         return response
 
     def reset(self) -> None:
-        """Delete all resources but a twin's KMS keys. The address and the access keys stay valid."""
-        self.uses += json.loads(self._send("reset").get("uses", "[]"))
+        """Delete all resources but a twin's KMS keys. The address and the access keys stay valid.
+
+        Raises:
+            RuntimeError: if :attr:`shape` is wrong, or the process has ended.
+        """
+        response = self._send("reset")
+        self.uses += json.loads(response.get("uses", "[]"))
         self._read_address()
         self.let_pass(self._accepted)
 
@@ -106,10 +122,17 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         return Path(self._send("home")["home"])
 
     def active_cluster(self, **shape: Any) -> ActiveCluster:
-        """Create a cluster that is ready for use. The arguments override :attr:`shape`."""
+        """Create a cluster that is ready for use. The arguments override :attr:`shape`.
+
+        Raises:
+            RuntimeError: if the shape is wrong, the cluster cannot be created, or the process has ended.
+        """
         cluster = self._send("cluster", **shape)
         self._read_address()
-        return ActiveCluster(**cluster | {name: Path(cluster[name]) for name in ("home", "ca")})
+
+        cluster["home"] = Path(cluster["home"])
+        cluster["ca"] = Path(cluster["ca"])
+        return ActiveCluster(**cluster)
 
     @cached_property
     def session(self) -> Any:

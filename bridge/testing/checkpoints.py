@@ -58,12 +58,14 @@ class Checkpoints:
         with translate_errors(home):
             require_home(home)
             self._master_key = read_master_key(home, passphrase)
+
         self._home = home
         self._lock = InterProcessLock(home)
         self._hsms: dict[Path, Snapshots] = {}
         self._checkpoints: list[Checkpoint] = []
         self._levels: list[Level] = []
         self._closed = False
+
         if first is None:
             with close_on_error(self):
                 self.save()
@@ -77,21 +79,31 @@ class Checkpoints:
             hsms = {folder: hsm.take() for folder, hsm in self._hsms.items()}
             for folder in hsms.keys() - self._needed_folders():
                 keep_files(folder, True)
+
             checkpoint = Checkpoint(hsms, _read_files(self._home))
             self._announce([*self._levels, Level(self._next_revision())])
             self._checkpoints.append(checkpoint)
 
     def restore(self) -> None:
-        """Return to the last checkpoint, and drop it; raises ``ARGUMENTS_BAD`` if there is none."""
+        """Return to the last checkpoint, and drop it.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if there is none; ``DEVICE_REMOVED`` if the files of one of its HSMs are gone.
+        """
         if len(self._checkpoints) < 2:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no checkpoint to restore: save one first.")
+
         with self._locked():
             self._return_to(self._checkpoints[-1])
             self._announce(self._levels[:-1])
             self._checkpoints.pop()
 
     def reset(self) -> None:
-        """Return to the state at construction. The checkpoints stay, so that a later restore undoes this too."""
+        """Return to the state at construction. The checkpoints stay, so that a later restore undoes this too.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED`` if the files of one of the first HSMs are gone.
+        """
         with self._locked():
             self._return_to(self._checkpoints[0])
             *earlier, last = self._levels
@@ -111,6 +123,7 @@ class Checkpoints:
         with translate_errors(self._home), self._lock:
             if self._closed:
                 raise HsmError(ReturnCode.SESSION_CLOSED, f"The checkpoints of {self._home} are closed.")
+
             folders = hsm_folders(self._home)
             for folder in self._hsms.keys() - set(folders):
                 self._hsms.pop(folder).close()
@@ -118,19 +131,23 @@ class Checkpoints:
                 if folder not in self._hsms:
                     self._hsms[folder] = Snapshots(folder, self._master_key)
                 self._hsms[folder].refresh()
+
             yield
 
     def _needed_folders(self) -> set[Path]:
         return {folder for checkpoint in self._checkpoints for folder in checkpoint.hsms}
 
     def _return_to(self, checkpoint: Checkpoint) -> None:
-        for folder in checkpoint.hsms.keys() - self._hsms.keys():
+        if deleted := checkpoint.hsms.keys() - self._hsms.keys():
+            folder = deleted.pop()
             raise HsmError(ReturnCode.DEVICE_REMOVED, f"The HSM in {folder} cannot come back: its files were deleted.")
+
         for folder, snapshot in checkpoint.hsms.items():
             self._hsms[folder].rewind(snapshot)
         self._restore_memberships(checkpoint)
         self._write_files(checkpoint.files)
-        revoke_logins(self._home, except_of={user for folder in checkpoint.hsms for user in self._hsms[folder].users})
+        users = {user for folder in checkpoint.hsms for user in self._hsms[folder].users}
+        revoke_logins(self._home, except_of=users)
 
         for folder in self._hsms.keys() - self._needed_folders():
             self._hsms.pop(folder).close()

@@ -26,6 +26,7 @@ from bridge.testing.folder_cleanup import is_in_use, remove_hsm
 
 _START = "start"
 _KILL = "kill"
+_STDERR = 2  # the last standard descriptor
 
 
 class DaemonStarter:
@@ -37,7 +38,11 @@ class DaemonStarter:
         self._channel: BinaryIO | None = None
 
     def start(self, home: Path) -> None:
-        """Start a home's daemon, and wait until it serves; raises ``FUNCTION_FAILED``."""
+        """Start a home's daemon, and wait until it serves.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if it does not start.
+        """
         if self._channel is None:
             self._fork()
         if error := self._ask(_START, home):
@@ -60,6 +65,7 @@ class DaemonStarter:
                 self._channel.write(json.dumps([request, str(home)]).encode() + b"\n")
                 self._channel.flush()
                 return str(json.loads(self._channel.readline()))
+
         self._disconnect()
         return "The process that starts daemons was killed; try again."
 
@@ -88,13 +94,14 @@ def _leave_parent(kept: int) -> None:
     os.setsid()
     # The parent's objects stay, so that none of them closes a descriptor whose number has a new use.
     gc.freeze()
+
     null = os.open(os.devnull, os.O_RDWR)
-    for name in os.listdir("/dev/fd"):
-        if int(name) <= 2:
-            os.dup2(null, int(name))
-        elif int(name) not in (kept, null):
+    for descriptor in map(int, os.listdir("/dev/fd")):
+        if descriptor <= _STDERR:
+            os.dup2(null, descriptor)
+        elif descriptor not in (kept, null):
             with suppress(OSError):  # that of the listing itself
-                os.close(int(name))
+                os.close(descriptor)
     os.close(null)
 
 
@@ -111,14 +118,22 @@ class _Starter:
         """Answer requests until the parent closes the channel, or dies."""
         with suppress(OSError):
             for line in self._channel.makefile("rb"):
-                self._channel.sendall(json.dumps(self._answer(*json.loads(line))).encode() + b"\n")
-                self._killed = [pid for pid in self._killed if os.waitpid(pid, os.WNOHANG)[0] == 0]
+                request, home = json.loads(line)
+                error = self._answer(request, home)
+                self._channel.sendall(json.dumps(error).encode() + b"\n")
+                self._reap_ended()
 
         for home in list(self._daemons):
             self._kill(home)
         for pid in self._killed:
             os.waitpid(pid, 0)
         remove_hsm(self._folder)
+
+    def _reap_ended(self) -> None:
+        for pid in list(self._killed):
+            ended, _ = os.waitpid(pid, os.WNOHANG)
+            if ended:
+                self._killed.remove(pid)
 
     def _answer(self, request: str, home: str) -> str:
         try:

@@ -51,22 +51,37 @@ class Outcome:
         return not self.errors
 
     def __repr__(self) -> str:
-        logins = f" and {self.logins} logins were tried" if self.logins else ""
-        first = f" The first exception: {str(self.errors[0]) or repr(self.errors[0])}" if self.errors else ""
-        return (
-            f"{DRILLS[self.drill]}, {self.succeeded} of {self.calls} calls succeeded{logins}; afterwards the program "
-            f"{'worked' if self.recovered else 'did not work again'} ({self.seconds:.2f} s in all).{first}"
-        )
+        text = f"{DRILLS[self.drill]}, {self.succeeded} of {self.calls} calls succeeded"
+        if self.logins:
+            text += f" and {self.logins} logins were tried"
+
+        if self.recovered:
+            text += f"; afterwards the program worked ({self.seconds:.2f} s in all)."
+        else:
+            text += f"; afterwards the program did not work again ({self.seconds:.2f} s in all)."
+
+        if self.errors:
+            first = self.errors[0]
+            text += f" The first exception: {str(first) or repr(first)}"
+        return text
 
 
 def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: float = FAULT_TIMEOUT) -> Outcome:
     """Call a program before, during and after a fault. The fault is always removed at the end.
 
-    Raises ``ARGUMENTS_BAD`` for an unknown drill, and AssertionError if the program never met the fault. The program's
-    own AssertionErrors propagate, and so does any exception before the fault.
+    The program's own AssertionErrors propagate, and so does any exception before the fault.
+
+    Args:
+        name: a key of ``DRILLS``.
+        patience: the fault ends when one call has run this many seconds.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for an unknown drill.
+        AssertionError: if the program never met the fault.
     """
     if name not in DRILLS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no drill {name!r}; there are {', '.join(DRILLS)}.")
+
     outcome = Outcome(name)
     fault = ExitStack()
     used = list[int]()
@@ -86,35 +101,51 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
         if not logs_in:
             program()
         used_before = count_operations(cluster)
-        # Lose each HSM in turn, because a session key can be on any of them.
-        for lost in (
-            [""]
-            if name in _FAULTS
-            else [hsm_lifecycle.membership_of(each).identifier for each in cluster.refreshed_hsms()]
-        ):
+
+        for lost in _hsms_to_lose(cluster, name):
             order(cluster, **_FAULTS.get(name, _COUNT_ONLY))
             if lost:
                 hsm_lifecycle.stop(cluster, lost)
             with fault:
                 fault.callback(end_fault, lost)
-                outcome.succeeded += sum(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))
-                outcome.calls += _CALLS
-        outcome.recovered = any(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))
-        # An HSM that is lost counts nothing.
-        met = any(used) or (name not in _FAULTS and (count_operations(cluster) or (used_before and outcome.errors)))
+                for _ in range(_CALLS):
+                    if _call(program, outcome, Timer(patience, fault.close)):
+                        outcome.succeeded += 1
+                    outcome.calls += 1
+
+        for _ in range(_CALLS):
+            if _call(program, outcome, Timer(patience, fault.close)):
+                outcome.recovered = True
+                break
+
+        met = any(used)
+        if not met and name not in _FAULTS:
+            # An HSM that is lost counts nothing, so look at the calls after and before the fault.
+            met = bool(count_operations(cluster) or (used_before and outcome.errors))
     finally:
         order(cluster)
+
     if not met:
         missed = "did not log in" if logs_in else "did not use the HSM"
         raise AssertionError(f"The program never met the drill {name}: it {missed}. Give the drill a call that does.")
-    outcome.logins = sum(used) if logs_in else 0
+    if logs_in:
+        outcome.logins = sum(used)
     return outcome
+
+
+def _hsms_to_lose(cluster: Cluster, name: str) -> list[str]:
+    """Return the HSM that each round of a drill loses. A drill that loses none has one round, with an empty text."""
+    if name in _FAULTS:
+        return [""]
+    # Lose each HSM in turn, because a session key can be on any of them.
+    return [hsm_lifecycle.membership_of(each).identifier for each in cluster.refreshed_hsms()]
 
 
 def _call(program: Callable[[], object], outcome: Outcome, timer: Timer) -> bool:
     """Call the program while the timer runs, and return whether it succeeded."""
     timer.start()
     began = time.monotonic()
+
     try:
         program()
     except AssertionError:

@@ -54,8 +54,8 @@ class Judge:
         """Replace the accepted findings, for the uses from now on. The strict mode lets them pass.
 
         Raises:
-            HsmError: for an unknown row, a blank reason, or a row that this strict HSM cannot let pass. Nothing has
-                changed then.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown row, a blank reason, or a row that this strict HSM cannot let
+                pass. Nothing has changed then.
         """
         reasons = checked_reasons(reasons)
         if reasons == self._reasons:
@@ -70,12 +70,16 @@ class Judge:
     def check(self, test: str, fail_on: FailOn) -> Failure | None:
         """Judge the uses since the previous check; ``test`` becomes the place of those that have none.
 
-        Raises HsmError if the home cannot be read.
+        Returns:
+            None if the test passes.
+
+        Raises:
+            HsmError: if the home cannot be read.
         """
         self._take_uses()
         uses = self._unchecked
         self._unchecked = Counter()
-        self._checked.update(uses_of(with_test_name(test, rows_of(uses))))
+        self._checked.update(_placed_in(test, uses))
         return failure_of(uses, test, fail_on)
 
     def rows(self) -> Rows:
@@ -84,15 +88,27 @@ class Judge:
 
         # The test's name is in a file, because an older command would reject it in a request.
         file = self._home / "test"
-        test = file.read_text("utf-8", "replace") if file.exists() else ""
-        return rows_of(self._checked + uses_of(with_test_name(test, rows_of(unchecked))))
+        test = ""
+        if file.exists():
+            test = file.read_text("utf-8", "replace")
+        return rows_of(self._checked + _placed_in(test, unchecked))
 
     def _take_uses(self) -> None:
-        self._unchecked.update(with_reasons(collect(self._home, take=True), self._reasons))
+        taken = collect(self._home, take=True)
+        self._unchecked.update(with_reasons(taken, self._reasons))
+
+
+def _placed_in(test: str, uses: Counter[Use]) -> Counter[Use]:
+    rows = with_test_name(test, rows_of(uses))
+    return uses_of(rows)
 
 
 def require_passable(reasons: Reasons, strictness: Strictness) -> None:
-    """Refuse to accept a row that the strict mode cannot let pass: ``ARGUMENTS_BAD``."""
+    """Refuse to accept a row that the strict mode cannot let pass.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for such a row, unless the strict mode is off.
+    """
     for name in reasons:
         if name in ALWAYS_REFUSED_IF_STRICT and strictness is not Strictness.OFF:
             raise HsmError(
@@ -103,10 +119,14 @@ def require_passable(reasons: Reasons, strictness: Strictness) -> None:
 
 
 def failure_of(uses: Iterable[Use], test: str, fail_on: FailOn) -> Failure | None:
-    """Judge the uses of one test."""
+    """Judge the uses of one test; None if it passes."""
     findings = failing_findings(list(uses), fail_on)
     if not findings:
         return None
 
     places = dict.fromkeys(place for finding in findings for place in finding["places"])
-    return Failure("\n".join(failure_lines(findings, test)), [finding["row"] for finding in findings], list(places))
+    return Failure(
+        text="\n".join(failure_lines(findings, test)),
+        names=[finding["row"] for finding in findings],
+        places=list(places),
+    )

@@ -26,9 +26,12 @@ _NOT_OFFERED = ("accept", "check")
 
 @contextmanager
 def exclusive_control(home: Path) -> Iterator[None]:
-    """Refuse a second command, whose checkpoints would replace the first one's: ``FUNCTION_FAILED``.
+    """Refuse a second command, whose checkpoints would replace the first one's.
 
     The operating system releases the lock of a process however it ends.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if another command has the control.
     """
     folder = home / SERVICE / "control"
     with translate_errors(folder):
@@ -59,10 +62,15 @@ class FirstClusterServer:
         responses: TextIO,
         parse_faults: Parser,
     ) -> None:
-        """Raises HsmError if the cluster has no HSM."""
+        """Remember the present state.
+
+        Raises:
+            HsmError: if the cluster has no HSM.
+        """
         self._homes = homes
         self._cluster = cluster
         self._protocol = LineProtocol(requests, responses, self._handle)
+
         with homes.changes():
             self._resources = FirstState(records, homes, cluster)
             self._checkpoints = Checkpoints(homes.folder(cluster))
@@ -88,6 +96,7 @@ class FirstClusterServer:
                 f"`hsmbridge aws control` does not offer {request[0]}, because its effect would outlast the test. "
                 "Use `hsmbridge report` for the findings of this server.",
             )
+
         if request == ["reset"]:
             self._reset()
             return {}
@@ -100,5 +109,6 @@ class FirstClusterServer:
                     ReturnCode.TOKEN_NOT_PRESENT,
                     f"{self._cluster} cannot be reset, because its last HSM was deleted. Start a new container.",
                 )
+
             self._checkpoints.reset()
             self._resources.restore()

@@ -20,19 +20,26 @@ _OWN_FOLDERS = set[Path]()  # A process cannot detect its own locks.
 
 
 def new_folder(prefix: str, parent: Path | None) -> Path:
-    """Create a temporary folder, and remove those with the same prefix that killed processes left behind."""
+    """Create a temporary folder, and remove those with the same prefix that killed processes left behind.
+
+    Args:
+        parent: None for the system's temporary folder.
+    """
     parent = Path(parent or tempfile.gettempdir())
-    for left in [parent / name for name in os.listdir(parent) if name.startswith(prefix)]:
+    others = [parent / name for name in os.listdir(parent) if name.startswith(prefix)]
+    for left in others:
         with suppress(OSError):  # another process removes it too, or it is another user's
             if left.resolve() not in _OWN_FOLDERS and _is_abandoned(left / _LOCK_FILE):
                 remove_hsm(left)
+
     return Path(tempfile.mkdtemp(prefix=prefix, dir=parent)).resolve()
 
 
 def lock_folder(folder: Path) -> int | None:
-    """Mark a folder as in use until the returned descriptor is closed."""
+    """Mark a folder as in use until the returned descriptor is closed. On Windows, do nothing and return None."""
     if sys.platform == "win32":
         return None
+
     new = folder / f"{_LOCK_FILE}.new"
     descriptor = os.open(new, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, OWNER_ONLY)
     # A forked process does not inherit this lock.
@@ -55,6 +62,7 @@ def remove_hsm(home: Path) -> None:
     _OWN_FOLDERS.discard(home)
     # Rename it first, so that no program starts another daemon.
     renamed = home.rename(home.with_name(f"{home.name}-removed"))
+
     try:
         if os.name == "posix":
             from bridge.server.control import stop
@@ -72,6 +80,7 @@ def remove_hsm(home: Path) -> None:
 def _is_abandoned(lock_file: Path) -> bool:
     if sys.platform == "win32":
         return False
+
     with lock_file.open("r+b") as file:
         try:
             fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -32,13 +32,18 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     """
 
     def __init__(self, folder: Path | None = None, **shape: Unpack[Shape]) -> None:
-        """Create the HSM, by default in the system's temporary folder."""
+        """Create the HSM inside ``folder``, by default in the system's temporary folder.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value.
+        """
         self.password = secrets.token_hex(12)
         self.admin_password = secrets.token_hex(12)
         # Not pytest's tmp_path: its name may be too long for a socket.
         self.home = new_folder(PREFIX, folder)
         self._open: list[Cluster | Checkpoints] = []
         self._lock: int | None = None
+
         try:
             self._lock = lock_folder(self.home)
             mark_as_throwaway(self.home)
@@ -70,12 +75,16 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
             order(cluster, hsm, **faults)
 
     def drill(self, name: str, program: Callable[[], object], patience: float = FAULT_TIMEOUT) -> Outcome:
-        """Call a program during a fault and return the outcome. See :mod:`bridge.testing.fault_drills`."""
+        """Call a program during a fault and return the outcome. See :func:`bridge.testing.fault_drills.drill`."""
         with closing(Cluster(self.home)) as cluster:
             return drill(cluster, name, program, patience)
 
     def report(self, rate: int | None = None) -> dict[str, Any]:
-        """Return the output of ``hsmbridge report --json`` for this HSM."""
+        """Return the output of ``hsmbridge report --json`` for this HSM.
+
+        Args:
+            rate: production's requests per second, to learn how many HSMs they take.
+        """
         return build_report(usage_rows(self.home), rate)
 
     def close(self) -> None:

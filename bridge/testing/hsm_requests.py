@@ -46,7 +46,8 @@ class HsmRequests:
         """
         match request:
             case ["report"]:
-                return {"text": "\n".join(report_lines(build_report(self.rows())))}
+                report = build_report(self.rows())
+                return {"text": "\n".join(report_lines(report))}
             case ["drill", name]:
                 return self._drill(name.lower().replace("_", "-"))
             case ["check", fail_on, test]:

@@ -38,10 +38,12 @@ class LineProtocol:
         for line in map(strip_bom_and_newline, self._requests):
             if line.startswith(ends):
                 return line
+
             try:
                 answer = self._handle(line)
             except (HsmError, OSError, ValueError, AssertionError) as error:
                 answer = {"error": str(error)}
+
             self.send(answer)
             self._after_answer()
         return ""

@@ -69,7 +69,11 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker, and refuse a wrong level or a wrong accepted finding."""
+    """Register the marker, and check the settings.
+
+    Raises:
+        pytest.UsageError: for a wrong level or a wrong accepted finding.
+    """
     config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *_POLICY])}): options of the test's HSM")
     if any(_setting(config, name) for name in _POLICY):
         from bridge.engine.errors import HsmError
@@ -120,9 +124,11 @@ def _rate(config: pytest.Config) -> str:
 
 def _setting(config: pytest.Config, name: str) -> Any:
     values = config.getoption(f"cloudhsm_{name}")
-    if values:
-        return values if name == "twin" else values[-1]
-    return config.getini(f"cloudhsm_{name}")
+    if not values:
+        return config.getini(f"cloudhsm_{name}")
+    if name == "twin":
+        return values
+    return values[-1]
 
 
 def _shape(request: pytest.FixtureRequest) -> Any:
@@ -132,6 +138,7 @@ def _shape(request: pytest.FixtureRequest) -> Any:
         if marker.args:
             pytest.fail('The marker cloudhsm takes named arguments, such as mode="fips".', pytrace=False)
         shape |= marker.kwargs
+
     return {name: value for name, value in shape.items() if name not in _POLICY and value not in (None, "", [])}
 
 
@@ -163,8 +170,10 @@ def _judged(request: pytest.FixtureRequest, uses: Callable[[], Rows]) -> Iterato
     fixture = str(request.fixturename)
     trial.sources[fixture] = uses
     _begin_part(request.config)
+
     yield
-    _record_uses(request, trial.end(fixture))
+    rows = trial.end(fixture)
+    _record_uses(request, rows)
 
 
 @pytest.hookimpl(trylast=True)
@@ -180,7 +189,10 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 
 
 def _fail_for_findings(item: pytest.Item) -> None:
-    findings = item.stash[_TRIAL].new_findings() if _TRIAL in item.stash else ""
+    if _TRIAL not in item.stash:
+        return
+
+    findings = item.stash[_TRIAL].new_findings()
     if findings:
         item.stash[_RAISED] = findings
         pytest.fail(findings, pytrace=False)
@@ -234,8 +246,7 @@ def _record_uses(request: pytest.FixtureRequest, uses: list[Any]) -> None:
 
     recorded = request.config.stash.setdefault(_USES, [])
     recorded[:] = added_up(recorded + with_test_name(request.node.nodeid, uses))
-    # A worker of pytest-xdist sends this when it ends.
-    getattr(request.config, "workeroutput", {})["cloudhsm"] = recorded
+    _send_to_controller(request.config, "cloudhsm", recorded)
 
 
 def _record_twin(config: pytest.Config, summary: str) -> None:
@@ -243,7 +254,13 @@ def _record_twin(config: pytest.Config, summary: str) -> None:
     recorded = config.stash.setdefault(_TWINS, [])
     if summary not in recorded:
         recorded.append(summary)
-    getattr(config, "workeroutput", {})["cloudhsm_twins"] = recorded
+    _send_to_controller(config, "cloudhsm_twins", recorded)
+
+
+def _send_to_controller(config: pytest.Config, name: str, value: object) -> None:
+    """Have a worker of pytest-xdist send a value when it ends. In other processes, do nothing."""
+    if hasattr(config, "workeroutput"):
+        config.workeroutput[name] = value
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -251,9 +268,13 @@ def pytest_testnodedown(node: Any, error: object) -> None:
     """Collect the uses from a pytest-xdist worker."""
     if error:
         node.config.stash[_CRASHED] = "This report is incomplete: a worker crashed, and its data is lost.\n"
-    node.config.stash.setdefault(_TWINS, []).extend(getattr(node, "workeroutput", {}).pop("cloudhsm_twins", []))
-    if "cloudhsm" in getattr(node, "workeroutput", {}):
-        node.config.stash.setdefault(_USES, []).extend(node.workeroutput.pop("cloudhsm"))
+
+    output = getattr(node, "workeroutput", {})
+    twins = output.pop("cloudhsm_twins", [])
+    node.config.stash.setdefault(_TWINS, []).extend(twins)
+    if "cloudhsm" in output:
+        uses = output.pop("cloudhsm")
+        node.config.stash.setdefault(_USES, []).extend(uses)
 
 
 def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
@@ -298,12 +319,14 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     hsm = JudgedHsm(**_shape(request))
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
+
         for name in _UNSET:
             environment.delenv(name, raising=False)
         environment.setenv("HSMBRIDGE_HOME", str(hsm.home))
         environment.setenv("HSM_USER", hsm.user)
         environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
+
         set_accepted(hsm.home, _trial(request).policy.reasons)
         with _judged(request, hsm.uses):
             yield hsm
@@ -329,6 +352,7 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
     _aws_process.uses = []
     if shape or before:
         _aws_process.reset()
+
     with pytest.MonkeyPatch.context() as environment:
         for name in [name for name in os.environ if name.startswith("AWS_")]:
             environment.delenv(name)
@@ -358,6 +382,7 @@ def cloudhsm_provider(cloudhsm: TemporaryHsm) -> Iterator[Any]:
         for name in ("HSM_USER", "HSM_PASSWORD"):
             environment.delenv(name, raising=False)
         provider = start(cloudhsm.home, cloudhsm.user, cloudhsm.password)
+
     try:
         yield provider
     finally:

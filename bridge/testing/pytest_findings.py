@@ -20,13 +20,24 @@ class Policy:
     """What fails a test, and what it accepts."""
 
     def __init__(self, config: pytest.Config) -> None:
-        """Read the ini file, and the options, which override it; raises ``ARGUMENTS_BAD``."""
+        """Read the ini file, and the options, which override it.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` for an unknown level or row, or a blank reason.
+        """
         levels = config.getoption("cloudhsm_fail_on") or [config.getini("cloudhsm_fail_on") or FailOn.NEVER]
         self.fail_on = _level(levels[-1])
-        self.reasons = parse_reasons([*config.getini("cloudhsm_accept"), *(config.getoption("cloudhsm_accept") or ())])
+
+        from_ini = config.getini("cloudhsm_accept")
+        from_options = config.getoption("cloudhsm_accept") or ()
+        self.reasons = parse_reasons([*from_ini, *from_options])
 
     def apply_marker(self, arguments: Mapping[str, Any]) -> None:
-        """Replace the level, and add the accepted findings; raises ``ARGUMENTS_BAD``."""
+        """Replace the level, and add the accepted findings.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` for an unknown level or row, a blank reason, or if ``accept`` is no mapping.
+        """
         self.fail_on = _level(arguments.get("fail_on") or self.fail_on)
 
         reasons = arguments.get("accept", {})
@@ -58,7 +69,8 @@ class Trial:
 
     def end(self, fixture: str) -> Rows:
         """Return the uses of a fixture that is torn down, for the report of the run."""
-        rows = self.sources.pop(fixture)()
+        source = self.sources.pop(fixture)
+        rows = source()
         self._ended += rows
         return rows_of(with_reasons(uses_of(rows), self.policy.reasons))
 

@@ -33,6 +33,7 @@ Rows = list[Sequence[Any]]  # Uses in the form that is sent between processes: n
 
 _CHOSEN_BY_FIXTURES = frozenset({"test-login", "no-configuration"})
 _PLACED_IN_TESTS = ADDITIONS.keys() - {"other-system", "other-jdk"}
+_MAX_RATE_DIGITS = 19
 
 
 def usage_rows(home: Path) -> Rows:
@@ -50,7 +51,9 @@ def with_test_name(test: str, rows: Rows) -> Rows:
     named: Rows = []
     for name, detail, place, times in rows:
         row, _ = split_reason(name)
-        named.append((name, detail, place or (test if row in _PLACED_IN_TESTS else ""), times))
+        if not place and row in _PLACED_IN_TESTS:
+            place = test
+        named.append((name, detail, place, times))
     return named
 
 
@@ -91,7 +94,11 @@ def publish(rows: Rows, file: str = "", rate: str = "", *, is_finished: bool = T
 
 
 def remove_unless_of_run(path: Path, run: str) -> None:
-    """Remove a report unless this named run has written to it; raises OSError."""
+    """Remove a report unless this named run has written to it.
+
+    Raises:
+        OSError: if it cannot be read or removed.
+    """
     path_of_writers = Path(os.path.realpath(path))
     with suppress(HsmError), InterProcessLock(path_of_writers.parent):
         try:
@@ -130,7 +137,7 @@ class RunReport:
 
     def _with_beginning(self, path: Path) -> list[Part]:
         kept = [part for part in _parts_in(path) if not self._is_obsolete(part)]
-        return [*kept, Part(self._writer, self._origin, time.time(), False, {})]
+        return [*kept, Part(self._writer, self._origin, time.time(), is_finished=False, uses={})]
 
     def _is_obsolete(self, part: Part) -> bool:
         # What works at the same time as this process is no earlier run.
@@ -145,13 +152,15 @@ class RunReport:
 def _this_process() -> str:
     """Return a new name for a writer. It has a random end, because processes in two containers may look the same."""
     process = find_process(os.getpid())
-    return f"{process.identity if process else ''}#{secrets.token_hex(8)}"
+    identity = process.identity if process else ""
+    return f"{identity}#{secrets.token_hex(8)}"
 
 
 def _origin_of_client() -> Origin:
     run = named_run()
     if run:
         return Origin(run)
+
     # The client may have started this command through a script.
     processes = itertools.dropwhile(lambda process: "temporary" in process.command[-2:], ancestors())
     return origin_of(list(processes), Path.cwd())
@@ -163,15 +172,24 @@ def _parts_in(path: Path) -> Sequence[Part]:
     return []
 
 
+def _parse_rate(text: str) -> int | None:
+    """Return the requests per second; None if the text is empty or invalid."""
+    if text.isdecimal() and len(text) <= _MAX_RATE_DIGITS and 0 < int(text) <= MAX_RATE:
+        return int(text)
+    return None
+
+
 def _publish(rows: Rows, file: str, rate: str, new_parts: Callable[[Path], Sequence[Part]]) -> str:
     """Return the text for the rows, and write the file, if there is one. ``new_parts`` is called under its lock."""
     rate = (rate or setting("HSMBRIDGE_RATE")).strip()
-    is_valid = rate.isdecimal() and len(rate) < 20 and 0 < int(rate) <= MAX_RATE
-    number = int(rate) if is_valid else None
+    number = _parse_rate(rate)
 
-    text = report_lines(build_report(rows, number)) if rows else []
-    if rate and not is_valid:
+    text = []
+    if rows:
+        text = report_lines(build_report(rows, number))
+    if rate and number is None:
         text.append(f"The rate {rate!r} is left out: give the requests per second as a whole number above 0.")
+
     try:
         if file:
             _write(file, number, new_parts)
@@ -181,6 +199,7 @@ def _publish(rows: Rows, file: str, rate: str, new_parts: Callable[[Path], Seque
         text.append(f"The report cannot be written to {file}: {error.message}")
     except ValueError:
         text.append(f"The report is not added to {file}, which holds something else: delete it, or name another file.")
+
     return "".join(f"{line}\n" for line in text)
 
 
@@ -191,5 +210,6 @@ def _write(file: str, rate: int | None, new_parts: Callable[[Path], Sequence[Par
 
     path.parent.mkdir(parents=True, exist_ok=True)
     with InterProcessLock(path.parent):
-        content = json.dumps(RunFile(new_parts(path), rate).as_json(), indent=2)
+        parts = new_parts(path)
+        content = json.dumps(RunFile(parts, rate).as_json(), indent=2)
         replace_file(path, f"{content}\n".encode(), private=False)

@@ -50,24 +50,34 @@ _templates: dict[Hashable, _Template] = {}
 
 
 def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
-    """Validate a shape; raises ``ARGUMENTS_BAD``. A strict cluster defaults to the HSMs that AWS's client needs."""
-    for name in shape.keys() - HELP.keys():
+    """Validate a shape. A strict cluster defaults to the HSMs that AWS's client needs.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value.
+    """
+    if unknown := shape.keys() - HELP.keys():
+        name = unknown.pop()
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Unknown option {name!r}: use {', '.join(HELP)}.")
+
     strictness = strictness_of(str(shape.get("as_aws", ""))).or_stricter(strictness_from_env())
     hsms = str(shape.get("hsms", "")).strip()
     if hsms and not hsms.isdecimal():
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The number of HSMs must be a whole number, not {hsms!r}.")
-    plan = plan_of(
-        _twin_paths(shape), hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=int(hsms) if hsms else None
-    )
-    return plan if plan.hsms or strictness is Strictness.OFF else replace(plan, hsms=MIN_KEY_COPIES), strictness
+
+    number = int(hsms) if hsms else None
+    plan = plan_of(_twin_paths(shape), hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=number)
+    if not plan.hsms and strictness is not Strictness.OFF:
+        plan = replace(plan, hsms=MIN_KEY_COPIES)
+    return plan, strictness
 
 
 def fill_home(home: Path, shape: Shape, admin_password: str, password: str) -> FilledHome:
     """Write a cluster of a shape into a folder.
 
-    The passwords must be random, because they get a fast hash. Raises as :func:`parse_shape` and
-    :meth:`HomeImage.write`.
+    The passwords must be random, because they get a fast hash.
+
+    Raises:
+        HsmError: as :func:`parse_shape` and :meth:`HomeImage.write`.
     """
     template = _template_of(shape, home / "template")
     passwords = {
@@ -75,7 +85,10 @@ def fill_home(home: Path, shape: Shape, admin_password: str, password: str) -> F
         Role.CRYPTO_USER: hash_password(password.encode(), random=True),
     }
     hsms = template.image.write(home, passwords, _with_new_identifier)
-    return FilledHome(template.user, template.twin_summary, Checkpoints(home, first=first_checkpoint(home, hsms)))
+
+    first = first_checkpoint(home, hsms)
+    checkpoints = Checkpoints(home, first=first)
+    return FilledHome(template.user, template.twin_summary, checkpoints)
 
 
 def _template_of(shape: Shape, scratch: Path) -> _Template:
@@ -88,11 +101,19 @@ def _template_of(shape: Shape, scratch: Path) -> _Template:
             return template
 
     _templates[key] = template
+    _drop_oldest_templates()
+    return template
+
+
+def _drop_oldest_templates() -> None:
     kept = list(_templates.items())
-    while len(kept) > _MAX_TEMPLATES or (len(kept) > 1 and sum(each.image.size for _, each in kept) > _MAX_BYTES):
+    while len(kept) > 1:
+        size = sum(template.image.size for _, template in kept)
+        if len(kept) <= _MAX_TEMPLATES and size <= _MAX_BYTES:
+            return
+
         oldest, _ = kept.pop(0)
         _templates.pop(oldest, None)
-    return template
 
 
 def _new_template(shape: Shape, scratch: Path) -> _Template:
@@ -113,13 +134,23 @@ def key_of(shape: Shape) -> Hashable:
     """Return all that a template depends on; None if a twin's file cannot be read, or only once, as a pipe."""
     options = frozenset((name, str(value)) for name, value in shape.items())
     try:
-        files = [file for path in _twin_paths(shape) for file in (files_in(path) if path.is_dir() else [path])]
+        files = _twin_files(shape)
         if not all(file.is_file() for file in files):
             return None
         contents = tuple(hashlib.sha256(file_bytes(file, MAX_FILE_BYTES)).digest() for file in files)
     except (OSError, ValueError):
         return None
     return options, strictness_from_env(), contents
+
+
+def _twin_files(shape: Shape) -> list[Path]:
+    files: list[Path] = []
+    for path in _twin_paths(shape):
+        if path.is_dir():
+            files += files_in(path)
+        else:
+            files.append(path)
+    return files
 
 
 def _twin_paths(shape: Shape) -> list[Path]:
@@ -131,4 +162,7 @@ def _twin_paths(shape: Shape) -> list[Path]:
 
 def _with_new_identifier(membership: Membership, serial: bytes) -> Membership:
     # The first HSM is named after its serial number, as its cluster is.
-    return with_identifier(replace(membership, identifier=new_identifier() if membership.number else ""), serial)
+    identifier = ""
+    if membership.number:
+        identifier = new_identifier()
+    return with_identifier(replace(membership, identifier=identifier), serial)

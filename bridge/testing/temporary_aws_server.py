@@ -50,18 +50,22 @@ def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[l
     os.environ["AWS_REGION"] = FIRST_REGION
     folder = new_folder("aws-", None)
     lock_folder(folder)
+
     # The client passes the uses on to another process. This part of the report only shows whether it was killed.
     report = RunReport()
     client = os.getppid()
+
     with tcp_listener(Address("127.0.0.1", 0)) as listener:
         address = Address(*listener.getsockname()[:2])
         server = _Server(folder, address, parse_options)
         http = HttpServer(server, lambda: None, folder.exists)
         thread = threading.Thread(target=http.run, args=([listener],))
         thread.start()
+
         try:
             for line in requests:
-                print(json.dumps(server.handle(line)), file=responses, flush=True)
+                answer = server.handle(line)
+                print(json.dumps(answer), file=responses, flush=True)
         finally:
             http.should_exit = True
             thread.join()
@@ -78,7 +82,7 @@ class _Server:
         self._folder = folder
         self._address = address
         self._parse_options = parse_options
-        self._strictness = parse_shape(parse_options([]))[1]
+        _, self._strictness = parse_shape(parse_options([]))
         self._worker = ThreadPoolExecutor(1)
         self._removals: list[Future[None]] = []
         self._number = 0
@@ -105,48 +109,72 @@ class _Server:
         try:
             request, *options = words(line) or [""]
             shape = self._parse_options(options)
-            if request == "url":
-                url = f"http://{self._address}"
-                region = dict.fromkeys(_REGION_VARIABLES, self._clusters.home_place.region)
-                return {"url": url, "variables": endpoint_variables(url) | _LOGIN | region}
-            if request == "home":
-                return {"home": str(self._home)}
-            if request in ("reset", "cluster"):
-                plan, strictness = parse_shape(shape)
-                require_fitting_files(plan.kms_keys)
-                answer = self._reset(plan, strictness) if request == "reset" else self._create_cluster(plan, strictness)
-                if plan.is_twin:
-                    return {**answer, "twin_summary": summary_text(plan, _user_of(plan))}
-                return answer
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
+            return self._answer(request, shape)
         except (HsmError, OSError, ValueError) as error:
             return {"error": str(error)}
 
+    def _answer(self, request: str, shape: Shape) -> Mapping[str, object]:
+        if request == "url":
+            url = f"http://{self._address}"
+            region = dict.fromkeys(_REGION_VARIABLES, self._clusters.home_place.region)
+            return {"url": url, "variables": endpoint_variables(url) | _LOGIN | region}
+        if request == "home":
+            return {"home": str(self._home)}
+        if request not in ("reset", "cluster"):
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
+
+        plan, strictness = parse_shape(shape)
+        require_fitting_files(plan.kms_keys)
+        if request == "reset":
+            answer = self._reset(plan, strictness)
+        else:
+            answer = self._create_cluster(plan, strictness)
+
+        if plan.is_twin:
+            return {**answer, "twin_summary": summary_text(plan, _user_of(plan))}
+        return answer
+
     def _reset(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
         uses = usage_rows(self._home)
-        # The prepared home has the old strictness: skip it if that changes.
-        for _ in range(1 if strictness is self._strictness else 2):
-            old = (self._home, self.current)
-            self._home, self.current = self._next.result()
-            self._strictness = strictness
-            self._next = self._worker.submit(self._create_home)
-            self._removals.append(self._worker.submit(_remove, *old))
+
+        if strictness is not self._strictness:
+            # Skip the prepared home, which has the old strictness.
+            self._switch_home(strictness)
+        self._switch_home(strictness)
 
         add_twin_keys(self._clusters, time.time(), plan.kms_keys)
         if not uses:
             return {}
         return {"uses": json.dumps(uses)}
 
+    def _switch_home(self, strictness: Strictness) -> None:
+        """Serve the prepared home, prepare another with this strictness, and remove the old one."""
+        old_home = self._home
+        old_interfaces = self.current
+        self._home, self.current = self._next.result()
+
+        self._strictness = strictness
+        self._next = self._worker.submit(self._create_home)
+        self._remove_later(old_home, old_interfaces)
+
+    def _remove_later(self, home: Path, interfaces: Interfaces) -> None:
+        removal = self._worker.submit(_remove, home, interfaces)
+        self._removals.append(removal)
+
     def _create_cluster(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
         clusters = self._clusters
         now = time.time()
-        users = Users(secrets.token_hex(12).encode(), _user_of(plan), secrets.token_hex(12).encode())
+        users = Users(
+            admin_password=secrets.token_hex(12).encode(), name=_user_of(plan), password=secrets.token_hex(12).encode()
+        )
         require_room_for_users(plan, users.name)
+
         add_twin_keys(clusters, now, plan.kms_keys)
         identifier = begin_cluster(clusters, now, plan)
         finish_cluster(clusters, now, identifier, users, plan)
         home = clusters.homes.folder(identifier)
         set_strictness(home, strictness.or_stricter(self._strictness))
+
         return {
             "cluster": identifier,
             "home": str(home),
@@ -158,8 +186,10 @@ class _Server:
 
     def close(self) -> None:
         """Remove all homes, and raise the first error of a removal."""
-        for each in ((self._home, self.current), self._next.result()):
-            self._removals.append(self._worker.submit(_remove, *each))
+        next_home, next_interfaces = self._next.result()
+        self._remove_later(self._home, self.current)
+        self._remove_later(next_home, next_interfaces)
+
         self._worker.shutdown()
         for removal in self._removals:
             removal.result()

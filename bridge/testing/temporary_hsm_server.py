@@ -35,6 +35,7 @@ def serve_hsms(requests: Iterator[str], responses: TextIO, parse_faults: Parser,
     forget_secrets(but=PASSWORD_VARIABLES)
     # A program that names a cluster must get the new HSM too, not one of the developer's.
     os.environ.pop(VARIABLE, None)
+
     folder = new_folder("hsms-", None)
     lock_folder(folder)
     with closing(DaemonStarter(folder)) as daemons:
@@ -50,7 +51,9 @@ def _is_still_there(client: int, responses: TextIO) -> bool:
 
     The parent alone does not show that: it may be a script between the client and this command.
     """
-    time.sleep(_SECONDS_TO_DIE if os.getppid() == client else 0)
+    if os.getppid() == client:
+        time.sleep(_SECONDS_TO_DIE)
+
     poll = select.poll()
     poll.register(responses, select.POLLOUT)
     has_no_reader = any(events & (select.POLLERR | select.POLLHUP) for _, events in poll.poll(0))
@@ -90,25 +93,35 @@ class _Server:
     def _handle(self, line: str) -> Answer:
         name, more, rest = line.partition(" ")
         self.has_just_reported = name == "report"
+
         if name == "report":
             return {"text": self.report.publish(self.open_rows())}
         if name == "used":
             self.report.add(json.loads(rest))
             return {}
         if not name or name.startswith("-"):
-            hsm = self._take_hsm(self.parse_options(words(line)))
-            self.hsms[hsm.home.name] = hsm
-            control = HsmRequests(hsm.home, hsm.checkpoints, self.parse_faults, self.protocol.call_program)
-            self.controls[hsm.home.name] = control
-            return {key: str(getattr(hsm, key)) for key in ("home", "user", "password", "admin_password")}
+            return self._add_hsm(self.parse_options(words(line)))
+
         if name not in self.hsms:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no HSM {name!r}; the name is that of its folder.")
         if more:
             return self.controls[name].answer(words(rest))
+        self._remove_hsm(name)
+        return {}
+
+    def _add_hsm(self, shape: Shape) -> Answer:
+        hsm = self._take_hsm(shape)
+        name = hsm.home.name
+        self.hsms[name] = hsm
+        self.controls[name] = HsmRequests(hsm.home, hsm.checkpoints, self.parse_faults, self.protocol.call_program)
+
+        return {"home": str(hsm.home), "user": hsm.user, "password": hsm.password, "admin_password": hsm.admin_password}
+
+    def _remove_hsm(self, name: str) -> None:
         self.daemons.kill(self.hsms[name].home)
         with self.hsms.pop(name):
-            self.report.add(self.controls.pop(name).rows())
-        return {}
+            control = self.controls.pop(name)
+            self.report.add(control.rows())
 
     def _take_hsm(self, shape: Shape) -> TemporaryHsm:
         key = key_of(shape)
@@ -132,7 +145,8 @@ class _Server:
         self.expected = None
         if shape is not None:
             with suppress(HsmError, OSError):  # the request that needs it reports the error
-                self.spare = _Spare(self.last_key, self._new_hsm(shape))
+                hsm = self._new_hsm(shape)
+                self.spare = _Spare(self.last_key, hsm)
 
     def _new_hsm(self, shape: Shape) -> TemporaryHsm:
         hsm = TemporaryHsm(self.folder, **shape)
