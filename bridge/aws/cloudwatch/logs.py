@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import time
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from functools import partial
 from heapq import merge
@@ -19,6 +19,7 @@ from typing import Any, NamedTuple, TypedDict, TypeVar
 
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.cloudwatch.filter_patterns import compile_filter
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.pagination import next_token, offset_of
 from bridge.aws.core.records import Place, Record, RecordKind, Records
@@ -34,9 +35,6 @@ _LIST_PAGE_SIZE = 50  # groups or streams
 _MAX_PAGE_EVENTS = 2500  # about AWS's 1 MB
 _MAX_SEARCHED_EVENTS = 10_000  # per call; the next page continues the search
 _READ_BATCH = 500
-
-_TERM = re.compile(r'\s*(?P<kind>[?-]?)(?:"(?P<quoted>(?:[^"\\]|\\.)*)"|(?P<plain>[^\s"]+))')
-_NEEDS_QUOTES = re.compile(r"[*:@\[`\\]+")  # AWS was seen to refuse these outside quotation marks
 
 _NEWEST_FIRST_SINCE = 1_704_067_200_000  # FilterLogEvents goes backward only with a startTime in 2024 or later
 
@@ -167,7 +165,7 @@ class Logs(Service):
         params = call.params
         group, folders = self._require_group(call)
         names = _select_streams(folders, params)
-        matches = _compile_filter(params.get("filterPattern") or "")
+        matches = compile_filter(params.get("filterPattern") or "")
         limit = min(params.get("limit") or _MAX_PAGE_EVENTS, _MAX_PAGE_EVENTS)
         forward, positions = _filter_positions(params)
         until = params.get("endTime")
@@ -413,38 +411,3 @@ def _read_events(stream: str, log: AuditReader, available: range) -> Iterator[_S
         numbered = list(enumerate(log.read(first, len(batch)), first))
         for position, record in numbered[:: available.step]:
             yield _StreamEvent(stream, position, record)
-
-
-def _compile_filter(pattern: str) -> Callable[[str], bool]:
-    """Compile a filter pattern of terms (CloudWatch Logs user guide, "FilterAndPatternSyntax").
-
-    A message matches if it has all plain terms, no ``-term``, and one of the ``?terms`` if there are any.
-
-    Raises:
-        AwsError: ``InvalidParameterException`` for a malformed pattern, a regular expression, or a pattern for JSON
-            or columns.
-    """
-    whole = pattern.strip()
-    if whole.startswith(("{", "[", "%")) or _TERM.sub("", whole):
-        raise _invalid("Invalid filter pattern: hsmbridge supports only terms.")
-
-    required: list[str] = []
-    excluded: list[str] = []
-    optional: list[str] = []
-    terms = {"": required, "-": excluded, "?": optional}
-    for found in _TERM.finditer(whole):
-        term = found["plain"]
-        if term is None:
-            term = re.sub(r"\\(.)", r"\1", found["quoted"])
-        elif wrong := _NEEDS_QUOTES.search(term):
-            raise _invalid(f"Invalid character(s) in term '{wrong[0]}'. Put the term in quotation marks.")
-        terms[found["kind"]].append(term)
-
-    def matches(message: str) -> bool:
-        return (
-            all(term in message for term in required)
-            and not any(term in message for term in excluded)
-            and (not optional or any(term in message for term in optional))
-        )
-
-    return matches
