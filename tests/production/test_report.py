@@ -176,7 +176,10 @@ def test_an_hsm1_is_deprecated_and_slower(tmp_path):
 )
 def test_the_type_and_the_mode_follow_from_the_rows(row, needed):
     report = report_of({Use(row): 1, P256: 1})
-    assert (report["hsm-type"], report["mode"], report["verdict"]) == (*needed, "passes")
+    hsm_type, mode = needed
+    assert report["hsm-type"] == hsm_type
+    assert report["mode"] == mode
+    assert report["verdict"] == "passes"
 
 
 @pytest.mark.parametrize(

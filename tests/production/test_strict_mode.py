@@ -349,9 +349,17 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
         except HsmError as error:
             refusing.add((strictness, error.code, f"({row.name}, {row.evidence})" in error.message))
     known = row.effect is Effect.REFUSE and row.evidence is not Evidence.INFERRED
-    expected = [ON, LIMITS] if known else [LIMITS] if row.effect is Effect.LIMIT else []
+    expected = []
+    if known:
+        expected = [ON, LIMITS]
+    elif row.effect is Effect.LIMIT:
+        expected = [LIMITS]
     assert refusing == {(strictness, row.code, True) for strictness in expected}
-    assert not row.fact or (ROOT / "tests/facts" / row.fact).is_file()
+
+
+@pytest.mark.parametrize("fact", sorted({row.fact for row in ADDITIONS.values() if row.fact}))
+def test_the_fact_that_a_row_names_exists(fact):
+    assert (ROOT / "tests/facts" / fact).is_file()
 
 
 def test_every_row_is_used_in_the_source_or_documented_as_unchecked():

@@ -157,7 +157,8 @@ def test_a_clean_run_prints_five_lines_that_say_nothing_of_the_machine():
 
 def test_the_verbose_report_has_every_finding():
     text = "\n".join(lines(report_of(USUAL), verbose=True))
-    assert all(f"\n  {use.name} (" in text for use in USUAL if use != RSA)
+    for use in USUAL.keys() - {RSA}:
+        assert f"\n  {use.name} (" in text
     assert "RSA 2048" in text
 
 

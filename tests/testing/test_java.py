@@ -149,7 +149,8 @@ def test_drills_and_faults_reach_the_program(machine, classes):
 
 def test_options_and_the_property_shape_the_hsm(machine, classes, tmp_path):
     path = f"{jar_path()}:{classes}"
-    (twin := tmp_path / "the bank's \\ #Schlüssel.json").write_text(TWIN)
+    twin = tmp_path / "the bank's \\ #Schlüssel.json"
+    twin.write_text(TWIN)
     ran = java(machine, path, "Shapes", "--twin", str(twin))
     assert ran.stdout.startswith("app false\n")
     assert "fips-triple-des" in ran.stdout

@@ -93,7 +93,8 @@ def test_cluster_is_configured_and_activated_with_clients_alone(served, tmp_path
 
 
 def test_configure_writes_the_port_of_each_cluster(container, tmp_path):
-    cluster = initialized_cluster(container.client("cloudhsmv2", region="us-east-1"), ca := tmp_path / "customer.crt")
+    ca = tmp_path / "customer.crt"
+    cluster = initialized_cluster(container.client("cloudhsmv2", region="us-east-1"), ca)
     remote = login_variables(container)
     configure = ("configure", "--config", tmp_path / "new.cfg", "--hsm-ca-cert", ca)
     assert f'"port": {container.port + 1}' in run(tmp_path, remote, *configure, "--cluster-id", cluster).stdout

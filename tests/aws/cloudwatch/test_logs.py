@@ -99,7 +99,8 @@ def test_events_are_filtered_by_terms_and_time(logs, group, monkeypatch):
     assert len({(event["eventId"], event["logStreamName"]) for event in every}) == len(every)
     logins = search("CN_LOGIN")
     assert {event["logStreamName"] for event in logins} == {event["logStreamName"] for event in every}
-    assert all("CN_LOGIN (0xd)" in event["message"] for event in logins)
+    assert logins
+    assert logins == [event for event in every if "CN_LOGIN (0xd)" in event["message"]]
     assert len(search('CN_LOGIN "User Name : alice"')) == 2 * len(search('CN_LOGIN "User Name : bob"'))
     assert len(search("CN_LOGIN ?alice ?bob")) == len(search("CN_LOGIN SUCCESS")) < len(logins)
     assert search("CN_LOGIN -SUCCESS") == [event for event in logins if "SUCCESS" not in event["message"]]

@@ -170,7 +170,9 @@ def test_key_has_the_attributes_that_the_command_prints(customer, visitor, clust
     made = run(customer.home(cluster), login, "key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", *labels)
     listing = log_in_to(visitor, cluster, "alice")
 
-    for key in json.loads(made.stdout)["data"].values():
+    pair = json.loads(made.stdout)["data"]
+    assert len(pair) == 2
+    for key in pair.values():
         (link,) = re.findall(rf'href="([^"]+/keys/{key["key-reference"]})"', listing)
         shown = text(visitor.http.get(link)).partition("Attributes ")[2].partition(" All keys")[0]
         printed = [f"{name} {json.dumps(value)}" for name, value in key["attributes"].items()]
