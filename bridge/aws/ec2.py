@@ -103,7 +103,7 @@ class Ec2(Service):
             context["ec2:Vpc"] = place.arn("ec2", f"{VPC}/{subnet['VpcId']}")
         elif kind == VPC and (vpc := self._records.get(VPC, place, identifier)):
             tags = tag_dict(vpc.get("Tags"))
-            context["ec2:Tenancy"] = vpc["InstanceTenancy"]
+            context["ec2:Tenancy"] = vpc.get("InstanceTenancy", "default")
             context["ec2:VpcID"] = vpc["VpcId"]
 
         for key, value in tags.items():
