@@ -365,8 +365,10 @@ def test_the_fact_that_a_row_names_exists(fact):
 def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     files = [*ROOT.glob("bridge/**/*.py"), *ROOT.glob("java/src/main/**/*.java")]
     source = "".join(file.read_text() for file in files if file.parent != ROOT / "bridge/engine/additions")
-    named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, )*"([\w-]+)"', source))
-    assert {"hsm1", "rate"} <= named | DEPRECATED.keys() <= ADDITIONS.keys()
+    # The row is the first argument of the methods, and the third of the function.
+    named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, [\w.]+, )?"([\w-]+)"', source))
+    assert {"hsm1", "rate"} <= named | DEPRECATED.keys()
+    assert named | DEPRECATED.keys() <= ADDITIONS.keys()
     left = (ROOT / "docs/additions.md").read_text().partition("check them yourself:")[2].partition(".")[0]
     assert [name for name in ADDITIONS if f'"{name}"' not in source] == re.findall(r"`(.+?)`", left)
 
