@@ -57,7 +57,7 @@ def https_context(certificate: Path, key: Path, clients: Path | None = None) -> 
     """Create an HTTPS server's context from PEM files; it reloads when they change.
 
     Args:
-        certificate: includes intermediate CAs.
+        certificate: the server's own, followed by any intermediate CAs.
         clients: the CAs from which every client needs a certificate; None if clients need none.
 
     Raises:

@@ -64,8 +64,8 @@ def create_home(
         passphrase: protects the master key; with None, only the file mode 0600 does.
 
     Raises:
-        HsmError: ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if the folder cannot be written; and as
-            :func:`require_no_home` and :meth:`Hsm.initialize`.
+        HsmError: ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if the folder cannot be written; ``PIN_INVALID`` for an
+            empty or invalid passphrase; and as :func:`require_no_home` and :meth:`Hsm.initialize`.
     """
     with _new_home(home, passphrase) as new, _new_hsm(new) as hsm:
         hsm.initialize(admin_password, user, password, mode, hsm_type, random_passwords=random_passwords)

@@ -76,7 +76,7 @@ class HomeImage:
         """Write a copy into an existing folder, with one password for all users of each role; return its HSMs.
 
         Raises:
-            HsmError: as :func:`bridge.store.create_home`; the caller then removes the folder.
+            HsmError: as :func:`require_local` and :func:`translate_errors`; the caller then removes the folder.
         """
         masking = MaskingKey.new()
         snapshots = {}

@@ -104,7 +104,8 @@ def open_storage(home: Path, key: bytes, *, durable: bool = True) -> SqlStorage:
         durable: commits wait for the disk. Otherwise a crash of the machine may lose the last ones.
 
     Raises:
-        HsmError: as :func:`open_home`.
+        HsmError: ``TOKEN_NOT_PRESENT`` if it is of a newer hsmbridge; ``FUNCTION_FAILED`` if an older one has it open;
+            ``DEVICE_ERROR`` if the stored data was changed; and as :func:`translate_errors`.
         OSError, sqlite3.Error: for the caller's :func:`translate_errors`.
     """
     unsynced = Database(home / DATABASE, connect_without_sync)
