@@ -144,8 +144,7 @@ def test_every_call_has_the_same_outcome_locally_and_remotely(here, remote, user
         for session in (local, remote):
             session.login(role, user, PASSWORDS[user])
     for name, call in WRONG_CALLS.items():
-        assert name == name
-        assert outcome(remote, call) == outcome(local, call)
+        assert outcome(remote, call) == outcome(local, call), name
     local.close()
     remote.close()
     assert outcome(remote, lambda session: session.find({})) == outcome(local, lambda session: session.find({}))

@@ -71,7 +71,12 @@ def test_trust_anchors_apply_from_the_next_handshake(door, known, tmp_path):
 def test_enforcement_shuts_out_clients_without_a_certificate(door, known):
     alice = (Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     unix = f"unix:{door.daemon.socket}"
-    sessions = admin, over_tls, before, user = door.session(known), door.session(known), connect(unix), connect(unix)
+    admin = door.session(known)
+    over_tls = door.session(known)
+    before = connect(unix)
+    user = connect(unix)
+    sessions = (admin, over_tls, before, user)
+
     for session in (admin, before):
         session.login(Role.ADMIN, "admin", PASSWORDS["admin"])
     with refused(ReturnCode.ACTION_PROHIBITED, "Current connection must be mtls"):

@@ -126,7 +126,7 @@ def test_init_killed_at_each_step_leaves_a_whole_home_or_none(tmp_path):
 
 
 def kill_inits(folder: Path, rounds: int) -> set[bool]:
-    """Kill programs that create homes, ever later; check the homes, and return for each whether it exists."""
+    """Kill programs that create homes, ever later; check the homes, and return the values of their ``exists()``."""
     rng = random.Random(rounds)
     outcomes = set()
     for number in range(rounds):

@@ -32,7 +32,11 @@ def test_wrong_counter_after_a_crash_does_no_harm(home, damage):
         for _ in range(4):
             new_aes(log_in(hsm, "alice"), TOKEN=True)
     with closing(ChangeCounter(home / "generation")) as counter:
-        (home / "generation").write_bytes(damage) if isinstance(damage, bytes) else counter.set(counter.get() + damage)
+        if isinstance(damage, bytes):
+            (home / "generation").write_bytes(damage)
+        else:
+            counter.set(counter.get() + damage)
+
     with opened(home) as one, opened(home) as two:
         writer = log_in(one, "alice")
         reader = log_in(two, "alice")
