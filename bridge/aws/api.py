@@ -25,6 +25,7 @@ from bridge.aws.http.signatures import HttpRequest, Signer, signed_service, veri
 from bridge.aws.http.wire_formats import S3, Cbor, Json, Query, QueryForJson, Response, WireFormat, parse_fields
 from bridge.aws.iam.authorization import authorize
 from bridge.aws.iam.identities import FIRST_REGION, Identities
+from bridge.aws.iam.policies import names_operation
 from bridge.engine import HsmError
 from bridge.upgrades import explain_failure
 
@@ -203,7 +204,7 @@ class Api:
         failure = None
         try:
             authorize(service, call)
-            if f":{call.operation}'".lower() in str(call.caller.policies).lower():  # named explicitly, not by `*`
+            if any(names_operation(policy, call.operation) for policy in call.caller.policies):
                 self.additions.use("connect-action")
         except AwsError as error:
             failure = error

@@ -100,9 +100,17 @@ def test_first_user_is_not_new(customer):
     assert read_uses(customer.folder) == Counter()
 
 
-@pytest.mark.parametrize(("action", "count"), [("cloudhsm:Connect", 1), ("cloudhsm:*", 0)])
-def test_policy_naming_the_connect_action_is_recorded(region, action, count):
-    policy = {"Statement": [{"Effect": "Allow", "Action": [action], "Resource": "*"}]}
+@pytest.mark.parametrize(
+    ("elements", "count"),
+    [
+        ({"Action": ["cloudhsm:Connect"]}, 1),
+        ({"Action": "CloudHSM:connect"}, 1),
+        ({"Action": ["cloudhsm:*"]}, 0),
+        ({"Action": "*", "Resource": ["*", "arn:aws:logs:*:*:log-group:connect"]}, 0),
+    ],
+)
+def test_policy_naming_the_connect_action_is_recorded(region, elements, count):
+    policy = {"Statement": [{"Effect": "Allow", "Resource": "*", **elements}]}
     caller = Caller(FIRST_ACCOUNT, "officer", "key", (policy,))
     place = Place(FIRST_ACCOUNT, REGION)
     with recording(region, LIMITS) as rows:

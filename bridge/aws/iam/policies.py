@@ -88,6 +88,16 @@ def services_of(statement: Mapping[str, Any]) -> frozenset[str]:
     return frozenset(action.partition(":")[0].lower() for action in as_list(statement.get("Action", "*")))
 
 
+def names_operation(policy: Mapping[str, object], operation: str) -> bool:
+    """Return whether an action of a valid policy spells out an operation. A match by wildcard does not count."""
+    suffix = f":{operation.lower()}"
+    for statement in statements_of(policy):
+        actions = as_list(statement.get("Action", [])) + as_list(statement.get("NotAction", []))
+        if any(action.lower().endswith(suffix) for action in actions):
+            return True
+    return False
+
+
 def policy_size(text: str) -> int:
     """Return a policy's size as AWS counts it: characters, without white space between tokens."""
     return len(_BLANKS.sub(r"\1", text))
