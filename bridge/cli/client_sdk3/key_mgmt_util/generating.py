@@ -58,7 +58,7 @@ def key_template(tool: KeyTool, args: Arguments, kind: ObjectClass, key_type: Ke
     """Return the template of a new key, from the options, its usage, and the attributes of its ``value``.
 
     Raises:
-        HsmError: if fewer HSMs can be reached than ``-min_srv`` asks for.
+        HsmError: ``FUNCTION_FAILED`` if fewer HSMs can be reached than ``-min_srv`` asks for.
     """
     if "-min_srv" in args:
         require_room_for_copies(args.number("-min_srv"), len(tool.cluster.reachable_hsms()))

@@ -112,7 +112,7 @@ def with_status(
             tool.failed = True
             result = error_status(error)
             names = [name]
-            if error.message not in result.text:  # never print it twice
+            if error.code in _PUBLISHED:  # AWS's text has replaced our explanation
                 click.echo(f"hsmbridge: {error.message}", err=True)
 
         if "-attest" in args and result == SUCCESS:
