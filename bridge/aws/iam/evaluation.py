@@ -101,8 +101,9 @@ def _matches_action(action: str, element: str | list[str], variables: Variables)
 
 def _matches_resource(arns: Sequence[str], element: str | list[str], variables: Variables, is_legacy: bool) -> bool:
     """Return whether a pattern matches one of the ARNs. Unlike in conditions, a star also matches colons."""
-    read = str if is_legacy else complete_arn
-    patterns = map(read, as_list(element))
+    patterns: Iterable[str] = as_list(element)
+    if not is_legacy:
+        patterns = map(complete_arn, patterns)
     return any(matches_pattern(arn, pattern, variables) for pattern in patterns for arn in arns)
 
 
