@@ -139,11 +139,12 @@ def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = 
     tally.counter(name, recorded_detail, place)[0] += 1
 
     if strictness.refuses(name) and not tally.accepts(name):
+        # `(name` in the message is part of the protocol: Java's RefusalTexts matches it, and so do released jars.
         raise _refusal(row, detail)
 
 
 def _refusal(row: Addition, detail: str) -> HsmError:
-    # The row's name after an opening parenthesis is part of the protocol: released jars recognise a refusal by it.
+    # Keep the name right after the parenthesis; see use_addition.
     reference = f"({row.name}, {row.evidence})"
     if row.evidence is Evidence.UNKNOWN:
         message = f"The strict mode refuses a program that {row.use} {reference}. {row.remedy}."
