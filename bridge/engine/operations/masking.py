@@ -100,7 +100,7 @@ class Masking(Part):
             replaces: whether to overwrite an existing user of that role and name, who keeps number and keys.
 
         Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless the caller is an admin, and the blob is from a clone.
+            HsmError: ``ACTION_PROHIBITED`` if the caller is not an admin, or the blob is not from a clone.
             HsmError: ``ENCRYPTED_DATA_INVALID`` if the blob was changed.
             HsmError: ``ARGUMENTS_BAD`` if it holds a key, or the user exists and is not to be replaced.
             HsmError: ``USER_ALREADY_LOGGED_IN`` if the user to replace is logged in to another session.

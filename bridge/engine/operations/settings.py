@@ -139,7 +139,7 @@ class SettingsManagement(Part):
             certificate: the content of a file, in PEM or DER.
 
         Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless the caller is the admin named ``admin``, and the HSM's type has
+            HsmError: ``ACTION_PROHIBITED`` if the caller is not the admin named ``admin``, or the HSM's type lacks
                 mutual TLS.
             HsmError: ``DATA_INVALID`` if it is not a certificate, or is registered already.
             HsmError: ``DATA_LEN_RANGE`` if it has more than ``MAX_TRUST_ANCHOR_BYTES`` in PEM.
