@@ -51,7 +51,7 @@ def test_main_class_may_mention_a_missing_library(runner, classes, tmp_path):
 def test_dry_run_has_the_provider_and_needs_no_hsm(runner, classes, tmp_path):
     homeless = runner.with_variables(HSMBRIDGE_HOME=str(tmp_path / "none"))
     ran = homeless.bridge("java", *QUICK_START, "--dry-run", "-cp", str(classes), "OwnProvider")
-    assert ran.returncode == 0
+    assert ran.returncode == 0, ran.stderr
     assert ran.stdout == ""
     assert ran.stderr == ""
 

@@ -10,7 +10,7 @@ from jvm.conftest import Runner
 
 def run_program(runner: Runner, classes: Path, *arguments: str) -> str:
     run = runner.bridge("java", *QUICK_START, "-cp", str(classes), *arguments)
-    assert run.returncode == 0
+    assert run.returncode == 0, run.stderr
     assert run.stderr == ""
     return run.stdout
 

@@ -162,7 +162,7 @@ threading._register_atexit(signalled, "threads")
 def test_sigterm_lets_an_exiting_program_finish(runner):
     """This is how a process pool ends its workers."""
     run = run_python(runner, LATE.format(seconds=0.1, patience=50))
-    assert run.returncode == 0
+    assert run.returncode == 0, run.stderr
     assert run.stdout == "threads\nfirst\nbefore the JVM\nafter the JVM\n"
     assert run.stderr == ""
 
@@ -253,7 +253,7 @@ def test_forks_do_not_hang_while_java_is_busy(runner):
 def test_program_exits_quietly_at_the_limit_of_open_files(runner):
     body = "while True: os.dup(0)\nexcept OSError: pass"
     run = run_python(runner, PROGRAM.format(before=MANY_FILES, body=body))
-    assert run.returncode == 0
+    assert run.returncode == 0, run.stderr
     assert run.stdout.split() == ["finally", "atexit"]
     assert run.stderr == ""
 
@@ -266,7 +266,7 @@ def test_start_after_a_shutdown_is_refused(runner):
 except bridge.engine.HsmError as error:
     print(error.code.name, error)"""
     run = run_python(runner, PROGRAM.format(before="import bridge.jvm", body=body))
-    assert run.returncode == 0
+    assert run.returncode == 0, run.stderr
     assert run.stderr == ""
     assert "ACTION_PROHIBITED The JVM was shut down" in run.stdout
 
@@ -296,7 +296,7 @@ if __name__ == "__main__":
 def test_errors_get_from_a_worker_to_its_pool(runner, tmp_path):
     (tmp_path / "pool.py").write_text(POOL)
     run = runner.run([sys.executable, str(tmp_path / "pool.py")], None)
-    assert run.returncode == 0
+    assert run.returncode == 0, run.stderr
     assert run.stderr == ""
     refusal, exception = run.stdout.splitlines()
     assert refusal.startswith("PIN_INCORRECT ")

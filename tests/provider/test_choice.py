@@ -52,7 +52,7 @@ def test_key_decides_and_leaves_the_hsm_only_for_missing_algorithms(jdk, home, h
     log_in(hsm, "admin").configure(clear_extraction=True)
     rsa = base64.b64encode(private_info(software_rsa())).decode()
     ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "Choice", rsa, *(use[0] for use in USES))
-    assert ran.returncode == 0
+    assert ran.returncode == 0, ran.stderr
     assert ran.stderr == ""
     extractable = [HSM if in_hsm else provider for _, provider, in_hsm in USES]
     import_by_unwrap = [HSM if in_hsm else "refused" for _, _, in_hsm in USES]

@@ -72,7 +72,7 @@ def run_program(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *pl
         process = start(runner, "-cp", str(classes), "Tls", str(folder), *place)
         yield Program(process, folder)
         out, err = process.communicate(timeout=30)
-        assert process.returncode == 0
+        assert process.returncode == 0, err
         assert out == ""
         assert err == ""
         assert "provider-by-key-ec" not in {use.name for use in read_uses(home)}, "AWS documents TLS with EC keys"

@@ -121,7 +121,7 @@ def loading(
         process.stdout.close()
     if load.killed:
         return
-    assert process.returncode == 0
+    assert process.returncode == 0, problems_in(errors)
     assert problems_in(errors) == []
     assert load.report, "the load ended without a report"
 

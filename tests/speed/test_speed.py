@@ -54,7 +54,7 @@ def environment() -> Iterator[dict[str, str]]:
 def test_the_command_prints_five_rounds(environment):
     options = ["--size", "3", "--transport", "in-process", "--against", "cryptography", "--seconds", "0.05", "--json"]
     run = forking.run([*SPEED, "find-label", *options], environment)
-    assert run.returncode == 0
+    assert run.returncode == 0, run.stderr
     assert run.stderr == ""
     (found,) = json.loads(run.stdout)
     assert len(found["contenders"]["in-process"]["rates"]) == 5

@@ -113,6 +113,6 @@ def test_ml_dsa_works_with_the_jdks(home, classes):
     """JDK 24 is the first that has ML-DSA. The program also reads the parameters through ``AsymmetricKey``."""
     jdk = jdks()[-1]
     ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "MlDsaBothWays")
-    assert ran.returncode == 0
+    assert ran.returncode == 0, ran.stderr
     assert ran.stderr == ""
     assert ran.stdout.splitlines() == [f"ML-DSA-{size} ML-DSA-{size} 24" for size in (44, 65, 87)]
