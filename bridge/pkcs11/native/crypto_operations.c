@@ -10,9 +10,14 @@ static CK_RV begin_operation(CK_SESSION_HANDLE session, const char *operation, C
     write_text(&call.request, operation);
     write_mechanism(&call, mechanism);
     write_number(&call.request, key);
-    if (try_defer(&call)) return end_call(&call);
+    if (try_defer(&call)) {
+        return end_call(&call);
+    }
+
     exchange(&call);
-    if (next_kind(&call.result) == NOTHING) remember_beginning(&call, operation);
+    if (next_kind(&call.result) == NOTHING) {
+        remember_beginning(&call, operation);
+    }
     return_iv(&call, mechanism);
     return end_call(&call);
 }
@@ -33,16 +38,20 @@ static CK_RV send_data(CK_SESSION_HANDLE session, const char *method, const char
     Call call = begin_call(session, method, 2);
     write_text(&call.request, operation);
     write_data(&call, data, length);
+
     exchange(&call);
     return end_operation_call(&call, operation);
 }
 
-/* Sends pieces of the data until the rest fits into one message. */
-static CK_RV send_ahead(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE **data, CK_ULONG *length,
-                        bool parts) {
+/* Sends pieces of the data with `method`, until the rest fits into one message. */
+static CK_RV send_ahead(CK_SESSION_HANDLE session, const char *method, const char *operation, const CK_BYTE **data,
+                        CK_ULONG *length) {
     CK_RV rv = CKR_OK;
-    for (; rv == CKR_OK && *data && *length > MAX_PIECE; *data += MAX_PIECE, *length -= MAX_PIECE)
-        rv = send_data(session, parts ? "part" : "ahead", operation, *data, MAX_PIECE);
+    while (rv == CKR_OK && *data && *length > MAX_PIECE) {
+        rv = send_data(session, method, operation, *data, MAX_PIECE);
+        *data += MAX_PIECE;
+        *length -= MAX_PIECE;
+    }
     return rv;
 }
 
@@ -53,43 +62,65 @@ static CK_RV transform(CK_SESSION_HANDLE session, const char *method, const char
     write_text(&call.request, operation);
     write_data(&call, data, length);
     write_room(&call, target, room);
+
     exchange(&call);
     read_output(&call, target, room);
-    if (target && strcmp(method, "whole") == 0) mark_finished(&call, operation);
+    if (target && strcmp(method, "whole") == 0) {
+        mark_finished(&call, operation);
+    }
     return end_operation_call(&call, operation);
 }
 
 /* Runs a whole operation that hashes its data, and so accepts any length. */
 static CK_RV transform_long(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE *data, CK_ULONG length,
                             CK_BYTE_PTR target, CK_ULONG_PTR room) {
-    CK_RV rv = CKR_OK;
     if (target && room && length > MAX_PIECE) {
         /* Check the room first: data that was sent cannot be taken back. */
         CK_ULONG needed = 0;
-        rv = transform(session, "whole", operation, NULL, 0, NULL, &needed);
-        if (rv == CKR_OK && needed > *room) {
-            *room = needed;
-            rv = CKR_BUFFER_TOO_SMALL;
+        CK_RV rv = transform(session, "whole", operation, NULL, 0, NULL, &needed);
+        if (rv != CKR_OK) {
+            return rv;
         }
-        if (rv == CKR_OK) rv = send_ahead(session, operation, &data, &length, false);
+        if (needed > *room) {
+            *room = needed;
+            return CKR_BUFFER_TOO_SMALL;
+        }
+
+        rv = send_ahead(session, "ahead", operation, &data, &length);
+        if (rv != CKR_OK) {
+            return rv;
+        }
     }
+
     /* A query for the result's length needs no data. */
-    return rv == CKR_OK ? transform(session, "whole", operation, data, target ? length : 0, target, room) : rv;
+    if (!target) {
+        length = 0;
+    }
+    return transform(session, "whole", operation, data, length, target, room);
 }
 
 /* Encrypts or decrypts the next part, in pieces of whole blocks if it is too long for one message. */
 static CK_RV transform_part(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE *data, CK_ULONG length,
                             CK_BYTE_PTR target, CK_ULONG_PTR room) {
-    if (!data || !room || length <= MAX_PIECE) return transform(session, "next", operation, data, length, target, room);
-    CK_ULONG ahead = (length - 1) / MAX_PIECE * MAX_PIECE, needed = 0, done = 0;
+    if (!data || !room || length <= MAX_PIECE) {
+        return transform(session, "next", operation, data, length, target, room);
+    }
+
+    /* Whole pieces give as many bytes as they have, so ask only for the size of the last one. */
+    CK_ULONG ahead = (length - 1) / MAX_PIECE * MAX_PIECE;
+    CK_ULONG needed = 0;
     CK_RV rv = transform(session, "next", operation, data + ahead, length - ahead, NULL, &needed);
-    if (rv != CKR_OK) return rv;
+    if (rv != CKR_OK) {
+        return rv;
+    }
+
     needed += ahead;
     if (target && *room >= needed) {
+        CK_ULONG done = 0;
         for (CK_ULONG at = 0; rv == CKR_OK && at < length; at += MAX_PIECE) {
             CK_ULONG part = *room - done;
-            rv = transform(session, "next", operation, data + at, at < ahead ? MAX_PIECE : length - ahead,
-                           target + done, &part);
+            CK_ULONG piece = at < ahead ? MAX_PIECE : length - ahead;
+            rv = transform(session, "next", operation, data + at, piece, target + done, &part);
             done += part;
         }
         needed = done;
@@ -101,8 +132,11 @@ static CK_RV transform_part(CK_SESSION_HANDLE session, const char *operation, co
 }
 
 static CK_RV add_part(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE *data, CK_ULONG length) {
-    CK_RV rv = send_ahead(session, operation, &data, &length, true);
-    return rv == CKR_OK ? send_data(session, "part", operation, data, length) : rv;
+    CK_RV rv = send_ahead(session, "part", operation, &data, &length);
+    if (rv != CKR_OK) {
+        return rv;
+    }
+    return send_data(session, "part", operation, data, length);
 }
 
 /* Functions that differ in their names alone. */
@@ -134,7 +168,7 @@ TRANSFORMS(C_DecryptUpdate, transform_part, "decrypt")
 ENDS(C_DecryptFinal, "decrypt")
 
 CK_RV C_DigestInit(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism) {
-    return logged(begin_operation(hSession, "digest", pMechanism, 0));
+    return logged(begin_operation(hSession, "digest", pMechanism, CK_INVALID_HANDLE));
 }
 
 TRANSFORMS(C_Digest, transform_long, "digest")
@@ -154,16 +188,22 @@ static CK_RV verify(CK_SESSION_HANDLE session, const char *method, const CK_BYTE
     Call call = begin_call(session, method, 2);
     write_data(&call, data, length);
     write_data(&call, signature, signature_length);
+
     exchange(&call);
-    if (strcmp(method, "check") == 0) mark_finished(&call, "verify");
+    if (strcmp(method, "check") == 0) {
+        mark_finished(&call, "verify");
+    }
     return end_operation_call(&call, "verify");
 }
 
 CK_RV C_Verify(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pData, CK_ULONG ulDataLen, CK_BYTE_PTR pSignature,
                CK_ULONG ulSignatureLen) {
     const CK_BYTE *data = pData;
-    CK_RV rv = send_ahead(hSession, "verify", &data, &ulDataLen, false);
-    return logged(rv == CKR_OK ? verify(hSession, "check", data, ulDataLen, pSignature, ulSignatureLen) : rv);
+    CK_RV rv = send_ahead(hSession, "ahead", "verify", &data, &ulDataLen);
+    if (rv != CKR_OK) {
+        return logged(rv);
+    }
+    return logged(verify(hSession, "check", data, ulDataLen, pSignature, ulSignatureLen));
 }
 
 CK_RV C_VerifyFinal(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pSignature, CK_ULONG ulSignatureLen) {

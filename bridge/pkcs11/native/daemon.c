@@ -15,9 +15,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { MAX_OUTPUT = 16 * 1024 };
+enum { MAX_OUTPUT = 16 * 1024, MAX_FLAG = 8 };
 
 extern char **environ;
+
+static char *const LIST_SLOTS[] = {"hsmbridge", "pkcs11", "--slots", NULL};
+static char *const SERVE[] = {"hsmbridge", "serve", "--on-demand", NULL};
 
 /* build.py defines the RULE_ macros from bridge/locate/rules.properties. */
 static const char *const PASSED_VARIABLES[] = {RULE_DAEMON_VARIABLES, "PATH=", "CLOUDHSM_CONFIG_FILENAME="};
@@ -28,9 +31,15 @@ static const char *const PASSED_VARIABLES[] = {RULE_DAEMON_VARIABLES, "PATH=", "
 #endif
 
 bool find_home(char *path, size_t size) {
-    const char *user = variable("HOME"), *data = variable("XDG_DATA_HOME");
-    if (path_setting("HSMBRIDGE_HOME", path, size)) return true;
-    if (data && *data == '/') return joined(path, size, data, "/" RULE_HOME_NAME);
+    const char *user = variable("HOME");
+    const char *data = variable("XDG_DATA_HOME");
+
+    if (path_setting("HSMBRIDGE_HOME", path, size)) {
+        return true;
+    }
+    if (data && *data == '/') {
+        return joined(path, size, data, "/" RULE_HOME_NAME);
+    }
     return user && joined(path, size, user, "/" USER_DATA "/" RULE_HOME_NAME);
 }
 
@@ -66,14 +75,21 @@ static int connect_to(const char *path) {
         return -1;
     }
     *strrchr(folder, '/') = '\0';
+
     int connection = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (connection < 0) return -1;
+    if (connection < 0) {
+        return -1;
+    }
     prepare_socket(connection); /* connect() blocks too, once the backlog of a suspended daemon is full */
+
     int result;
     do {
         result = connect(connection, (struct sockaddr *)&address, sizeof address);
     } while (result < 0 && errno == EINTR);
-    if (result == 0 && belongs_to_us(folder) && belongs_to_us(path) && peer_is_trusted(connection)) return connection;
+    if (result == 0 && belongs_to_us(folder) && belongs_to_us(path) && peer_is_trusted(connection)) {
+        return connection;
+    }
+
     int reason = result < 0 ? errno : EACCES;
     close(connection);
     errno = reason;
@@ -83,10 +99,15 @@ static int connect_to(const char *path) {
 static bool is_passed_on(const char *variable) {
     const char *value = strchr(variable, '=');
     const char *password = strstr(variable, "PASSWORD");
-    if (!value || (password && password < value) || strncmp(variable, "HSMBRIDGE_HOME=", sizeof "HSMBRIDGE_HOME") == 0)
+    bool is_home = strncmp(variable, "HSMBRIDGE_HOME=", strlen("HSMBRIDGE_HOME=")) == 0;
+    if (!value || (password && password < value) || is_home) {
         return false;
+    }
+
     for (size_t each = 0; each < sizeof PASSED_VARIABLES / sizeof *PASSED_VARIABLES; each++) {
-        if (strncmp(variable, PASSED_VARIABLES[each], strlen(PASSED_VARIABLES[each])) == 0) return true;
+        if (strncmp(variable, PASSED_VARIABLES[each], strlen(PASSED_VARIABLES[each])) == 0) {
+            return true;
+        }
     }
     return false;
 }
@@ -94,25 +115,39 @@ static bool is_passed_on(const char *variable) {
 /* Returns the environment for a daemon, beginning with its home; the caller frees the array. */
 static char **environment_with(char *home) {
     size_t count = 0;
-    while (environ && environ[count]) count++;
-    char **variables = calloc(count + 2, sizeof *variables);
-    if (!variables) return NULL;
+    while (environ && environ[count]) {
+        count++;
+    }
+    char **variables = calloc(count + 2, sizeof *variables); /* with the home and the final NULL */
+    if (!variables) {
+        return NULL;
+    }
+
     variables[0] = home;
     size_t used = 1;
     for (size_t each = 0; each < count; each++) {
-        if (is_passed_on(environ[each])) variables[used++] = environ[each];
+        if (is_passed_on(environ[each])) {
+            variables[used++] = environ[each];
+        }
     }
     return variables;
 }
 
 /* Runs a program for a home, reads its output, and returns whether it succeeded. */
 static bool run(const char *program, const char *home, char *const *arguments, char *text, size_t size) {
-    char named[sizeof "HSMBRIDGE_HOME=" + 4096];
-    char **variables = joined(named, sizeof named, "HSMBRIDGE_HOME=", home) ? environment_with(named) : NULL;
-    if (!variables) return false;
+    char named[sizeof "HSMBRIDGE_HOME=" + MAX_PATH_BYTES];
+    if (!joined(named, sizeof named, "HSMBRIDGE_HOME=", home)) {
+        return false;
+    }
+    char **variables = environment_with(named);
+    if (!variables) {
+        return false;
+    }
 
     int log = open_log();
-    const Command command = {program, arguments, variables, NO_STREAM, log < 0 ? NO_STREAM : log};
+    int errors = log < 0 ? NO_STREAM : log;
+    const Command command = {
+        .program = program, .arguments = arguments, .variables = variables, .input = NO_STREAM, .errors = errors};
     bool has_succeeded = run_program(&command, text, size);
     close_log(log);
     free(variables);
@@ -124,9 +159,11 @@ static bool find_on_path(const char *name, char *program, size_t size) {
     const char *folder = variable("PATH");
     while (folder) {
         const char *end = strchr(folder, ':');
-        int length = (int)(end ? end - folder : (ptrdiff_t)strlen(folder));
+        int length = (int)strcspn(folder, ":");
         int written = snprintf(program, size, "%.*s/%s", length, folder, name);
-        if (*folder == '/' && written > 0 && (size_t)written < size && access(program, X_OK) == 0) return true;
+        if (*folder == '/' && written > 0 && (size_t)written < size && access(program, X_OK) == 0) {
+            return true;
+        }
         folder = end ? end + 1 : NULL;
     }
     return false;
@@ -136,14 +173,18 @@ static bool find_on_path(const char *name, char *program, size_t size) {
 static bool find_near_module(char *program, size_t size) {
     static const char *const PLACES[] = {RULE_DAEMON_COMMAND_FOLDERS};
     Dl_info module;
-    char folder[4096];
-    if (!dladdr(PLACES, &module) || *module.dli_fname != '/' || !joined(folder, sizeof folder, module.dli_fname, ""))
+    char folder[MAX_PATH_BYTES];
+    if (!dladdr(PLACES, &module) || *module.dli_fname != '/' || !joined(folder, sizeof folder, module.dli_fname, "")) {
         return false;
+    }
+
     for (char *end = strrchr(folder, '/'); end; end = strrchr(folder, '/')) {
         *end = '\0';
         for (size_t each = 0; each < sizeof PLACES / sizeof *PLACES; each++) {
             int length = snprintf(program, size, "%s/%s/hsmbridge", folder, PLACES[each]);
-            if (length > 0 && (size_t)length < size && access(program, X_OK) == 0) return belongs_to_us(program);
+            if (length > 0 && (size_t)length < size && access(program, X_OK) == 0) {
+                return belongs_to_us(program);
+            }
         }
     }
     return false;
@@ -151,38 +192,57 @@ static bool find_near_module(char *program, size_t size) {
 
 /* Reads the path of the program that created a home. */
 static bool read_command(const char *home, char *program, size_t size) {
-    char file[4096];
-    if (!joined(file, sizeof file, home, "/" RULE_FILE_COMMAND) || !belongs_to_us(file)) return false;
+    char file[MAX_PATH_BYTES];
+    if (!joined(file, sizeof file, home, "/" RULE_FILE_COMMAND) || !belongs_to_us(file)) {
+        return false;
+    }
+
     FILE *stream = fopen(file, "re");
-    if (!stream) return false;
+    if (!stream) {
+        return false;
+    }
     bool whole = fgets(program, (int)size, stream) != NULL;
     fclose(stream);
-    program[whole ? strcspn(program, "\r\n") : 0] = '\0';
+    if (!whole) {
+        return false;
+    }
+
+    program[strcspn(program, "\r\n")] = '\0';
     return *program == '/' && belongs_to_us(program);
 }
 
+static bool find_command(const char *home, char *program, size_t size) {
+    char named[MAX_PATH_BYTES];
+    if (!setting("HSMBRIDGE_COMMAND", named, sizeof named)) {
+        return find_on_path("hsmbridge", program, size) || find_near_module(program, size) ||
+               read_command(home, program, size);
+    }
+    if (strchr(named, '/')) {
+        return path_setting("HSMBRIDGE_COMMAND", program, size);
+    }
+    return find_on_path(named, program, size);
+}
+
 static bool run_command(const char *home, char *const *arguments, char *text, size_t size) {
-    char named[4096], program[4096];
-    bool is_named = setting("HSMBRIDGE_COMMAND", named, sizeof named);
-    if (is_named && strchr(named, '/'))
-        return path_setting("HSMBRIDGE_COMMAND", program, sizeof program) && run(program, home, arguments, text, size);
-    bool found =
-        find_on_path(is_named ? named : "hsmbridge", program, sizeof program) ||
-        (!is_named && (find_near_module(program, sizeof program) || read_command(home, program, sizeof program)));
-    return found && run(program, home, arguments, text, size);
+    char program[MAX_PATH_BYTES];
+    return find_command(home, program, sizeof program) && run(program, home, arguments, text, size);
 }
 
 static bool has_file(const char *home, const char *name) {
-    char file[4096];
+    char file[MAX_PATH_BYTES];
     return joined(file, sizeof file, home, name) && access(file, F_OK) == 0;
 }
 
 /* Returns whether a file or a cluster may select the HSM. Only then is the command asked, because that is slow. */
 static bool is_configured(const char *home) {
-    return variable("CLOUDHSM_CONFIG_FILENAME") || has_file(home, "/" RULE_FILE_C_CONFIG) ||
-           (has_file(home, "/" RULE_FILE_CLUSTERS) &&
-            (variable("HSMBRIDGE_CONFIG") || has_file(home, "/" RULE_FILE_JAVA_CONFIG) ||
-             !has_file(home, "/" RULE_FILE_DATABASE)));
+    if (variable("CLOUDHSM_CONFIG_FILENAME") || has_file(home, "/" RULE_FILE_C_CONFIG)) {
+        return true;
+    }
+    if (!has_file(home, "/" RULE_FILE_CLUSTERS)) {
+        return false;
+    }
+    return variable("HSMBRIDGE_CONFIG") || has_file(home, "/" RULE_FILE_JAVA_CONFIG) ||
+           !has_file(home, "/" RULE_FILE_DATABASE);
 }
 
 /* Parses the output of `hsmbridge pkcs11 --slots`: for each slot the fields of a Place, separated by tabs. After an
@@ -190,17 +250,28 @@ static bool is_configured(const char *home) {
 static size_t read_slots(char *text, Place *places, size_t capacity) {
     size_t count = 0;
     char *rest = text;
-    for (char *line; count < capacity && (line = strsep(&rest, "\n")) && *line; count++) {
-        char *socket = strsep(&line, "\t"), *cluster = strsep(&line, "\t"), *options = strsep(&line, "\t");
+    for (; count < capacity; count++) {
+        char *line = strsep(&rest, "\n");
+        if (!line || !*line) {
+            break;
+        }
+
+        const char *socket = strsep(&line, "\t");
+        const char *cluster = strsep(&line, "\t");
+        const char *options = strsep(&line, "\t");
+        const char *more = line ? line : "";
         Place *place = &places[count];
         if (!options || !joined(place->socket, sizeof place->socket, socket, "") ||
             !joined(place->cluster, sizeof place->cluster, cluster, "") ||
             !joined(place->options, sizeof place->options, options, "") ||
-            !joined(place->more, sizeof place->more, line ? line : "", "")) {
+            !joined(place->more, sizeof place->more, more, "")) {
             return 0;
         }
     }
-    if (rest) configure_log(strsep(&rest, "\n"));
+
+    if (rest) {
+        configure_log(strsep(&rest, "\n"));
+    }
     return count;
 }
 
@@ -208,23 +279,29 @@ size_t find_places(const char *home, Place *places, size_t capacity) {
     char text[MAX_OUTPUT];
     configure_log(NULL);
     if (is_configured(home)) {
-        return run_command(home, (char *[]){"hsmbridge", "pkcs11", "--slots", NULL}, text, sizeof text)
-                   ? read_slots(text, places, capacity)
-                   : 0;
+        if (!run_command(home, LIST_SLOTS, text, sizeof text)) {
+            return 0;
+        }
+        return read_slots(text, places, capacity);
     }
+
     *places = (Place){.more = "no-address"};
     setting("HSMBRIDGE_PKCS11", places->options, sizeof places->options);
     return joined(places->socket, sizeof places->socket, home, "/" RULE_FILE_SOCKET);
 }
 
 static bool start_daemon(const char *home) {
-    char text[MAX_OUTPUT], wanted[8];
-    if (!belongs_to_us(home) ||
-        (setting("HSMBRIDGE_AUTOSTART", wanted, sizeof wanted) && strcasecmp(wanted, "false") == 0))
+    if (!belongs_to_us(home)) {
         return false;
+    }
+    char wanted[MAX_FLAG];
+    if (setting("HSMBRIDGE_AUTOSTART", wanted, sizeof wanted) && strcasecmp(wanted, "false") == 0) {
+        return false;
+    }
+
     /* With a configuration, `pkcs11 --slots` starts the daemons and relays that it requires. */
-    char *const arguments[] = {"hsmbridge", is_configured(home) ? "pkcs11" : "serve",
-                               is_configured(home) ? "--slots" : "--on-demand", NULL};
+    char *const *arguments = is_configured(home) ? LIST_SLOTS : SERVE;
+    char text[MAX_OUTPUT];
     return run_command(home, arguments, text, sizeof text);
 }
 
@@ -234,8 +311,8 @@ static void note_remedy(const char *home, const char *socket) {
     char endpoint[MAX_OUTPUT];
     if (is_empty && setting("HSMBRIDGE_ENDPOINT", endpoint, sizeof endpoint)) {
         note_reason(
-            "This module does not read HSMBRIDGE_ENDPOINT, and there is no HSM in %s. For a container, "
-            "use the module of its client: /opt/cloudhsm/lib/libcloudhsm_pkcs11.so.",
+            "This module does not read HSMBRIDGE_ENDPOINT, and there is no HSM in %s. "
+            "For a container, use the module of its client: /opt/cloudhsm/lib/libcloudhsm_pkcs11.so.",
             home);
     } else if (is_empty) {
         note_reason("Run `hsmbridge init`: there is no HSM in %s yet.", home);
@@ -246,12 +323,15 @@ static void note_remedy(const char *home, const char *socket) {
 
 int connect_to_daemon(const char *home, const char *socket, bool may_start) {
     int connection = connect_to(socket);
-    if (connection < 0 && may_start && (errno == ENOENT || errno == ECONNREFUSED) && start_daemon(home))
+    if (connection < 0 && may_start && (errno == ENOENT || errno == ECONNREFUSED) && start_daemon(home)) {
         connection = connect_to(socket);
-    if (connection < 0) note_remedy(home, socket);
+    }
+    if (connection < 0) {
+        note_remedy(home, socket);
+    }
     return connection;
 }
 
 CK_VERSION library_version(void) {
-    return (CK_VERSION){5, 18};
+    return (CK_VERSION){.major = 5, .minor = 18};
 }

@@ -19,14 +19,19 @@
 #endif
 #endif
 
-enum { ANSWER_SECONDS = 60 };
+enum {
+    ANSWER_SECONDS = 60,
+    MAX_SOCKET_PATH = 104, /* sun_path of macOS, which is shorter than that of Linux */
+    MAX_FIELD = 256,
+};
 
 /* The address and options of a slot's HSM. */
 typedef struct {
-    char socket[104];  /* of a daemon, or of a relay to one that is elsewhere; in a tree, the relay's name for it */
-    char cluster[256]; /* its identifier; empty for the HSM of the home */
-    char options[256]; /* options from the configuration, for the daemon */
-    char more[256];    /* further options, which an older daemon may ignore */
+    /* Of a daemon, or of a relay to one that is elsewhere; in a tree, the relay's name for it. */
+    char socket[MAX_SOCKET_PATH];
+    char cluster[MAX_FIELD]; /* its identifier; empty for the HSM of the home */
+    char options[MAX_FIELD]; /* options from the configuration, for the daemon */
+    char more[MAX_FIELD];    /* further options, which an older daemon may ignore */
 } Place;
 
 /* Writes the path of the HSM's folder; returns false if there is none, or it is too long. */

@@ -5,6 +5,7 @@
 #include "settings.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -15,12 +16,26 @@
 #include <time.h>
 #include <unistd.h>
 
+enum {
+    PROTOCOL_VERSION = 1,
+    REQUEST_NUMBER = 1,        /* of every request, because a connection's answers come in order */
+    REQUEST_HEAD_ELEMENTS = 2, /* number and method */
+    ANSWER_ELEMENTS = 3,       /* number, code and result */
+    FIXED_HELLO_OPTIONS = 5,
+    ANSWER_MILLISECONDS = 1000 * ANSWER_SECONDS,
+    MAX_PROGRAM_NAME = 96,
+    MAX_STRICTNESS = 64,
+};
+
+static const long long NANOSECONDS_PER_SECOND = 1000000000;
 static const CK_RV DEVICE_BUSY = 0x800000bb; /* the daemon's own code, not in PKCS#11 */
 
 void disconnect(Link *link) {
     int socket = link->socket;
     link->socket = -1; /* first: a child forked in between could close a reused descriptor */
-    if (socket >= 0) close(socket);
+    if (socket >= 0) {
+        close(socket);
+    }
 }
 
 static void forget_pin(Slot *slot) {
@@ -49,8 +64,12 @@ void forget_daemon_session(Slot *slot) {
 static bool send_all(int socket, const uint8_t *bytes, size_t length) {
     while (length) {
         ssize_t sent = send(socket, bytes, length, MSG_NOSIGNAL);
-        if (sent < 0 && errno == EINTR) continue;
-        if (sent <= 0) return false;
+        if (sent < 0 && errno == EINTR) {
+            continue;
+        }
+        if (sent <= 0) {
+            return false;
+        }
         bytes += sent;
         length -= (size_t)sent;
     }
@@ -60,8 +79,12 @@ static bool send_all(int socket, const uint8_t *bytes, size_t length) {
 static bool receive_all(int socket, uint8_t *bytes, size_t length) {
     while (length) {
         ssize_t received = recv(socket, bytes, length, 0);
-        if (received < 0 && errno == EINTR) continue;
-        if (received <= 0) return false;
+        if (received < 0 && errno == EINTR) {
+            continue;
+        }
+        if (received <= 0) {
+            return false;
+        }
         bytes += received;
         length -= (size_t)received;
     }
@@ -70,27 +93,47 @@ static bool receive_all(int socket, uint8_t *bytes, size_t length) {
 
 /* Reads an answer; returns its code, or CKR_DEVICE_REMOVED if the connection is unusable. */
 static CK_RV read_answer(int socket, Call *call) {
-    uint8_t head[LENGTH_BYTES];
     /* Wait in poll: Linux also wakes recv when the daemon reads the request, which costs the daemon a tenth. */
-    if (poll(&(struct pollfd){.fd = socket, .events = POLLIN}, 1, 1000 * ANSWER_SECONDS) == 0)
+    struct pollfd state = {.fd = socket, .events = POLLIN};
+    if (poll(&state, 1, ANSWER_MILLISECONDS) == 0) {
         return CKR_DEVICE_REMOVED;
-    if (!receive_all(socket, head, sizeof head)) return CKR_DEVICE_REMOVED;
-    size_t length = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
-    if (length > MAX_MESSAGE) return CKR_DEVICE_REMOVED;
+    }
+
+    uint8_t head[LENGTH_BYTES];
+    if (!receive_all(socket, head, sizeof head)) {
+        return CKR_DEVICE_REMOVED;
+    }
+    size_t length = 0;
+    for (size_t at = 0; at < LENGTH_BYTES; at++) {
+        length = length << CHAR_BIT | head[at];
+    }
+    if (length > MAX_MESSAGE) {
+        return CKR_DEVICE_REMOVED;
+    }
+
     discard(&call->answer);
-    call->answer = (Writer){.bytes = malloc(length ? length : 1), .length = length, .room = length};
-    if (!call->answer.bytes || !receive_all(socket, call->answer.bytes, length)) return CKR_DEVICE_REMOVED;
+    size_t allocated = length ? length : 1; /* malloc(0) may return NULL */
+    call->answer = (Writer){.bytes = malloc(allocated), .length = length, .room = length};
+    if (!call->answer.bytes || !receive_all(socket, call->answer.bytes, length)) {
+        return CKR_DEVICE_REMOVED;
+    }
+
     call->result = (Reader){.at = call->answer.bytes, .end = call->answer.bytes + length};
     size_t elements = read_array(&call->result);
     uint64_t number = read_number(&call->result);
     CK_RV code = (CK_RV)read_number(&call->result);
-    if (call->result.failed || elements != 3 || number != 1) return CKR_DEVICE_REMOVED;
+    if (call->result.failed || elements != ANSWER_ELEMENTS || number != REQUEST_NUMBER) {
+        return CKR_DEVICE_REMOVED;
+    }
+
     if (code != CKR_OK) {
         size_t reason_length;
         const uint8_t *reason = read_bytes(&call->result, &reason_length);
         /* After a deferred request has failed, its operation is not active: the first reason says why. */
         bool is_consequence = code == CKR_OPERATION_NOT_INITIALIZED && has_reason();
-        if (reason && !is_consequence) note_reason("%.*s", (int)reason_length, (const char *)reason);
+        if (reason && !is_consequence) {
+            note_reason("%.*s", (int)reason_length, (const char *)reason);
+        }
     }
     return code == DEVICE_BUSY ? CKR_FUNCTION_FAILED : code;
 }
@@ -99,21 +142,33 @@ static CK_RV read_answer(int socket, Call *call) {
 static CK_RV round_trip(int socket, Call *call) {
     size_t length = call->request.length - call->start - LENGTH_BYTES;
     for (int at = 0; at < LENGTH_BYTES; at++) {
-        call->request.bytes[call->start + (size_t)at] = (uint8_t)(length >> 8 * (LENGTH_BYTES - 1 - at));
+        call->request.bytes[call->start + (size_t)at] = (uint8_t)(length >> CHAR_BIT * (LENGTH_BYTES - 1 - at));
     }
-    if (!send_all(socket, call->request.bytes, call->request.length)) return CKR_DEVICE_REMOVED;
-    CK_RV first = call->start ? read_answer(socket, call) : CKR_OK;
-    if (first == CKR_DEVICE_REMOVED) return first;
+    if (!send_all(socket, call->request.bytes, call->request.length)) {
+        return CKR_DEVICE_REMOVED;
+    }
+
+    CK_RV first = CKR_OK;
+    if (call->start) {
+        first = read_answer(socket, call);
+    }
+    if (first == CKR_DEVICE_REMOVED) {
+        return first;
+    }
+
     CK_RV rv = read_answer(socket, call);
     /* A failure of the deferred request matters only to a request that continues its operation. */
-    return first != CKR_OK && rv == CKR_OPERATION_NOT_INITIALIZED ? first : rv;
+    if (first != CKR_OK && rv == CKR_OPERATION_NOT_INITIALIZED) {
+        return first;
+    }
+    return rv;
 }
 
 void write_request(Call *call, const char *method, size_t arguments) {
     call->method = method;
     write_raw(&call->request, (const uint8_t[LENGTH_BYTES]){0}, LENGTH_BYTES);
-    write_array(&call->request, 2 + arguments);
-    write_number(&call->request, 1);
+    write_array(&call->request, REQUEST_HEAD_ELEMENTS + arguments);
+    write_number(&call->request, REQUEST_NUMBER);
     write_text(&call->request, method);
 }
 
@@ -128,7 +183,8 @@ static void name_program(char *text, size_t room) {
     struct timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
     long long unset = 0;
-    atomic_compare_exchange_strong(&first_call, &unset, now.tv_sec * 1000000000LL + now.tv_nsec);
+    atomic_compare_exchange_strong(&first_call, &unset, now.tv_sec * NANOSECONDS_PER_SECOND + now.tv_nsec);
+
 #ifdef __APPLE__
     const char *name = getprogname();
 #else
@@ -137,48 +193,93 @@ static void name_program(char *text, size_t room) {
     snprintf(text, room, "%ld-%lld %s", (long)getpid(), (long long)first_call, name);
 
     /* The protocol's strings are UTF-8, and a file's name may not be. */
-    for (char *at = text; *at; at++)
-        if (*at < ' ' || *at > '~') *at = '?';
-}
-
-static CK_RV send_hello(int socket, Slot *slot, bool join) {
-    Call call = {0};
-    const Place *place = &slot->place;
-    char program[96];
-    name_program(program, sizeof program);
-    char strictness[64];
-    bool is_strict = !join && setting("HSMBRIDGE_AS_AWS", strictness, sizeof strictness) &&
-                     strcasecmp(strictness, "false") && strcmp(strictness, "0");
-    write_request(&call, "hello", 2);
-    write_array(&call.request, 1);
-    write_number(&call.request, 1);
-    write_map(&call.request, 5u + join + is_strict + (*place->cluster != '\0'));
-    write_option(&call.request, "client", "hsmbridge-pkcs11");
-    write_option(&call.request, "program", program);
-    write_option(&call.request, "interface", "pkcs11");
-    write_option(&call.request, "behavior", place->options);
-    write_option(&call.request, "configuration", place->more);
-    if (is_strict) write_option(&call.request, "as_aws", strictness);
-    if (*place->cluster) write_option(&call.request, "cluster", place->cluster);
-    if (join) {
-        write_text(&call.request, "session");
-        write_bytes(&call.request, slot->token, sizeof slot->token);
-    }
-    call.rv = call.request.failed ? CKR_HOST_MEMORY : round_trip(socket, &call);
-    bool is_known = false; /* a daemon echoes the rules that it supports */
-    size_t entries = call.rv == CKR_OK ? read_map(&call.result) : 0;
-    while (entries-- && !call.result.failed) {
-        size_t length, value_length;
-        const uint8_t *name = read_bytes(&call.result, &length);
-        if (name && length == 7 && memcmp(name, "session", 7) == 0) {
-            const uint8_t *token = read_bytes(&call.result, &value_length);
-            if (token && value_length == sizeof slot->token) memcpy(slot->token, token, sizeof slot->token);
-        } else {
-            is_known |= name && length == 6 && memcmp(name, "as_aws", 6) == 0;
-            skip(&call.result);
+    for (char *at = text; *at; at++) {
+        if (*at < ' ' || *at > '~') {
+            *at = '?';
         }
     }
-    if (call.rv == CKR_OK && is_strict && !is_known) {
+}
+
+/* Writes the request "hello"; `strictness` is NULL unless it asks for the strict mode. */
+static void write_hello(Call *call, const Slot *slot, bool join, const char *strictness) {
+    const Place *place = &slot->place;
+    char program[MAX_PROGRAM_NAME];
+    name_program(program, sizeof program);
+
+    size_t options = FIXED_HELLO_OPTIONS;
+    if (strictness) {
+        options++;
+    }
+    if (*place->cluster) {
+        options++;
+    }
+    if (join) {
+        options++;
+    }
+
+    write_request(call, "hello", 2);
+    write_array(&call->request, 1);
+    write_number(&call->request, PROTOCOL_VERSION);
+
+    write_map(&call->request, options);
+    write_option(&call->request, "client", "hsmbridge-pkcs11");
+    write_option(&call->request, "program", program);
+    write_option(&call->request, "interface", "pkcs11");
+    write_option(&call->request, "behavior", place->options);
+    write_option(&call->request, "configuration", place->more);
+    if (strictness) {
+        write_option(&call->request, "as_aws", strictness);
+    }
+    if (*place->cluster) {
+        write_option(&call->request, "cluster", place->cluster);
+    }
+    if (join) {
+        write_text(&call->request, "session");
+        write_bytes(&call->request, slot->token, sizeof slot->token);
+    }
+}
+
+static bool is_text(const uint8_t *bytes, size_t length, const char *text) {
+    return bytes && length == strlen(text) && memcmp(bytes, text, length) == 0;
+}
+
+/* Stores the token from the answer to "hello", and returns whether the daemon has confirmed the strict mode. */
+static bool read_hello(Reader *result, Slot *slot) {
+    bool is_confirmed = false; /* a daemon echoes the rules that it supports */
+    size_t entries = read_map(result);
+    while (entries-- && !result->failed) {
+        size_t length;
+        const uint8_t *name = read_bytes(result, &length);
+        if (is_text(name, length, "session")) {
+            size_t token_length;
+            const uint8_t *token = read_bytes(result, &token_length);
+            if (token && token_length == sizeof slot->token) {
+                memcpy(slot->token, token, sizeof slot->token);
+            }
+        } else {
+            is_confirmed |= is_text(name, length, "as_aws");
+            skip(result);
+        }
+    }
+    return is_confirmed;
+}
+
+/* Opens a session of the daemon, or with `join` enters that of the slot's other connections. */
+static CK_RV send_hello(int socket, Slot *slot, bool join) {
+    char value[MAX_STRICTNESS];
+    bool is_strict = !join && setting("HSMBRIDGE_AS_AWS", value, sizeof value) && strcasecmp(value, "false") != 0 &&
+                     strcmp(value, "0") != 0;
+    const char *strictness = is_strict ? value : NULL;
+
+    Call call = {0};
+    write_hello(&call, slot, join, strictness);
+    call.rv = call.request.failed ? CKR_HOST_MEMORY : round_trip(socket, &call);
+    if (call.rv != CKR_OK) {
+        return end_call(&call);
+    }
+
+    bool is_confirmed = read_hello(&call.result, slot);
+    if (is_strict && !is_confirmed) {
         call.rv = CKR_GENERAL_ERROR;
         note_reason("The daemon is of an older release, which ignores HSMBRIDGE_AS_AWS: update it.");
     }
@@ -189,9 +290,10 @@ static CK_RV send_hello(int socket, Slot *slot, bool join) {
 static CK_RV log_in_again(int socket, const Slot *slot) {
     Call call = {0};
     write_request(&call, "login", 3);
-    write_number(&call.request, 0);
+    write_number(&call.request, NO_SESSION);
     write_number(&call.request, CKU_USER);
     write_bytes(&call.request, slot->pin, slot->pin_length);
+
     call.rv = call.request.failed ? CKR_HOST_MEMORY : round_trip(socket, &call);
     return end_call(&call);
 }
@@ -201,13 +303,21 @@ static CK_RV join(const char *home, Slot *slot, Link *link, const char *method) 
     /* Do not start a daemon just to close a session. */
     bool ends = strcmp(method, "closeSession") == 0 || strcmp(method, "leave") == 0;
     int connection = connect_to_daemon(home, slot->place.socket, !ends);
-    if (connection < 0) return CKR_DEVICE_REMOVED;
+    if (connection < 0) {
+        return CKR_DEVICE_REMOVED;
+    }
+
     pthread_mutex_lock(&slot->joining);
-    CK_RV rv = slot->joined ? send_hello(connection, slot, true) : CKR_SESSION_HANDLE_INVALID;
+    CK_RV rv = CKR_SESSION_HANDLE_INVALID;
+    if (slot->joined) {
+        rv = send_hello(connection, slot, true);
+    }
     if (rv == CKR_SESSION_HANDLE_INVALID) {
         rv = send_hello(connection, slot, false);
         slot->joined = rv == CKR_OK;
-        if (rv == CKR_OK && slot->pin_length) rv = log_in_again(connection, slot);
+        if (rv == CKR_OK && slot->pin_length) {
+            rv = log_in_again(connection, slot);
+        }
         if (rv == CKR_PIN_INCORRECT || rv == CKR_PIN_LOCKED) {
             /* The password was changed. Retrying the old one with every call would lock the account. */
             forget_pin(slot);
@@ -215,6 +325,7 @@ static CK_RV join(const char *home, Slot *slot, Link *link, const char *method) 
         }
     }
     pthread_mutex_unlock(&slot->joining);
+
     if (rv == CKR_OK) {
         link->socket = connection;
     } else {
@@ -230,16 +341,29 @@ static bool has_ended(int socket) {
 }
 
 void call_daemon(const char *home, Slot *slot, Link *link, Call *call) {
-    if (link->socket >= 0 && has_ended(link->socket)) disconnect(link);
-    if (link->socket < 0) call->rv = join(home, slot, link, call->method);
-    if (call->rv == CKR_OK) call->rv = round_trip(link->socket, call);
-    if (call->rv != CKR_DEVICE_REMOVED) return;
+    if (link->socket >= 0 && has_ended(link->socket)) {
+        disconnect(link);
+    }
+    if (link->socket < 0) {
+        call->rv = join(home, slot, link, call->method);
+    }
+    if (call->rv == CKR_OK) {
+        call->rv = round_trip(link->socket, call);
+    }
+    if (call->rv != CKR_DEVICE_REMOVED) {
+        return;
+    }
+
     disconnect(link);
-    if (!has_reason()) note_reason("The connection with the HSM was lost, so the outcome is not known. Try again.");
+    if (!has_reason()) {
+        note_reason("The connection with the HSM was lost, so the outcome is not known. Try again.");
+    }
 }
 
 CK_RV end_call(Call *call) {
-    if (call->rv == CKR_OK && call->result.failed) call->rv = CKR_DEVICE_ERROR;
+    if (call->rv == CKR_OK && call->result.failed) {
+        call->rv = CKR_DEVICE_ERROR;
+    }
     discard(&call->request);
     discard(&call->answer);
     return call->rv;

@@ -11,13 +11,17 @@ enum {
     MAX_MESSAGE = 1024 * 1024,
     MAX_PIECE = 1000 * 1000, /* bytes of data in one message, leaving room for its other fields */
     MAX_LINKS = 16,
+    MAX_PIN = 512,
+    TOKEN_BYTES = 32,
+    NO_SESSION = 0, /* in the place of a session's number, in a call of the slot */
 };
 
 /* One call of the daemon. While `rv` is CKR_OK, the request can be written, and after `exchange` the result read. */
 typedef struct {
     CK_RV rv;
     CK_SESSION_HANDLE session;
-    size_t slot, link;
+    size_t slot;
+    size_t link;
     size_t start; /* of the request, after a deferred one */
     const char *method;
     Writer request;
@@ -36,11 +40,11 @@ typedef struct {
 typedef struct {
     Place place;
     Link links[MAX_LINKS];
-    pthread_mutex_t opening; /* held to open a session, or to close the last one and log out */
-    pthread_mutex_t joining; /* guards the fields below */
-    uint8_t token[32];       /* with which a connection joins the others */
+    pthread_mutex_t opening;    /* held to open a session, or to close the last one and log out */
+    pthread_mutex_t joining;    /* guards the fields below */
+    uint8_t token[TOKEN_BYTES]; /* with which a connection joins the others */
     bool joined;
-    uint8_t pin[512];
+    uint8_t pin[MAX_PIN];
     size_t pin_length;
 } Slot;
 

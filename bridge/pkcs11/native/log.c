@@ -6,18 +6,28 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { MAX_REASON = 2048, DAY_SECONDS = 24 * 60 * 60 };
+enum {
+    MAX_REASON = 2048,
+    MAX_LINE = MAX_REASON + 128,
+    MAX_INTERVAL = 16,
+    MAX_DATE = 32,
+    DAY_SECONDS = 24 * 60 * 60,
+    WEEK_DAYS = 7,
+    MONDAY = 1, /* in tm_wday */
+    NANOSECONDS_PER_MILLISECOND = 1000000,
+};
 
 static _Thread_local char reason[MAX_REASON];
 
 static struct {
     _Atomic bool is_set;
     _Atomic bool has_advised;
-    char file[4096];
-    char interval[16];
+    char file[MAX_PATH_BYTES];
+    char interval[MAX_INTERVAL];
     char advice[MAX_REASON];
 } configured;
 
@@ -36,28 +46,41 @@ void configure_log(char *fields) {
     configured.is_set = false;
     const char *interval = strsep(&fields, "\t");
     const char *file = strsep(&fields, "\t");
-    if (!fields) return;
+    if (!fields) {
+        return;
+    }
 
-    if (!joined(configured.file, sizeof configured.file, file, "")) *configured.file = '\0';
+    if (!joined(configured.file, sizeof configured.file, file, "")) {
+        *configured.file = '\0';
+    }
     joined(configured.interval, sizeof configured.interval, interval, "");
     joined(configured.advice, sizeof configured.advice, fields, "\n");
     configured.is_set = true;
 }
 
 static int open_for_appending(const char *file, int flags) {
-    return open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | flags, 0600);
+    return open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | flags, S_IRUSR | S_IWUSR);
 }
 
 int open_log(void) {
     static const char NAME[] = "HSMBRIDGE_PKCS11_LOG";
-    char target[4096];
-    if (!setting(NAME, target, sizeof target)) return -1;
-    if (strcmp(target, "stderr") == 0) return STDERR_FILENO;
-    return path_setting(NAME, target, sizeof target) ? open_for_appending(target, 0) : -1;
+    char target[MAX_PATH_BYTES];
+    if (!setting(NAME, target, sizeof target)) {
+        return -1;
+    }
+    if (strcmp(target, "stderr") == 0) {
+        return STDERR_FILENO;
+    }
+    if (!path_setting(NAME, target, sizeof target)) {
+        return -1;
+    }
+    return open_for_appending(target, 0);
 }
 
 void close_log(int log) {
-    if (log >= 0 && log != STDERR_FILENO) close(log);
+    if (log >= 0 && log != STDERR_FILENO) {
+        close(log);
+    }
 }
 
 /* Writes with one call, so that lines of several programs do not mix. */
@@ -71,7 +94,8 @@ static void write_suffix(time_t now, char *suffix, size_t size) {
     struct tm utc;
     gmtime_r(&now, &utc);
     if (strcmp(configured.interval, "weekly") == 0) {
-        time_t monday = now - (utc.tm_wday + 6) % 7 * DAY_SECONDS;
+        int days_since_monday = (utc.tm_wday - MONDAY + WEEK_DAYS) % WEEK_DAYS;
+        time_t monday = now - days_since_monday * DAY_SECONDS;
         gmtime_r(&monday, &utc);
     }
 
@@ -86,45 +110,66 @@ static void write_suffix(time_t now, char *suffix, size_t size) {
 
 /* Opens the configured log, or else returns standard error, as AWS's client does; -1 if there is none. */
 static int open_configured_log(time_t now) {
-    if (!configured.is_set) return -1;
-    if (!*configured.file) return STDERR_FILENO;
+    if (!configured.is_set) {
+        return -1;
+    }
+    if (!*configured.file) {
+        return STDERR_FILENO;
+    }
 
-    char suffix[32], file[sizeof configured.file + sizeof suffix];
+    char suffix[MAX_DATE];
+    char file[sizeof configured.file + sizeof suffix];
     write_suffix(now, suffix, sizeof suffix);
     joined(file, sizeof file, configured.file, suffix);
-    /* All users can write to a tree's run/. Only a name without a date may be a link, such as /dev/stdout. */
-    int log = open_for_appending(file, *suffix ? O_NOFOLLOW : 0);
-    if (log >= 0) return log;
 
-    if (!atomic_exchange(&configured.has_advised, true)) write_line(STDERR_FILENO, configured.advice);
+    /* All users can write to a tree's run/. Only a name without a date may be a link, such as /dev/stdout. */
+    int flags = *suffix ? O_NOFOLLOW : 0;
+    int log = open_for_appending(file, flags);
+    if (log >= 0) {
+        return log;
+    }
+
+    if (!atomic_exchange(&configured.has_advised, true)) {
+        write_line(STDERR_FILENO, configured.advice);
+    }
     return STDERR_FILENO;
 }
 
 static void log_refusal(const char *function, CK_RV code) {
     struct timespec now;
     struct tm utc;
-    char date[32], line[MAX_REASON + 128];
+    char date[MAX_DATE];
     clock_gettime(CLOCK_REALTIME, &now);
     gmtime_r(&now.tv_sec, &utc);
     strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &utc);
-    snprintf(line, sizeof line, "%s.%03ldZ ERROR [%ld] %s: 0x%08lx%s%s\n", date, now.tv_nsec / 1000000, (long)getpid(),
-             function, code, *reason ? " " : "", reason);
+    long milliseconds = now.tv_nsec / NANOSECONDS_PER_MILLISECOND;
+
+    char line[MAX_LINE];
+    const char *space = *reason ? " " : "";
+    snprintf(line, sizeof line, "%s.%03ldZ ERROR [%ld] %s: 0x%08lx%s%s\n", date, milliseconds, (long)getpid(), function,
+             code, space, reason);
 
     int named = open_log();
     int own = open_configured_log(now.tv_sec);
     write_line(named, line);
-    if (own != named) write_line(own, line);
+    if (own != named) {
+        write_line(own, line);
+    }
 
     /* Most programs end if the library does not start, and a container takes its log files with it. */
     bool is_start = code == CKR_GENERAL_ERROR && strcmp(function, "C_Initialize") == 0;
-    if (is_start && own > STDERR_FILENO && named != STDERR_FILENO) write_line(STDERR_FILENO, line);
+    if (is_start && own > STDERR_FILENO && named != STDERR_FILENO) {
+        write_line(STDERR_FILENO, line);
+    }
     close_log(named);
     close_log(own);
 }
 
 CK_RV log_result(const char *function, CK_RV code) {
     /* With a buffer that is too small, programs ask for the length. */
-    if (code != CKR_OK && code != CKR_BUFFER_TOO_SMALL) log_refusal(function, code);
+    if (code != CKR_OK && code != CKR_BUFFER_TOO_SMALL) {
+        log_refusal(function, code);
+    }
     *reason = '\0';
     return code;
 }

@@ -5,6 +5,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The writer always uses the widest format, so these sizes are fixed. */
+enum {
+    NUMBER_BYTES = 1 + sizeof(uint64_t),
+    COUNT_HEAD_BYTES = 1 + sizeof(uint32_t), /* in front of an array, a map, a text or bytes */
+};
+
 /* A growing buffer. If memory runs out, `failed` is set and the content is unusable. */
 typedef struct {
     uint8_t *bytes;

@@ -3,7 +3,9 @@
 
 /* Ends a call whose answer is the handle of a new object. */
 static CK_RV end_with_handle(Call *call, CK_OBJECT_HANDLE_PTR target) {
-    if (call->rv == CKR_OK && !target) call->rv = CKR_ARGUMENTS_BAD;
+    if (call->rv == CKR_OK && !target) {
+        call->rv = CKR_ARGUMENTS_BAD;
+    }
     exchange(call);
     read_handle(call, target);
     return end_call(call);
@@ -25,11 +27,16 @@ CK_RV C_DestroyObject(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject) {
 CK_RV C_GetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, CK_ATTRIBUTE_PTR pTemplate,
                           CK_ULONG ulCount) {
     Call call = begin_call(hSession, "values", 2);
-    if (call.rv == CKR_OK && (!pTemplate || !ulCount || ulCount > MAX_ATTRIBUTES)) call.rv = CKR_ARGUMENTS_BAD;
+    if (call.rv == CKR_OK && (!pTemplate || !ulCount || ulCount > MAX_ATTRIBUTES)) {
+        call.rv = CKR_ARGUMENTS_BAD;
+    }
+
     write_number(&call.request, hObject);
     write_array(&call.request, ulCount);
-    for (CK_ULONG each = 0; call.rv == CKR_OK && each < ulCount; each++)
+    for (CK_ULONG each = 0; call.rv == CKR_OK && each < ulCount; each++) {
         write_number(&call.request, pTemplate[each].type);
+    }
+
     exchange(&call);
     read_values(&call, pTemplate, ulCount);
     return logged(end_call(&call));
@@ -53,14 +60,18 @@ CK_RV C_FindObjects(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE_PTR phObject, C
                     CK_ULONG_PTR pulObjectCount) {
     Call call = begin_call(hSession, "search", 1);
     /* Programs for CloudHSM, including AWS's samples, pass no array to get the number of results. */
-    write_room(&call, phObject, pulObjectCount ? &ulMaxObjectCount : NULL);
+    const CK_ULONG *room = pulObjectCount ? &ulMaxObjectCount : NULL;
+    write_room(&call, phObject, room);
+
     exchange(&call);
     if (call.rv == CKR_OK && !phObject) {
         uint64_t count = read_number(&call.result);
         *pulObjectCount = count < ulMaxObjectCount ? (CK_ULONG)count : ulMaxObjectCount;
     } else if (call.rv == CKR_OK) {
         size_t count = read_array(&call.result);
-        if (count > ulMaxObjectCount) call.result.failed = true;
+        if (count > ulMaxObjectCount) {
+            call.result.failed = true;
+        }
         for (*pulObjectCount = 0; !call.result.failed && *pulObjectCount < count; ++*pulObjectCount) {
             read_handle(&call, &phObject[*pulObjectCount]);
         }
@@ -85,11 +96,17 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism,
                         CK_ULONG ulPrivateKeyAttributeCount, CK_OBJECT_HANDLE_PTR phPublicKey,
                         CK_OBJECT_HANDLE_PTR phPrivateKey) {
     Call call = begin_call(hSession, "generateKeyPair", 3);
-    if (call.rv == CKR_OK && (!phPublicKey || !phPrivateKey)) call.rv = CKR_ARGUMENTS_BAD;
+    if (call.rv == CKR_OK && (!phPublicKey || !phPrivateKey)) {
+        call.rv = CKR_ARGUMENTS_BAD;
+    }
+
     write_mechanism(&call, pMechanism);
     write_template(&call, pPublicKeyTemplate, ulPublicKeyAttributeCount);
     write_template(&call, pPrivateKeyTemplate, ulPrivateKeyAttributeCount);
-    if (exchange(&call)) read_array(&call.result);
+
+    if (exchange(&call)) {
+        read_array(&call.result);
+    }
     read_handle(&call, phPublicKey);
     read_handle(&call, phPrivateKey);
     return logged(end_call(&call));
@@ -102,7 +119,10 @@ CK_RV C_WrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJE
     write_number(&call.request, hWrappingKey);
     write_number(&call.request, hKey);
     write_room(&call, pWrappedKey, pulWrappedKeyLen);
-    if (exchange(&call)) read_array(&call.result);
+
+    if (exchange(&call)) {
+        read_array(&call.result);
+    }
     return_iv(&call, pMechanism);
     read_output(&call, pWrappedKey, pulWrappedKeyLen);
     return logged(end_call(&call));
@@ -133,11 +153,17 @@ CK_RV C_GenerateRandom(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pRandomData, CK_U
     do {
         CK_ULONG room = ulRandomLen < MAX_PIECE ? ulRandomLen : MAX_PIECE;
         Call call = begin_call(hSession, "random", 1);
-        if (call.rv == CKR_OK && !pRandomData && room) call.rv = CKR_ARGUMENTS_BAD;
+        if (call.rv == CKR_OK && !pRandomData && room) {
+            call.rv = CKR_ARGUMENTS_BAD;
+        }
         write_number(&call.request, room);
+
         exchange(&call);
-        if (room) read_output(&call, pRandomData, &room);
+        if (room) {
+            read_output(&call, pRandomData, &room);
+        }
         rv = end_call(&call);
+
         pRandomData += room;
         ulRandomLen -= room;
     } while (rv == CKR_OK && ulRandomLen);

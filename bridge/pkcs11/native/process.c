@@ -13,12 +13,20 @@
 #include <unistd.h>
 
 bool make_socket_pair(int ends[2]) {
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return false;
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+        return false;
+    }
+
     for (int end = 0; end < 2; end++) {
         fcntl(ends[end], F_SETFD, FD_CLOEXEC);
         /* The program may have closed its standard error, and log lines must not go into a connection. */
-        int higher = ends[end] <= STDERR_FILENO ? fcntl(ends[end], F_DUPFD_CLOEXEC, STDERR_FILENO + 1) : -1;
-        if (higher < 0) continue;
+        if (ends[end] > STDERR_FILENO) {
+            continue;
+        }
+        int higher = fcntl(ends[end], F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+        if (higher < 0) {
+            continue;
+        }
         close(ends[end]);
         ends[end] = higher;
     }
@@ -27,6 +35,7 @@ bool make_socket_pair(int ends[2]) {
 
 void prepare_socket(int socket) {
     fcntl(socket, F_SETFD, FD_CLOEXEC);
+
     const struct timeval limit = {.tv_sec = ANSWER_SECONDS};
     setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
@@ -37,10 +46,15 @@ void prepare_socket(int socket) {
 
 void read_text(int descriptor, char *text, size_t size) {
     size_t length = 0;
-    for (ssize_t count = 1; length + 1 < size && count != 0;) {
-        count = read(descriptor, text + length, size - 1 - length);
-        if (count < 0 && errno != EINTR) break;
-        length += count > 0 ? (size_t)count : 0;
+    while (length + 1 < size) {
+        ssize_t count = read(descriptor, text + length, size - 1 - length);
+        if (count < 0 && errno == EINTR) {
+            continue;
+        }
+        if (count <= 0) {
+            break;
+        }
+        length += (size_t)count;
     }
     text[length] = '\0';
 }
@@ -58,10 +72,12 @@ static bool start(const Command *command, int output, pid_t *child) {
     posix_spawn_file_actions_init(&files);
     add_stream(&files, command->input, STDIN_FILENO);
     add_stream(&files, output, STDOUT_FILENO);
-    add_stream(&files, command->errors == WITH_OUTPUT ? output : command->errors, STDERR_FILENO);
+    int errors = command->errors == WITH_OUTPUT ? output : command->errors;
+    add_stream(&files, errors, STDERR_FILENO);
 
     /* The host program may ignore or block signals that would end the child. */
-    sigset_t none, all;
+    sigset_t none;
+    sigset_t all;
     sigemptyset(&none);
     sigfillset(&all);
     posix_spawnattr_t attributes;
@@ -79,17 +95,23 @@ static bool start(const Command *command, int output, pid_t *child) {
 bool run_program(const Command *command, char *text, size_t size) {
     int output[2]; /* not a pipe: that needs another function for the flag */
     *text = '\0';
-    if (!make_socket_pair(output)) return false;
+    if (!make_socket_pair(output)) {
+        return false;
+    }
 
     pid_t child;
     bool started = start(command, output[1], &child);
     close(output[1]);
-    if (started) read_text(output[0], text, size);
+    if (started) {
+        read_text(output[0], text, size);
+    }
     close(output[0]);
 
     int status = 0;
     while (started && waitpid(child, &status, 0) < 0) {
-        if (errno != EINTR) return true; /* the host program ignores its children, or has waited for it */
+        if (errno != EINTR) {
+            return true; /* the host program ignores its children, or has waited for it */
+        }
     }
     return started && WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }

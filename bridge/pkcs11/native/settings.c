@@ -17,7 +17,10 @@ static bool is_setuid(void) {
 #endif
 
 const char *variable(const char *name) {
-    const char *value = is_setuid() ? NULL : getenv(name);
+    if (is_setuid()) {
+        return NULL;
+    }
+    const char *value = getenv(name);
     return value && *value ? value : NULL;
 }
 
@@ -28,19 +31,36 @@ bool joined(char *text, size_t size, const char *first, const char *second) {
 
 bool setting(const char *name, char *value, size_t size) {
     const char *given = variable(name);
-    if (!given || !joined(value, size, given, "")) return false;
+    if (!given || !joined(value, size, given, "")) {
+        return false;
+    }
+
     size_t length = strlen(value);
-    while (length && strchr("\r\n", value[length - 1])) value[--length] = '\0';
+    while (length && strchr("\r\n", value[length - 1])) {
+        value[--length] = '\0';
+    }
     return length > 0;
 }
 
 bool path_setting(const char *name, char *path, size_t size) {
-    char value[4096], folder[4096];
+    char value[MAX_PATH_BYTES];
     const char *user = variable("HOME");
-    if (!setting(name, value, sizeof value)) return false;
-    if (user && *value == '~' && strchr("/", value[1])) return joined(path, size, user, value + 1);
-    if (*value == '/') return joined(path, size, value, "");
-    if (!getcwd(folder, sizeof folder)) return false;
+    if (!setting(name, value, sizeof value)) {
+        return false;
+    }
+
+    bool has_tilde = value[0] == '~' && (value[1] == '/' || value[1] == '\0');
+    if (user && has_tilde) {
+        return joined(path, size, user, value + 1);
+    }
+    if (*value == '/') {
+        return joined(path, size, value, "");
+    }
+
+    char folder[MAX_PATH_BYTES];
+    if (!getcwd(folder, sizeof folder)) {
+        return false;
+    }
     int length = snprintf(path, size, "%s/%s", folder, value);
     return length >= 0 && (size_t)length < size;
 }

@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+enum { MAX_PATH_BYTES = 4096 };
+
 /* Returns a variable; NULL if it is empty or not set, and in a setuid program, whose caller may have set it. */
 const char *variable(const char *name);
 

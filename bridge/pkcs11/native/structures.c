@@ -4,10 +4,15 @@
 
 #include <string.h>
 
-enum { MAX_ELEMENTS = 64 }; /* of one parameter */
+enum {
+    MAX_ELEMENTS = 64, /* of one parameter */
+    PAIR = 2,          /* an attribute and a mechanism are each sent as a number and a value */
+};
 
 static void refuse(Call *call, CK_RV rv) {
-    if (call->rv == CKR_OK) call->rv = rv;
+    if (call->rv == CKR_OK) {
+        call->rv = rv;
+    }
 }
 
 /* Returns whether an attribute holds a template. Do not trust CKF_ARRAY_ATTRIBUTE: programs make numbers up. */
@@ -16,14 +21,25 @@ static bool is_template(CK_ATTRIBUTE_TYPE type) {
 }
 
 void write_data(Call *call, const void *data, CK_ULONG length) {
-    if (!data && length) refuse(call, CKR_ARGUMENTS_BAD);
-    if (length > MAX_MESSAGE) refuse(call, CKR_DATA_LEN_RANGE);
-    if (call->rv == CKR_OK) write_bytes(&call->request, data, length);
+    if (!data && length) {
+        refuse(call, CKR_ARGUMENTS_BAD);
+    }
+    if (length > MAX_MESSAGE) {
+        refuse(call, CKR_DATA_LEN_RANGE);
+    }
+    if (call->rv == CKR_OK) {
+        write_bytes(&call->request, data, length);
+    }
 }
 
 void write_room(Call *call, const void *target, const CK_ULONG *room) {
-    if (!room) refuse(call, CKR_ARGUMENTS_BAD);
-    if (call->rv != CKR_OK) return;
+    if (!room) {
+        refuse(call, CKR_ARGUMENTS_BAD);
+    }
+    if (call->rv != CKR_OK) {
+        return;
+    }
+
     if (target) {
         write_number(&call->request, *room);
     } else {
@@ -32,15 +48,24 @@ void write_room(Call *call, const void *target, const CK_ULONG *room) {
 }
 
 static void write_attributes(Call *call, const CK_ATTRIBUTE *attributes, CK_ULONG count, bool nested) {
-    if (!attributes && count) refuse(call, CKR_ARGUMENTS_BAD);
-    if (count > MAX_ATTRIBUTES) refuse(call, CKR_TEMPLATE_INCONSISTENT);
-    if (call->rv != CKR_OK) return;
+    if (!attributes && count) {
+        refuse(call, CKR_ARGUMENTS_BAD);
+    }
+    if (count > MAX_ATTRIBUTES) {
+        refuse(call, CKR_TEMPLATE_INCONSISTENT);
+    }
+    if (call->rv != CKR_OK) {
+        return;
+    }
+
     write_array(&call->request, count);
     for (const CK_ATTRIBUTE *each = attributes; each != attributes + count && call->rv == CKR_OK; each++) {
-        write_array(&call->request, 2);
+        write_array(&call->request, PAIR);
         write_number(&call->request, each->type);
         if (is_template(each->type)) {
-            if (nested || each->ulValueLen % sizeof(CK_ATTRIBUTE)) refuse(call, CKR_ATTRIBUTE_VALUE_INVALID);
+            if (nested || each->ulValueLen % sizeof(CK_ATTRIBUTE)) {
+                refuse(call, CKR_ATTRIBUTE_VALUE_INVALID);
+            }
             write_attributes(call, each->pValue, each->ulValueLen / sizeof(CK_ATTRIBUTE), true);
         } else if ((!each->pValue && each->ulValueLen) || each->ulValueLen > MAX_PIECE) {
             refuse(call, CKR_ATTRIBUTE_VALUE_INVALID);
@@ -106,18 +131,38 @@ static Field field_at(const void *structure, size_t place) {
 
 static size_t size_of(const char *fields) {
     size_t size = 0;
-    for (; *fields; fields++) size += strchr("diDE", *fields) ? 2 : 1;
+    for (; *fields; fields++) {
+        bool is_pair =
+            *fields == IS_DATA || *fields == IS_DATA_OR_NULL || *fields == IS_DATA_BEHIND || *fields == IS_ELEMENTS;
+        size += is_pair ? 2 : 1;
+    }
     return size * sizeof(Field);
 }
 
 static void write_structure(Call *call, const void *structure, const char *fields);
 
+static void write_parameter_data(Call *call, const void *data, CK_ULONG length) {
+    if ((!data && length) || length > MAX_MESSAGE) {
+        refuse(call, CKR_MECHANISM_PARAM_INVALID);
+    }
+    if (call->rv == CKR_OK) {
+        write_bytes(&call->request, data, length);
+    }
+}
+
 static void write_elements(Call *call, const uint8_t *elements, CK_ULONG count) {
     static const char ELEMENT[] = "nd";
-    if ((!elements && count) || count > MAX_ELEMENTS) refuse(call, CKR_MECHANISM_PARAM_INVALID);
-    if (call->rv != CKR_OK) return;
+    if ((!elements && count) || count > MAX_ELEMENTS) {
+        refuse(call, CKR_MECHANISM_PARAM_INVALID);
+    }
+    if (call->rv != CKR_OK) {
+        return;
+    }
+
     write_array(&call->request, count);
-    for (CK_ULONG each = 0; each < count; each++) write_structure(call, elements + each * size_of(ELEMENT), ELEMENT);
+    for (CK_ULONG each = 0; each < count; each++) {
+        write_structure(call, elements + each * size_of(ELEMENT), ELEMENT);
+    }
 }
 
 static void write_structure(Call *call, const void *structure, const char *fields) {
@@ -126,51 +171,69 @@ static void write_structure(Call *call, const void *structure, const char *field
         Field field = field_at(structure, place++);
         Field next = {0};
         switch (*fields) {
-            case IS_NUMBER: write_number(&call->request, field.number); break;
+            case IS_NUMBER:
+                write_number(&call->request, field.number);
+                break;
             case IS_FLAG:
                 write_number(&call->request, *((const uint8_t *)structure + (place - 1) * sizeof field));
                 break;
             case IS_SOURCE: {
                 bool is_dangling = field_at(structure, place).pointer && !field_at(structure, place + 1).number;
-                write_number(&call->request, is_dangling ? POINTS_TO_NOTHING : field.number);
+                CK_ULONG source = is_dangling ? POINTS_TO_NOTHING : field.number;
+                write_number(&call->request, source);
                 break;
             }
             case IS_OAEP:
-                if (!field.pointer) refuse(call, CKR_MECHANISM_PARAM_INVALID);
-                if (call->rv == CKR_OK) write_structure(call, field.pointer, OAEP);
+                if (!field.pointer) {
+                    refuse(call, CKR_MECHANISM_PARAM_INVALID);
+                }
+                if (call->rv == CKR_OK) {
+                    write_structure(call, field.pointer, OAEP);
+                }
                 break;
             case IS_ELEMENTS:
                 next = field_at(structure, place++);
                 write_elements(call, next.pointer, field.number);
                 break;
-            default: {
+            case IS_DATA_BEHIND:
                 next = field_at(structure, place++);
-                const void *data = *fields == IS_DATA_BEHIND ? next.pointer : field.pointer;
-                CK_ULONG length = *fields == IS_DATA_BEHIND ? field.number : next.number;
-                if (!data && *fields == IS_DATA_OR_NULL) length = 0;
-                if ((!data && length) || length > MAX_MESSAGE) refuse(call, CKR_MECHANISM_PARAM_INVALID);
-                if (call->rv == CKR_OK) write_bytes(&call->request, data, length);
-            }
+                write_parameter_data(call, next.pointer, field.number);
+                break;
+            case IS_DATA:
+            case IS_DATA_OR_NULL:
+                next = field_at(structure, place++);
+                if (!field.pointer && *fields == IS_DATA_OR_NULL) {
+                    next.number = 0;
+                }
+                write_parameter_data(call, field.pointer, next.number);
+                break;
         }
     }
 }
 
 void write_mechanism(Call *call, const CK_MECHANISM *mechanism) {
-    if (!mechanism) refuse(call, CKR_ARGUMENTS_BAD);
-    if (call->rv != CKR_OK) return;
+    if (!mechanism) {
+        refuse(call, CKR_ARGUMENTS_BAD);
+    }
+    if (call->rv != CKR_OK) {
+        return;
+    }
+
     const void *parameter = mechanism->pParameter;
     CK_ULONG length = parameter ? mechanism->ulParameterLen : 0;
     const char *fields = NULL;
     for (size_t each = 0; each < sizeof PARAMETERS / sizeof *PARAMETERS; each++) {
-        if (PARAMETERS[each].type == mechanism->mechanism) fields = PARAMETERS[each].fields;
+        if (PARAMETERS[each].type == mechanism->mechanism) {
+            fields = PARAMETERS[each].fields;
+        }
     }
-    write_array(&call->request, 2);
+
+    write_array(&call->request, PAIR);
     write_number(&call->request, mechanism->mechanism);
     if (!length) {
         write_nothing(&call->request);
     } else if (!fields) {
-        if (length > MAX_MESSAGE) refuse(call, CKR_MECHANISM_PARAM_INVALID);
-        if (call->rv == CKR_OK) write_bytes(&call->request, parameter, length);
+        write_parameter_data(call, parameter, length);
     } else if (length != size_of(fields)) {
         refuse(call, CKR_MECHANISM_PARAM_INVALID);
     } else {
@@ -179,11 +242,14 @@ void write_mechanism(Call *call, const CK_MECHANISM *mechanism) {
 }
 
 void return_iv(Call *call, const CK_MECHANISM *mechanism) {
-    if (call->rv != CKR_OK) return;
+    if (call->rv != CKR_OK) {
+        return;
+    }
     if (next_kind(&call->result) == NOTHING) {
         skip(&call->result);
         return;
     }
+
     size_t length;
     const uint8_t *iv = read_bytes(&call->result, &length);
     const CK_GCM_PARAMS *parameter = mechanism->pParameter;
@@ -195,16 +261,23 @@ void return_iv(Call *call, const CK_MECHANISM *mechanism) {
 }
 
 void read_handle(Call *call, CK_ULONG *handle) {
-    if (call->rv == CKR_OK) *handle = (CK_ULONG)read_number(&call->result);
+    if (call->rv == CKR_OK) {
+        *handle = (CK_ULONG)read_number(&call->result);
+    }
 }
 
 void read_output(Call *call, void *target, CK_ULONG *room) {
-    if (call->rv != CKR_OK) return;
-    if (next_kind(&call->result) == NUMBER) {
-        *room = (CK_ULONG)read_number(&call->result);
-        if (target) call->rv = CKR_BUFFER_TOO_SMALL;
+    if (call->rv != CKR_OK) {
         return;
     }
+    if (next_kind(&call->result) == NUMBER) {
+        *room = (CK_ULONG)read_number(&call->result);
+        if (target) {
+            call->rv = CKR_BUFFER_TOO_SMALL;
+        }
+        return;
+    }
+
     size_t length;
     const uint8_t *bytes = read_bytes(&call->result, &length);
     if (!target || length > *room) {
@@ -227,6 +300,7 @@ static void read_value(Call *call, CK_ATTRIBUTE *attribute, bool nested, CK_RV *
         attribute->ulValueLen = CK_UNAVAILABLE_INFORMATION;
         return;
     }
+
     size_t length = 0;
     const uint8_t *bytes = NULL;
     if (kind == ARRAY) {
@@ -234,6 +308,7 @@ static void read_value(Call *call, CK_ATTRIBUTE *attribute, bool nested, CK_RV *
     } else {
         bytes = read_bytes(&call->result, &length);
     }
+
     bool fits = attribute->pValue && attribute->ulValueLen >= length;
     CK_ATTRIBUTE *inner = attribute->pValue;
     for (size_t each = 0; kind == ARRAY && each < length / sizeof(CK_ATTRIBUTE); each++) {
@@ -246,20 +321,34 @@ static void read_value(Call *call, CK_ATTRIBUTE *attribute, bool nested, CK_RV *
             skip(&call->result);
         }
     }
-    if (fits && bytes) memcpy(attribute->pValue, bytes, length);
-    if (attribute->pValue && !fits) *worst = CKR_BUFFER_TOO_SMALL;
-    attribute->ulValueLen = attribute->pValue && !fits ? CK_UNAVAILABLE_INFORMATION : length;
+
+    if (fits && bytes) {
+        memcpy(attribute->pValue, bytes, length);
+    }
+    if (attribute->pValue && !fits) {
+        *worst = CKR_BUFFER_TOO_SMALL;
+        attribute->ulValueLen = CK_UNAVAILABLE_INFORMATION;
+    } else {
+        attribute->ulValueLen = length;
+    }
 }
 
 void read_values(Call *call, CK_ATTRIBUTE *attributes, CK_ULONG count) {
     CK_RV worst = CKR_OK;
-    if (call->rv == CKR_OK && read_array(&call->result) != count) call->result.failed = true;
+    if (call->rv == CKR_OK && read_array(&call->result) != count) {
+        call->result.failed = true;
+    }
+
     for (CK_ULONG each = 0; call->rv == CKR_OK && !call->result.failed && each < count; each++) {
         CK_RV before = worst;
         read_value(call, &attributes[each], false, &worst);
-        if (worst != before && worst != CKR_BUFFER_TOO_SMALL) {
-            const char *problem = worst == CKR_ATTRIBUTE_SENSITIVE ? "is sensitive" : "is not one of this object";
-            note_reason("The attribute 0x%lx %s.", attributes[each].type, problem);
+        if (worst == before || worst == CKR_BUFFER_TOO_SMALL) {
+            continue;
+        }
+        if (worst == CKR_ATTRIBUTE_SENSITIVE) {
+            note_reason("The attribute 0x%lx is sensitive.", attributes[each].type);
+        } else {
+            note_reason("The attribute 0x%lx is not one of this object.", attributes[each].type);
         }
     }
     refuse(call, worst);

@@ -17,7 +17,10 @@ typedef struct {
 
 static int initialize(ENGINE *engine) {
     (void)engine;
-    if (log_in()) return 1;
+    if (log_in()) {
+        return 1;
+    }
+
     /* `openssl` goes on without an engine that fails here. It would sign with a reference as if that were a key, or
      * make a key in software, and end with 0. So our methods stay in use, and try the login again. */
     openssl.RSA_set_default_method(new_rsa_method());
@@ -49,7 +52,9 @@ EXPORTED unsigned long v_check(unsigned long version) {
 
 EXPORTED int bind_engine(ENGINE *engine, const char *identifier, const Loader *loader) {
     (void)identifier; /* a configuration file may call the engine as it likes */
-    if (!find_libcrypto(loader->static_state) || !stay_loaded()) return 0;
+    if (!find_libcrypto(loader->static_state) || !stay_loaded()) {
+        return 0;
+    }
 
     const RSA_METHOD *rsa = new_rsa_method();
     const EC_KEY_METHOD *ec = new_ec_method();

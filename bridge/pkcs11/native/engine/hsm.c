@@ -3,9 +3,16 @@
 #include "../log.h"
 #include "../settings.h"
 
+#include <limits.h>
 #include <string.h>
 
-enum { KNOWN_KEYS = 16, FOUND_KEYS = 64 };
+enum {
+    KNOWN_KEYS = 16,
+    FOUND_KEYS = 64,
+    MAX_PLACEHOLDER_BYTES = 128, /* that of an EC key is filled up to the size of its curve */
+    PUBLIC_FLAGS = 2,            /* CKA_TOKEN and CKA_VERIFY */
+    MAX_SIZES = 2,               /* the attributes that give the size of a new key */
+};
 
 static struct {
     pthread_mutex_t lock;
@@ -32,13 +39,13 @@ void refuse(const char *operation, CK_RV code, const char *reason) {
 }
 
 bool read_placeholder(const BIGNUM *private_value, Reference *reference) {
-    CK_BYTE bytes[128]; /* the placeholder of an EC key is filled up to the size of its curve */
+    CK_BYTE bytes[MAX_PLACEHOLDER_BYTES];
     size_t length = bytes_of(private_value, bytes, sizeof bytes);
     bool is_reference = length >= PLACEHOLDER_BYTES && memcmp(bytes, MARK, MARK_BYTES) == 0;
 
     reference->handle = 0;
     for (size_t at = MARK_BYTES; is_reference && at < PLACEHOLDER_BYTES; at++) {
-        reference->handle = reference->handle << 8 | bytes[at];
+        reference->handle = reference->handle << CHAR_BIT | bytes[at];
     }
     wipe(bytes, sizeof bytes); /* it may be a real key */
     return is_reference;
@@ -48,7 +55,7 @@ void write_placeholder(CK_OBJECT_HANDLE handle, CK_BYTE placeholder[PLACEHOLDER_
     memcpy(placeholder, MARK, MARK_BYTES);
     for (size_t at = PLACEHOLDER_BYTES; at > MARK_BYTES; at--) {
         placeholder[at - 1] = (CK_BYTE)handle;
-        handle >>= 8;
+        handle >>= CHAR_BIT;
     }
 }
 
@@ -58,9 +65,15 @@ static bool open_hsm_session(CK_SESSION_HANDLE *session) {
 
 /* Opens the session that holds the login; the caller holds the lock. */
 static void open_login(void) {
-    if (require_open() != CKR_OK && C_Initialize(NULL) != CKR_OK) return;
+    if (require_open() != CKR_OK && C_Initialize(NULL) != CKR_OK) {
+        return;
+    }
+
     /* Each process reads the variable itself, so nginx needs its `env` line here as it does with AWS. */
-    const char *pin = variable("CLOUDHSM_PIN") ? variable("CLOUDHSM_PIN") : variable("n3fips_password");
+    const char *pin = variable("CLOUDHSM_PIN");
+    if (!pin) {
+        pin = variable("n3fips_password");
+    }
     if (!pin) {
         refuse("C_Login", CKR_USER_NOT_LOGGED_IN,
                "Set CLOUDHSM_PIN to user:password of a crypto user. nginx passes it on with `env CLOUDHSM_PIN;`.");
@@ -72,9 +85,13 @@ static void open_login(void) {
     }
 
     CK_SESSION_HANDLE session;
-    if (!open_hsm_session(&session)) return;
+    if (!open_hsm_session(&session)) {
+        return;
+    }
     CK_RV rv = C_Login(session, CKU_USER, (CK_UTF8CHAR_PTR)pin, strlen(pin));
-    if (rv == CKR_PIN_INCORRECT || rv == CKR_PIN_LOCKED) hsm.refusal = rv;
+    if (rv == CKR_PIN_INCORRECT || rv == CKR_PIN_LOCKED) {
+        hsm.refusal = rv;
+    }
     if (rv == CKR_OK) {
         hsm.session = session;
     } else {
@@ -84,7 +101,9 @@ static void open_login(void) {
 
 bool log_in(void) {
     pthread_mutex_lock(&hsm.lock);
-    if (!hsm.session) open_login();
+    if (!hsm.session) {
+        open_login();
+    }
     bool is_logged_in = hsm.session != 0;
     pthread_mutex_unlock(&hsm.lock);
     return is_logged_in;
@@ -102,7 +121,10 @@ static bool is_known(const Reference *key) {
 /* Searches the HSM for a reference's key, once. The search is where the availability check applies; and a file of
  * another cluster may have the handle of an unrelated key, whose signatures would be wrong. */
 static bool require_key(CK_SESSION_HANDLE session, const Reference *key) {
-    if (key->length && is_known(key)) return true;
+    if (key->length && is_known(key)) {
+        return true;
+    }
+
     CK_OBJECT_CLASS private_key = CKO_PRIVATE_KEY;
     CK_ATTRIBUTE wanted[] = {
         {CKA_CLASS, &private_key, sizeof private_key},
@@ -110,20 +132,23 @@ static bool require_key(CK_SESSION_HANDLE session, const Reference *key) {
     };
     CK_OBJECT_HANDLE found[FOUND_KEYS];
     CK_ULONG count;
-    if (C_FindObjectsInit(session, wanted, 2) != CKR_OK ||
+    if (C_FindObjectsInit(session, wanted, sizeof wanted / sizeof *wanted) != CKR_OK ||
         C_FindObjects(session, found, FOUND_KEYS, &count) != CKR_OK || C_FindObjectsFinal(session) != CKR_OK) {
         return false;
     }
 
-    while (count && found[count - 1] != key->handle) count--;
+    while (count && found[count - 1] != key->handle) {
+        count--;
+    }
     if (!count) {
         note_reason(
-            "The key file refers to the key 0x%016lx, which this user does not have in this cluster. Write "
-            "the file anew with `cloudhsm-cli key generate-file --encoding reference-pem`.",
+            "The key file refers to the key 0x%016lx, which this user does not have in this cluster. "
+            "Write the file anew with `cloudhsm-cli key generate-file --encoding reference-pem`.",
             key->handle);
         log_result("C_FindObjects", CKR_KEY_HANDLE_INVALID);
         return false;
     }
+
     pthread_mutex_lock(&hsm.lock);
     hsm.known[key->handle % KNOWN_KEYS] = *key;
     pthread_mutex_unlock(&hsm.lock);
@@ -134,7 +159,10 @@ static bool require_key(CK_SESSION_HANDLE session, const Reference *key) {
 static bool use_key(CK_C_SignInit begin, CK_C_Sign run, const Reference *key, CK_MECHANISM_TYPE type,
                     const CK_BYTE *data, size_t data_length, CK_BYTE *result, CK_ULONG *length) {
     CK_SESSION_HANDLE session;
-    if (!log_in() || !open_hsm_session(&session)) return false;
+    if (!log_in() || !open_hsm_session(&session)) {
+        return false;
+    }
+
     CK_MECHANISM mechanism = {type, NULL, 0};
     bool is_done = require_key(session, key) && begin(session, &mechanism, key->handle) == CKR_OK &&
                    run(session, (CK_BYTE_PTR)data, data_length, result, length) == CKR_OK;
@@ -154,21 +182,29 @@ bool decrypt_in_hsm(const Reference *key, CK_MECHANISM_TYPE mechanism, const CK_
 
 bool generate_in_hsm(CK_MECHANISM_TYPE type, const CK_ATTRIBUTE *sizes, size_t count, Reference *key) {
     CK_SESSION_HANDLE session;
-    if (!log_in() || !open_hsm_session(&session)) return false;
+    if (!log_in() || !open_hsm_session(&session)) {
+        return false;
+    }
 
-    CK_ATTRIBUTE public[4] = {{CKA_TOKEN, &yes, sizeof yes}, {CKA_VERIFY, &yes, sizeof yes}};
-    memcpy(&public[2], sizes, count * sizeof *sizes);
+    CK_ATTRIBUTE public[PUBLIC_FLAGS + MAX_SIZES] = {{CKA_TOKEN, &yes, sizeof yes}, {CKA_VERIFY, &yes, sizeof yes}};
+    memcpy(&public[PUBLIC_FLAGS], sizes, count * sizeof *sizes);
+
     CK_ATTRIBUTE private[] = {
         {CKA_TOKEN, &yes, sizeof yes}, {CKA_SIGN, &yes, sizeof yes}, {CKA_DECRYPT, &yes, sizeof yes}};
-    CK_ULONG private_count = type == CKM_EC_KEY_PAIR_GEN ? 2 : 3;
+    CK_ULONG private_count = sizeof private / sizeof *private;
+    if (type == CKM_EC_KEY_PAIR_GEN) {
+        private_count--; /* without CKA_DECRYPT */
+    }
 
     CK_MECHANISM mechanism = {type, NULL, 0};
     CK_OBJECT_HANDLE public_key;
     CK_ATTRIBUTE value = {key->attribute, key->value, sizeof key->value};
-    bool is_done = C_GenerateKeyPair(session, &mechanism, public, 2 + count, private, private_count, &public_key,
-                                     &key->handle) == CKR_OK &&
-                   C_GetAttributeValue(session, public_key, &value, 1) == CKR_OK;
+    CK_RV rv = C_GenerateKeyPair(session, &mechanism, public, PUBLIC_FLAGS + count, private, private_count, &public_key,
+                                 &key->handle);
+    if (rv == CKR_OK) {
+        rv = C_GetAttributeValue(session, public_key, &value, 1);
+    }
     key->length = value.ulValueLen;
     C_CloseSession(session);
-    return is_done;
+    return rv == CKR_OK;
 }

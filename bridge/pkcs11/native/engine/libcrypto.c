@@ -2,6 +2,7 @@
 #include "libcrypto.h"
 
 #include <dlfcn.h>
+#include <limits.h>
 #include <string.h>
 
 Libcrypto openssl;
@@ -9,7 +10,10 @@ Libcrypto openssl;
 bool find_libcrypto(const void *address) {
     /* A program may have loaded libcrypto without making its names global, as Python does; or have it built in. */
     Dl_info owner;
-    void *library = dladdr(address, &owner) ? dlopen(owner.dli_fname, RTLD_LAZY | RTLD_NOLOAD) : NULL;
+    void *library = NULL;
+    if (dladdr(address, &owner)) {
+        library = dlopen(owner.dli_fname, RTLD_LAZY | RTLD_NOLOAD);
+    }
     void *scope = library ? library : RTLD_DEFAULT;
 
     bool is_complete = true;
@@ -24,6 +28,8 @@ bool find_libcrypto(const void *address) {
 }
 
 size_t bytes_of(const BIGNUM *number, unsigned char *bytes, size_t room) {
-    if (!number || (size_t)(openssl.BN_num_bits(number) + 7) / 8 > room) return 0;
+    if (!number || (size_t)(openssl.BN_num_bits(number) + CHAR_BIT - 1) / CHAR_BIT > room) {
+        return 0;
+    }
     return (size_t)openssl.BN_bn2bin(number, bytes);
 }

@@ -2,9 +2,13 @@
 #include "methods.h"
 
 static bool read_reference(const RSA *rsa, Reference *key) {
-    const BIGNUM *modulus, *private_exponent;
+    const BIGNUM *modulus;
+    const BIGNUM *private_exponent;
     openssl.RSA_get0_key(rsa, &modulus, NULL, &private_exponent);
-    if (!read_placeholder(private_exponent, key)) return false;
+    if (!read_placeholder(private_exponent, key)) {
+        return false;
+    }
+
     key->attribute = CKA_MODULUS;
     key->length = bytes_of(modulus, key->value, sizeof key->value);
     return true;
@@ -23,7 +27,10 @@ static int sign(int length, const unsigned char *from, unsigned char *to, RSA *r
     /* OpenSSL adds the padding of PSS itself. */
     CK_MECHANISM_TYPE mechanism = padding == RSA_PKCS1_PADDING ? CKM_RSA_PKCS : CKM_RSA_X_509;
     CK_ULONG written = key.length;
-    return sign_in_hsm(&key, mechanism, from, (size_t)length, to, &written) ? (int)written : -1;
+    if (!sign_in_hsm(&key, mechanism, from, (size_t)length, to, &written)) {
+        return -1;
+    }
+    return (int)written;
 }
 
 static int decrypt(int length, const unsigned char *from, unsigned char *to, RSA *rsa, int padding) {
@@ -39,7 +46,10 @@ static int decrypt(int length, const unsigned char *from, unsigned char *to, RSA
     }
 
     CK_ULONG written = key.length;
-    return decrypt_in_hsm(&key, CKM_RSA_PKCS, from, (size_t)length, to, &written) ? (int)written : -1;
+    if (!decrypt_in_hsm(&key, CKM_RSA_PKCS, from, (size_t)length, to, &written)) {
+        return -1;
+    }
+    return (int)written;
 }
 
 static BIGNUM *number(const CK_BYTE *bytes, size_t length) {
@@ -55,8 +65,11 @@ static int generate(RSA *rsa, int bits, BIGNUM *public_exponent, void *progress)
         {CKA_MODULUS_BITS, &modulus_bits, sizeof modulus_bits},
         {CKA_PUBLIC_EXPONENT, exponent, exponent_length},
     };
+
     Reference key = {.attribute = CKA_MODULUS};
-    if (!generate_in_hsm(CKM_RSA_PKCS_KEY_PAIR_GEN, sizes, 2, &key)) return 0;
+    if (!generate_in_hsm(CKM_RSA_PKCS_KEY_PAIR_GEN, sizes, sizeof sizes / sizeof *sizes, &key)) {
+        return 0;
+    }
 
     /* A key file needs all its numbers. */
     static const CK_BYTE ONE[] = {1};
@@ -70,7 +83,10 @@ static int generate(RSA *rsa, int bits, BIGNUM *public_exponent, void *progress)
 
 const RSA_METHOD *new_rsa_method(void) {
     RSA_METHOD *method = openssl.RSA_meth_dup(openssl.RSA_PKCS1_OpenSSL());
-    if (!method) return NULL;
+    if (!method) {
+        return NULL;
+    }
+
     openssl.RSA_meth_set_priv_enc(method, sign);
     openssl.RSA_meth_set_priv_dec(method, decrypt);
     openssl.RSA_meth_set_keygen(method, generate);

@@ -20,7 +20,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MAX_OUTPUT = 16 * 1024 };
+enum {
+    MAX_OUTPUT = 16 * 1024,
+    MAX_START_OUTPUT = 1024,
+    MAX_REQUEST_LINE = 32,
+    MAX_OWN_OPTIONS = 64,
+    PASSED_VARIABLES = 2,
+    LIBRARY_DEPTH = 2, /* a library is TREE/lib/NAME */
+};
 
 /* The relay outlasts C_Finalize, and forked children keep it: they may no longer be allowed to start one. */
 static struct {
@@ -45,12 +52,19 @@ static void reset_lock(void) {
 /* Finds the tree around this library now: later, the program may have another folder or another user. */
 __attribute__((constructor)) static void load(void) {
     Dl_info library;
-    if (!dladdr(&relay, &library) || !realpath(library.dli_fname, own_tree)) *own_tree = '\0';
-    for (int level = 0; level < 2; level++) {
-        char *slash = strrchr(own_tree, '/');
-        if (slash) *slash = '\0';
+    if (!dladdr(&relay, &library) || !realpath(library.dli_fname, own_tree)) {
+        *own_tree = '\0';
     }
-    if (!is_tree(own_tree)) *own_tree = '\0';
+    for (int level = 0; level < LIBRARY_DEPTH; level++) {
+        char *slash = strrchr(own_tree, '/');
+        if (slash) {
+            *slash = '\0';
+        }
+    }
+    if (!is_tree(own_tree)) {
+        *own_tree = '\0';
+    }
+
     pthread_atfork(NULL, NULL, reset_lock);
 }
 
@@ -61,15 +75,22 @@ static bool has_control(void) {
 }
 
 __attribute__((destructor)) static void leave_relay(void) {
-    if (has_control()) close(relay.control);
+    if (has_control()) {
+        close(relay.control);
+    }
     relay.control = -1;
 }
 
 bool find_home(char *path, size_t size) {
     configure_log((char[]){"\t\t"}); /* standard error, until the relay has read the configuration */
-    if (*own_tree) return joined(path, size, own_tree, "");
+    if (*own_tree) {
+        return joined(path, size, own_tree, "");
+    }
     /* A copy of the library uses the tree at AWS's place. */
-    if (is_tree(RULE_TREE_PREFIX)) return joined(path, size, RULE_TREE_PREFIX, "");
+    if (is_tree(RULE_TREE_PREFIX)) {
+        return joined(path, size, RULE_TREE_PREFIX, "");
+    }
+
     note_reason("This library is a part of hsmbridge's client, which is not in " RULE_TREE_PREFIX
                 ". Load it from the folder that `hsmbridge install-client` has made.");
     return false;
@@ -78,35 +99,53 @@ bool find_home(char *path, size_t size) {
 /* Appends a variable of this process to a list that ends with NULL, if it is set and fits into `entry`. */
 static void pass_on(char **variables, const char *name, char *entry, size_t size) {
     const char *value = variable(name);
-    int length = value ? snprintf(entry, size, "%s=%s", name, value) : -1;
-    while (*variables) variables++;
-    if (length > 0 && (size_t)length < size) *variables = entry;
+    if (!value) {
+        return;
+    }
+
+    int length = snprintf(entry, size, "%s=%s", name, value);
+    while (*variables) {
+        variables++;
+    }
+    if (length > 0 && (size_t)length < size) {
+        *variables = entry;
+    }
 }
 
 static bool start_relay(const char *tree) {
-    char program[PATH_MAX], output[1024];
+    char program[PATH_MAX];
     int ends[2];
     leave_relay();
-    if (!joined(program, sizeof program, tree, "/" RULE_TREE_RELAY) || !make_socket_pair(ends)) return false;
+    if (!joined(program, sizeof program, tree, "/" RULE_TREE_RELAY) || !make_socket_pair(ends)) {
+        return false;
+    }
 
     /* It gets no secret. A Python that is not the tree's own may need these two. */
-    char home[PATH_MAX], libraries[PATH_MAX], *variables[3] = {NULL};
+    char home[PATH_MAX];
+    char libraries[PATH_MAX];
+    char *variables[PASSED_VARIABLES + 1] = {NULL};
     pass_on(variables, "HOME", home, sizeof home);
     pass_on(variables, "LD_LIBRARY_PATH", libraries, sizeof libraries);
-    const Command command = {program, (char *[]){program, COMPONENT, relay.file, NULL}, variables, ends[1],
-                             WITH_OUTPUT};
+
+    char *const arguments[] = {program, COMPONENT, relay.file, NULL};
+    const Command command = {
+        .program = program, .arguments = arguments, .variables = variables, .input = ends[1], .errors = WITH_OUTPUT};
+    char output[MAX_START_OUTPUT];
     bool started = run_program(&command, output, sizeof output);
     close(ends[1]);
 
     if (!started) {
         close(ends[0]);
-        for (char *end = output; (end = strchr(end, '\n')) != NULL;) *end = ' ';
+        for (char *end = strchr(output, '\n'); end; end = strchr(end, '\n')) {
+            *end = ' ';
+        }
         note_reason(
-            "%s does not start: this user must be able to run it and its Python. Make the client anew with "
-            "`hsmbridge install-client`. %s",
+            "%s does not start: this user must be able to run it and its Python. "
+            "Make the client anew with `hsmbridge install-client`. %s",
             program, output);
         return false;
     }
+
     prepare_socket(ends[0]);
     fstat(ends[0], &relay.identity);
     relay.control = ends[0];
@@ -137,13 +176,18 @@ static bool send_socket(int socket) {
 
 /* Begins a request with its line, and returns its socket; -1 if no relay runs. The caller holds the lock. */
 static int request(const char *word) {
-    char line[32];
+    char line[MAX_REQUEST_LINE];
     int ends[2];
-    if (!has_control() || !joined(line, sizeof line, word, "\n") || !make_socket_pair(ends)) return -1;
+    if (!has_control() || !joined(line, sizeof line, word, "\n") || !make_socket_pair(ends)) {
+        return -1;
+    }
+
     prepare_socket(ends[0]);
     bool sent = send(ends[0], line, strlen(line), MSG_NOSIGNAL) > 0 && send_socket(ends[1]);
     close(ends[1]);
-    if (sent) return ends[0];
+    if (sent) {
+        return ends[0];
+    }
     close(ends[0]);
     return -1;
 }
@@ -151,8 +195,13 @@ static int request(const char *word) {
 /* Has the relay read the configuration; starts it if necessary. The caller holds the lock. */
 static bool describe(const char *tree, char *text, size_t size) {
     int socket = request("describe");
-    if (socket < 0 && start_relay(tree)) socket = request("describe");
-    if (socket < 0) return false;
+    if (socket < 0 && start_relay(tree)) {
+        socket = request("describe");
+    }
+    if (socket < 0) {
+        return false;
+    }
+
     read_text(socket, text, size);
     close(socket);
     return true;
@@ -161,8 +210,9 @@ static bool describe(const char *tree, char *text, size_t size) {
 static bool read_slot(char *fields, Place *place) {
     const char *name = strsep(&fields, "\t");
     const char *behavior = strsep(&fields, "\t");
-    char own[64] = "";
+    char own[MAX_OWN_OPTIONS] = "";
     setting("HSMBRIDGE_PKCS11", own, sizeof own);
+
     *place = (Place){0};
     return fields && joined(place->socket, sizeof place->socket, name, "") &&
            snprintf(place->options, sizeof place->options, "%s,%.128s", own, behavior) > 0 &&
@@ -172,11 +222,17 @@ static bool read_slot(char *fields, Place *place) {
 /* Applies the lines of a description, and returns the number of its slots. */
 static size_t read_description(char *text, Place *places, size_t capacity) {
     size_t count = 0;
-    for (char *fields; (fields = strsep(&text, "\n")) != NULL;) {
+    while (text) {
+        char *fields = strsep(&text, "\n");
         const char *kind = strsep(&fields, "\t");
-        if (!fields) continue;
+        if (!fields) {
+            continue;
+        }
+
         if (strcmp(kind, "slot") == 0 && count < capacity) {
-            count += read_slot(fields, &places[count]);
+            if (read_slot(fields, &places[count])) {
+                count++;
+            }
         } else if (strcmp(kind, "log") == 0) {
             configure_log(fields);
         } else if (strcmp(kind, "version") == 0) {
@@ -189,14 +245,23 @@ static size_t read_description(char *text, Place *places, size_t capacity) {
 }
 
 size_t find_places(const char *tree, Place *places, size_t capacity) {
-    char file[PATH_MAX], text[MAX_OUTPUT];
-    if (!path_setting("CLOUDHSM_CONFIG_FILENAME", file, sizeof file)) *file = '\0';
+    char file[PATH_MAX];
+    if (!path_setting("CLOUDHSM_CONFIG_FILENAME", file, sizeof file)) {
+        *file = '\0';
+    }
 
     pthread_mutex_lock(&relay.lock);
     /* The relay may have more rights than this process, so it reads only the file that it was started for. */
-    if (strcmp(file, relay.file) != 0) leave_relay();
+    if (strcmp(file, relay.file) != 0) {
+        leave_relay();
+    }
     strcpy(relay.file, file);
-    size_t count = describe(tree, text, sizeof text) ? read_description(text, places, capacity) : 0;
+
+    char text[MAX_OUTPUT];
+    size_t count = 0;
+    if (describe(tree, text, sizeof text)) {
+        count = read_description(text, places, capacity);
+    }
     pthread_mutex_unlock(&relay.lock);
     return count;
 }
@@ -206,7 +271,9 @@ int connect_to_daemon(const char *tree, const char *slot, bool may_start) {
     pthread_mutex_lock(&relay.lock);
     int socket = request(slot);
     /* Somebody has ended the relay. A new one knows the slots once it has read the file. */
-    if (socket < 0 && may_start && describe(tree, text, sizeof text)) socket = request(slot);
+    if (socket < 0 && may_start && describe(tree, text, sizeof text)) {
+        socket = request(slot);
+    }
     pthread_mutex_unlock(&relay.lock);
     return socket;
 }
