@@ -48,8 +48,14 @@ LIBC = ctypes.CDLL(None)
 
 def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch):
     secrets = {
-        *("HSM_USER", "HSM_PASSWORD", "CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_PIN", "HSMBRIDGE_BACKUP_PASSPHRASE"),
-        *("AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "GITHUB_TOKEN"),
+        "HSM_USER",
+        "HSM_PASSWORD",
+        "CLOUDHSM_PIN",
+        "DESTINATION_CLOUDHSM_PIN",
+        "HSMBRIDGE_BACKUP_PASSPHRASE",
+        "AWS_SECRET_ACCESS_KEY",
+        "AWS_SESSION_TOKEN",
+        "GITHUB_TOKEN",
     }
     monkeypatch.setattr("bridge.process_privacy.resource.setrlimit", lambda *_: None)
     monkeypatch.setattr("bridge.process_privacy._DUMPABLE", 1)

@@ -37,8 +37,10 @@ def verify(authority: Authority, certificate: Path, purpose: str, *options: str,
 
 def test_openssl_accepts_the_servers_certificate_for_each_of_its_hosts(authority):
     check = partial(verify, authority, authority.folder / "server.crt", "sslserver")
-    assert all(": OK" in check("-verify_hostname", host) for host in ("localhost", "hsm.example.org"))
-    assert all(": OK" in check("-verify_ip", address) for address in ("127.0.0.1", "::1", "192.0.2.7"))
+    for host in ("localhost", "hsm.example.org"):
+        assert ": OK" in check("-verify_hostname", host)
+    for address in ("127.0.0.1", "::1", "192.0.2.7"):
+        assert ": OK" in check("-verify_ip", address)
     assert "hostname mismatch" in check("-verify_hostname", "other.example.org")
 
 
@@ -181,6 +183,7 @@ def test_concurrent_revocations_lose_nothing(authority):
     for name in names:
         authority.issue(name, None, NOW)
     assert not any(in_threads(*(partial(authority.revoke, name, NOW) for name in names)))
+    assert {client.name for client in authority.clients()} == set(names)
     assert all(client.revoked for client in authority.clients())
 
 

@@ -38,7 +38,8 @@ class Probe:
     def __init__(self, jdk: Path, classpath: str, environment: Mapping[str, str], errors: Path) -> None:
         self._errors = errors
         command = [jdk / "bin" / "java", *QUICK_START, "-cp", classpath, "io.hsmbridge.locate.Probe"]
-        (hosts := errors.with_name("hosts")).write_text("127.0.0.1 localhost\n")  # no other name is resolved
+        hosts = errors.with_name("hosts")
+        hosts.write_text("127.0.0.1 localhost\n")  # no other name is resolved
         command.insert(1, f"-Djdk.net.hosts.file={hosts}")
         with errors.open("ab") as stderr:
             self.process = subprocess.Popen(command, env=environment, stdin=PIPE, stdout=PIPE, stderr=stderr)

@@ -36,7 +36,8 @@ def test_python_and_java_find_the_same_home(new_probe, monkeypatch, variables, h
 
 
 def test_rules_are_read_from_a_jar_whose_resources_have_no_valid_url(new_probe, tmp_path):
-    (folder := tmp_path / "new!").mkdir()
+    folder = tmp_path / "new!"
+    folder.mkdir()
     probe = new_probe(Path(), shutil.copy(jar_path(), folder), HSMBRIDGE_HOME="", XDG_DATA_HOME="/data")
     assert probe("home") == "/data/hsmbridge"
 

@@ -103,7 +103,9 @@ def test_settings_of_the_program_take_precedence_over_variables(new_probe, varia
 
 def test_status_reports_when_java_uses_the_endpoint(variables, tmp_path):
     assert java_uses(variables).startswith(f"the daemon at {variables['HSMBRIDGE_ENDPOINT']}, because HSMBRIDGE_END")
-    (file := tmp_path / "own.cfg").write_text("{}")
+
+    file = tmp_path / "own.cfg"
+    file.write_text("{}")
     for change in ({DATA: ""}, {"HSMBRIDGE_CONFIG": str(file)}, {"HSMBRIDGE_ENDPOINT": "unix:/nonexistent"}):
         assert java_uses(variables | change) == java_uses({})
 

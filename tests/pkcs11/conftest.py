@@ -90,12 +90,14 @@ def start(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> It
 
     def start_program(cluster: object = None, pin: str | None = PIN, **variables: str) -> Program:
         if cluster is not None:
-            (file := tmp_path / "pkcs11.cfg").write_text(json.dumps({"clusters": [{"cluster": cluster}]}))
+            file = tmp_path / "pkcs11.cfg"
+            file.write_text(json.dumps({"clusters": [{"cluster": cluster}]}))
             variables["CLOUDHSM_CONFIG_FILENAME"] = str(file)
         if "CLOUDHSM_CONFIG_FILENAME" in variables:
             # The module asks the command about the file. Answer from this process: a start of Python takes long.
             slots = command.run(module.daemon.home, variables, "pkcs11", "--slots").stdout
-            (script := tmp_path / "slots").write_text(f"#!/bin/sh\nprintf %s {shlex.quote(slots)}\n")
+            script = tmp_path / "slots"
+            script.write_text(f"#!/bin/sh\nprintf %s {shlex.quote(slots)}\n")
             script.chmod(0o700)
             variables["HSMBRIDGE_COMMAND"] = str(script)
         for name, value in {**module.environment, **variables}.items():

@@ -317,7 +317,8 @@ def test_a_strict_home_overrides_the_variables(module, run_c):
 
 def test_the_log_names_the_addition(run_c):
     output = run_c("additions", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
-    assert all(f"({name}, " in output for name, _, _ in ALL.values())
+    for name, _, _ in ALL.values():
+        assert f"({name}, " in output
 
 
 def test_a_misspelled_strict_mode_is_refused(run_c):

@@ -18,8 +18,18 @@ from bridge.store.home.use_counts import read_uses
 from pkcs11.cryptoki import Program
 
 TOPICS = (
-    *("arguments", "closing", "digests", "encryption", "forks", "keys", "sessions", "signals", "signing"),
-    *("templates", "threads", "vendor"),
+    "arguments",
+    "closing",
+    "digests",
+    "encryption",
+    "forks",
+    "keys",
+    "sessions",
+    "signals",
+    "signing",
+    "templates",
+    "threads",
+    "vendor",
 )
 
 

@@ -185,7 +185,8 @@ def test_a_repeated_operation_answers_as_the_first(program, log, edge):
 
 
 def test_a_destroyed_key_is_reported_as_an_invalid_key_handle(module, program):
-    program.room, key = ROOM, aes(program, SECRET, token=True)
+    key = aes(program, SECRET, token=True)
+    program.room = ROOM
     for _ in range(3):
         program.sign(key, M.AES_CMAC, DATA)
     with module.daemon.alice() as elsewhere:
@@ -195,7 +196,9 @@ def test_a_destroyed_key_is_reported_as_an_invalid_key_handle(module, program):
 
 
 def test_each_encryption_with_gcm_has_a_new_iv(program):
-    program.room, key, ivs = ROOM, aes(program, SECRET), set()
+    key = aes(program, SECRET)
+    program.room = ROOM
+    ivs = set()
     iv = create_string_buffer(12)
     for _ in range(5):
         iv.raw = bytes(12)
@@ -217,7 +220,8 @@ def test_a_signature_takes_20_python_calls(start, pristine_home):
         daemon = Daemon(home)
         daemon.prelude = Path(__file__).with_name("profiled.py").read_text()
         with serving(daemon), closing(start(HSMBRIDGE_HOME=str(home))) as program:
-            program.room, (_, key) = ROOM, ec_pair(program)
+            _, key = ec_pair(program)
+            program.room = ROOM
             for _ in range(10):  # the first ones have more to do
                 program.sign(key, M.ECDSA, DATA)
         lines = (home / "calls.txt").read_text().splitlines()
