@@ -114,6 +114,6 @@ def parse_point(params: bytes, point: bytes) -> ec.EllipticCurvePublicKey:
     if point[:1] == bytes([OCTET_STRING]) and len(point) != uncompressed_length:
         has_long_length = point[1:2] == b"\x81"
         header = 3 if has_long_length else 2
-        if len(point) == header + point[header - 1]:
+        if len(point) >= header and len(point) == header + point[header - 1]:
             point = point[header:]
     return ec.EllipticCurvePublicKey.from_encoded_point(curve, point)

@@ -1,5 +1,6 @@
 """The forms in which C programs pass EC points and signatures."""
 
+import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed, decode_dss_signature
@@ -34,3 +35,10 @@ def test_a_point_may_look_like_an_octet_string():
     points = ((key, key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)) for key in keys)
     key, point = next((key, point) for key, point in points if point[1] == len(point) - 2)
     assert parse_point(P256, point) == parse_point(P256, b"\4\x41" + point) == key
+
+
+@pytest.mark.parametrize("point", [b"\4", b"\4\x81"])
+def test_a_point_that_ends_within_its_header_is_refused(program, point):
+    public = {Attribute.CLASS: ObjectClass.PUBLIC_KEY, Attribute.KEY_TYPE: KeyType.EC, Attribute.EC_PARAMS: P256}
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID):
+        program.create(public | {Attribute.EC_POINT: point})
