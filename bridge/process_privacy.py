@@ -20,7 +20,7 @@ _SECRET = re.compile(r"PASS|SECRET|TOKEN|HSM_(?:PIN|USER)$", re.IGNORECASE)
 
 # For prctl(2).
 _PR_SET_DUMPABLE = 4
-_SUID_DUMP_DISABLE = 0
+_DUMPABLE = 0
 
 
 @functools.cache  # variables that are set later are never shown
@@ -68,4 +68,4 @@ def forget_secrets(*, but_passphrase: bool = False, but: Collection[str] = ()) -
 
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     if sys.platform == "linux":
-        ctypes.CDLL(None).prctl(_PR_SET_DUMPABLE, _SUID_DUMP_DISABLE, 0, 0, 0)
+        ctypes.CDLL(None).prctl(_PR_SET_DUMPABLE, _DUMPABLE, 0, 0, 0)
