@@ -65,7 +65,7 @@ def hsm_of_home(first_port: int | None = None) -> FirstHsm:
         HsmError: ``TOKEN_NOT_PRESENT`` if there is none.
     """
     records = aws_records("cluster")
-    for identifier in sorted(records, key=lambda name: float(records[name]["CreateTimestamp"])):
+    for identifier in sorted(records, key=lambda name: records[name]["CreateTimestamp"]):
         if ca := customer_ca(identifier):
             port = records[identifier].get("_port", first_port)
             if port:

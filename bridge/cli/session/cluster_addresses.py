@@ -6,7 +6,7 @@ import os
 from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Literal, overload
 
 from bridge.aws.core.names import CONFIGURE_AGENT
 from bridge.cluster.identifiers import cluster_identifier, devices
@@ -14,6 +14,9 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 from bridge.server.listeners import Address
 from bridge.store.disk.layout import CLUSTERS, CUSTOMER_CA, IDENTITY, SERVICE, default_home
+
+if TYPE_CHECKING:  # importing this package would load the whole service
+    from bridge.aws.cloudhsm.model import ClusterRecord, HsmRecord
 
 _LAST_REGION = "us-east-1"  # user guide, "configure-tool-params5"
 
@@ -69,22 +72,35 @@ def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -
 def local_addresses(cluster: str) -> list[str]:
     """Return the addresses of a cluster on this machine; empty for any other cluster."""
     home = _local_home(cluster)
-    port = aws_records("cluster").get(cluster, {}).get("_port")
+    port = outside_port(cluster)
     if not home:
         return []
     return _with_port((hsm.membership.address for hsm in devices(home)), port)
 
 
-def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
-    """Return the local AWS API's records of a kind, ``cluster`` or ``hsm``, by identifier."""
+def outside_port(cluster: str) -> int | None:
+    """Return the port at which other machines reach a cluster of the local AWS API; None if it has none."""
+    record = aws_records("cluster").get(cluster)
+    if record is None:
+        return None
+    return record.get("_port")
+
+
+@overload
+def aws_records(kind: Literal["cluster"]) -> Mapping[str, ClusterRecord]: ...
+@overload
+def aws_records(kind: Literal["hsm"]) -> Mapping[str, HsmRecord]: ...
+def aws_records(kind: str) -> Mapping[str, ClusterRecord | HsmRecord]:
+    """Return the local AWS API's records of a kind, by identifier."""
     # A user may have no home, or one that cannot be opened.
     with suppress(HsmError):
         file = default_home() / SERVICE / "state.db"
         if os.path.exists(file):
-            from bridge.aws.core.records import Records  # few commands need it
+            from bridge.aws.core.records import RecordKind, Records  # few commands need it
 
+            stored: RecordKind[ClusterRecord | HsmRecord] = RecordKind(kind)
             with closing(Records(file)) as records:
-                return {name: found for _, name, found in records.scan(kind)}
+                return {name: found for _, name, found in records.scan(stored)}
     return {}
 
 
@@ -92,7 +108,7 @@ def real_address(address: str) -> str:
     """Translate the address that was requested for an HSM into the one that it has on this machine."""
     for hsm in aws_records("hsm").values():
         if hsm.get("EniIp") == address:
-            return str(hsm["_address"])
+            return hsm["_address"]
     return address
 
 
@@ -111,10 +127,10 @@ def has_only_a_socket(cluster: str) -> bool:
     return _local_home(cluster) is not None and customer_ca(cluster) is None
 
 
-def _with_port(addresses: Iterable[str], port: object) -> list[str]:
+def _with_port(addresses: Iterable[str], port: int | str | None) -> list[str]:
     if not port:
         return list(addresses)
-    return [str(Address(address, int(str(port)))) for address in addresses]
+    return [str(Address(address, int(port))) for address in addresses]
 
 
 def _local_home(cluster: str) -> Path | None:

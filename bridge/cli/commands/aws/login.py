@@ -19,7 +19,7 @@ from bridge.aws.http.published_address import published_address, published_url
 from bridge.aws.http.server_files import ServerInfo
 from bridge.aws.iam.identities import FIRST_REGION
 from bridge.cli.commands.aws.model import load_first_cluster
-from bridge.cli.session.cluster_addresses import aws_records, customer_ca
+from bridge.cli.session.cluster_addresses import customer_ca, outside_port
 from bridge.cli.session.login_file import first_login
 from bridge.cli.terminal.files import base64_text, read
 from bridge.engine import HsmError, ReturnCode
@@ -129,7 +129,7 @@ def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: 
 
     first = load_first_cluster(records)
     cluster = first["cluster"] if first else ""
-    port = port or aws_records("cluster").get(cluster, {}).get("_port", PORT)
+    port = port or outside_port(cluster) or PORT
     address = Address(published_address("localhost").host, port)
 
     authority = customer_ca(cluster) if cluster else None
