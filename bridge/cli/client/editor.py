@@ -55,7 +55,11 @@ class Editor(Configuration, ConfigEditor):
 
     @override
     def write(self) -> None:
-        """Complete the content, check it and save it, readable by everybody."""
+        """Complete the content, check it and save it, readable by everybody.
+
+        Raises:
+            HsmError: ``FUNCTION_FAILED`` if the file cannot be written, and as :meth:`encoded`.
+        """
         for entry in self.content.get("clusters", []):
             cluster = default_cluster(self.component) | entry["cluster"]
             entry["cluster"] = {key: cluster[key] for key in _ORDER if key in cluster} | cluster

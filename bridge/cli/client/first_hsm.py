@@ -37,7 +37,7 @@ def hsm_of_variables() -> FirstHsm | None:
     """Return the HSM that ``hsmbridge aws login`` has named; None without its endpoint.
 
     Raises:
-        HsmError: ``ARGUMENTS_BAD`` if no variable has its CA.
+        HsmError: ``ARGUMENTS_BAD`` if no variable has its CA, or the CA cannot be read.
     """
     endpoint = setting(ENDPOINT)
     if not endpoint or endpoint.startswith(UNIX):

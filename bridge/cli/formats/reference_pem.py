@@ -59,7 +59,13 @@ def reference_pem(key: KeyInfo) -> bytes:
 
 
 def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
-    """Return the PEM for OpenSSL 3 with a provider, followed by the reference PEM for an RSA or EC key."""
+    """Return the PEM for OpenSSL 3 with a provider, followed by the reference PEM for an RSA or EC key.
+
+    An RSA or EC key with neither label nor ID gets only the reference PEM.
+
+    Raises:
+        HsmError: ``KEY_TYPE_INCONSISTENT`` unless the key is private, or if one of another type has no label or ID.
+    """
     if key.attributes[Attribute.KEY_TYPE] not in (KeyType.RSA, KeyType.EC):
         return uri_pem(key)
 

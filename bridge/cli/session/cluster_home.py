@@ -20,10 +20,13 @@ from bridge.store.disk.layout import SERVICE, option_for_home
 
 
 def find_home(identifier: str | None) -> Path:
-    """Return the home of a cluster, or for None of the default HSM.
+    """Return the home of a cluster, or for None of the default HSM. The default home need not hold an HSM.
+
+    Where the default home is the only one, an unknown identifier selects it too.
 
     Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if there is no such cluster, or it has no HSM.
+        HsmError: ``TOKEN_NOT_PRESENT`` for a cluster of the local AWS API that has no HSM; and as
+            :func:`bridge.cluster.cluster_lookup.home_of`.
     """
     if identifier is None:
         _wait_for_first_cluster()

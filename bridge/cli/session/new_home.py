@@ -111,8 +111,8 @@ def make_home(
 
     Raises:
         click.UsageError: if options contradict each other, or a prompt is needed and there is no terminal.
-        HsmError: ``ACTION_PROHIBITED`` if the folder is not empty; ``FUNCTION_FAILED`` if the HSM was created, but
-            its login cannot be saved.
+        HsmError: ``ACTION_PROHIBITED`` as :func:`require_no_home`; ``FUNCTION_FAILED`` if the HSM was created, but
+            its login cannot be saved; other codes for an unfit name, password or twin.
     """
     require_no_home(home)
     plan = plan_of(**options)

@@ -179,7 +179,7 @@ def hsm_home() -> Path:
     """Return the folder of the local HSM that the options select.
 
     Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if ``--cluster-id`` names no cluster, or one without an HSM.
+        HsmError: as :func:`bridge.cli.session.cluster_home.find_home`.
     """
     from bridge.cli.session.cluster_home import find_home
 
