@@ -105,7 +105,10 @@ def _warn_of_limits() -> None:
             err=True,
         )
 
-    if runtime_folder() is None and (closed := _closed_folder()):
+    if runtime_folder() is not None:
+        return
+
+    if closed := _closed_folder():
         click.echo(
             f"hsmbridge: The tree uses this installation's Python, and other users cannot enter {printable(closed)}. "
             "For them only the jar works. Install hsmbridge where all can read it, or use the client's archive.",

@@ -78,7 +78,10 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
         return
 
     click.echo(TEMPLATES[openssl].format(module=build.MODULE))
-    if openssl == PROVIDER and (folder := folder_without_provider()):
+    if openssl != PROVIDER:
+        return
+
+    if folder := folder_without_provider():
         click.echo(
             f"hsmbridge: OpenSSL has no pkcs11-provider in {printable(folder)}, so it will not find the keys. "
             "Install it (Debian 13: pkcs11-provider), or use the engine of libp11: "
