@@ -167,7 +167,7 @@ class _Server:
 
                 last = records.get(_LAST_PORT, GLOBAL, _LAST_PORT_NAME) or _LastPort(port=0)
                 self._listener = _listener(options.listen, last["port"])
-                records.put(_LAST_PORT, GLOBAL, _LAST_PORT_NAME, {"port": self._listener.getsockname()[1]})
+                records.put(_LAST_PORT, GLOBAL, _LAST_PORT_NAME, _LastPort(port=self._listener.getsockname()[1]))
             except BaseException:
                 self._lock.release()
                 raise

@@ -185,7 +185,7 @@ class Subnets:
         """Delete a subnet."""
         with self._records.transaction():
             self._records.delete(SUBNET, place, identifier)
-            self._records.put(DELETED_SUBNET, place, identifier, {})
+            self._records.put(DELETED_SUBNET, place, identifier, DeletedSubnetRecord())
 
 
 def zone_id(name: str) -> str:

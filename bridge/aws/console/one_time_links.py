@@ -38,7 +38,7 @@ def new_link(records: Records, url: str) -> str:
         for name, link in records.all(_KIND, GLOBAL).items():
             if link["until"] < now:
                 records.delete(_KIND, GLOBAL, name)
-        records.put(_KIND, GLOBAL, _record_name(code), {"key": key, "until": now + _VALID_SECONDS})
+        records.put(_KIND, GLOBAL, _record_name(code), _LinkRecord(key=key, until=now + _VALID_SECONDS))
 
     return f"{url}{PATH}/login?code={code}"
 

@@ -49,4 +49,4 @@ class Clock:
             ahead = self.ahead() + seconds
             if ahead > _MAX_YEARS_AHEAD * _YEAR_SECONDS:
                 raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The clock can be at most {_MAX_YEARS_AHEAD} years ahead.")
-            self._records.put(_CLOCK, GLOBAL, _NAME, {"ahead": ahead})
+            self._records.put(_CLOCK, GLOBAL, _NAME, _Offset(ahead=ahead))

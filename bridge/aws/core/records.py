@@ -13,7 +13,7 @@ import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypedDict, TypeVar, overload
+from typing import Any, Generic, NamedTuple, TypedDict, TypeVar
 
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
@@ -22,12 +22,7 @@ from bridge.store.disk.sqlite import close_on_error
 Record = dict[str, Any]
 """A request or response, or a part of one. AWS's model lists its fields."""
 
-if TYPE_CHECKING:
-    import typing_extensions
-
-    _Stored = typing_extensions.TypeVar("_Stored", bound=Mapping[str, object], default=Record)
-else:
-    _Stored = TypeVar("_Stored", bound=Mapping[str, object])
+_Stored = TypeVar("_Stored", bound=Mapping[str, object])
 
 _SETTINGS = ("PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL", "PRAGMA fullfsync = ON")
 _TABLE = """
@@ -164,12 +159,7 @@ class Records:
             finally:
                 self._depth -= 1
 
-    # Overloads, because mypy infers nothing from `RecordKind[_Stored] | str`: every kind is a str.
-    @overload
-    def get(self, kind: RecordKind[_Stored], place: Place, name: str) -> _Stored | None: ...  # type: ignore[overload-overlap]
-    @overload
-    def get(self, kind: str, place: Place, name: str) -> Record | None: ...
-    def get(self, kind: str, place: Place, name: str) -> Any | None:
+    def get(self, kind: RecordKind[_Stored], place: Place, name: str) -> _Stored | None:
         """Return a copy of a record; None if there is none."""
         text = self._cache.get((kind, place, name))
         if text is None:
@@ -181,30 +171,19 @@ class Records:
                 if not self._depth:  # other threads must not see uncommitted data
                     self._cache[kind, place, name] = text
 
-        return json.loads(text)
+        record: _Stored | None = json.loads(text)
+        return record
 
-    @overload
-    def all(self, kind: RecordKind[_Stored], place: Place) -> Mapping[str, _Stored]: ...  # type: ignore[overload-overlap]
-    @overload
-    def all(self, kind: str, place: Place) -> Mapping[str, Record]: ...
-    def all(self, kind: str, place: Place) -> Mapping[str, Any]:
+    def all(self, kind: RecordKind[_Stored], place: Place) -> Mapping[str, _Stored]:
         """Return all records of a kind in a place, by name."""
         rows = self._execute(f"SELECT name, content {_OF_PLACE}", kind, *place)
         return {name: json.loads(content) for name, content in rows}
 
-    @overload
-    def page(self, kind: RecordKind[_Stored], place: Place, after: str, limit: int) -> Iterator[_Stored]: ...  # type: ignore[overload-overlap]
-    @overload
-    def page(self, kind: str, place: Place, after: str, limit: int) -> Iterator[Record]: ...
-    def page(self, kind: str, place: Place, after: str, limit: int) -> Iterator[Any]:
+    def page(self, kind: RecordKind[_Stored], place: Place, after: str, limit: int) -> Iterator[_Stored]:
         """Return the records whose names follow ``after``, sorted by name."""
         return self._select("name>? ORDER BY name LIMIT ?", kind, *place, after, limit)
 
-    @overload
-    def by_key_id(self, kind: RecordKind[_Stored], place: Place, key: str) -> Iterator[_Stored]: ...  # type: ignore[overload-overlap]
-    @overload
-    def by_key_id(self, kind: str, place: Place, key: str) -> Iterator[Record]: ...
-    def by_key_id(self, kind: str, place: Place, key: str) -> Iterator[Any]:
+    def by_key_id(self, kind: RecordKind[_Stored], place: Place, key: str) -> Iterator[_Stored]:
         """Return the records with this ``KeyId``, sorted by name."""
         return self._select(f"{_KEY}=? ORDER BY name", kind, *place, key)
 
@@ -212,19 +191,11 @@ class Records:
         for (content,) in self._execute(f"SELECT content {_OF_PLACE} AND {condition}", *values):
             yield json.loads(content)
 
-    @overload
-    def scan(self, kind: RecordKind[_Stored]) -> Iterator[tuple[Place, str, _Stored]]: ...  # type: ignore[overload-overlap]
-    @overload
-    def scan(self, kind: str) -> Iterator[tuple[Place, str, Record]]: ...
-    def scan(self, kind: str) -> Iterator[tuple[Place, str, Any]]:
+    def scan(self, kind: RecordKind[_Stored]) -> Iterator[tuple[Place, str, _Stored]]:
         """Return the records of a kind in all accounts and regions."""
         yield from _with_places(self._execute("SELECT account, region, name, content FROM records WHERE kind=?", kind))
 
-    @overload
-    def due(self, kind: RecordKind[_Stored], now: float) -> Iterator[tuple[Place, str, _Stored]]: ...  # type: ignore[overload-overlap]
-    @overload
-    def due(self, kind: str, now: float) -> Iterator[tuple[Place, str, Record]]: ...
-    def due(self, kind: str, now: float) -> Iterator[tuple[Place, str, Any]]:
+    def due(self, kind: RecordKind[_Stored], now: float) -> Iterator[tuple[Place, str, _Stored]]:
         """Return the records of a kind whose ``_due`` has come, in all accounts and regions."""
         if self._first_due.get(kind, now) > now:
             return
@@ -234,15 +205,11 @@ class Records:
             rows = self._execute(_DUE_BY, kind, now)
         yield from _with_places(rows)
 
-    @overload
-    def put(self, kind: RecordKind[_Stored], place: Place, name: str, content: _Stored) -> None: ...
-    @overload
-    def put(self, kind: str, place: Place, name: str, content: Record) -> None: ...
-    def put(self, kind: str, place: Place, name: str, content: Any) -> None:
+    def put(self, kind: RecordKind[_Stored], place: Place, name: str, content: _Stored) -> None:
         """Add or replace a record."""
         self._write("INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?, ?)", kind, place, name, json.dumps(content))
 
-    def delete(self, kind: str, place: Place, name: str) -> None:
+    def delete(self, kind: RecordKind[_Stored], place: Place, name: str) -> None:
         """Delete a record if it exists."""
         self._write(f"DELETE {_ONE}", kind, place, name)
 

@@ -23,9 +23,11 @@ from bridge.aws.iam.model import (
     SESSION_KEY,
     USER,
     AccessKey,
+    FirstPlace,
     IdentityProvider,
     KeySet,
     Policy,
+    RevokedKey,
     Role,
     SessionKey,
     Statement,
@@ -81,7 +83,7 @@ def region_variable() -> str | None:
 
 def set_first_place(records: Records, place: Place) -> None:
     """Choose the account and region of the first user, who must not exist yet, and of the access key ``test``."""
-    records.put(FIRST_PLACE, GLOBAL, _FIRST_PLACE_NAME, {"account": place.account, "region": place.region})
+    records.put(FIRST_PLACE, GLOBAL, _FIRST_PLACE_NAME, FirstPlace(account=place.account, region=place.region))
 
 
 class Identities:
@@ -331,7 +333,9 @@ class Identities:
             raise AwsError("ValidationError", f"{issuer!r} is not an issuer: use https:// and a host name, no port.")
         public_keys(keys)
 
-        self._records.put(PROVIDER, Place(account, _NO_REGION), issuer, {"keys": keys, "audiences": [*audiences]})
+        self._records.put(
+            PROVIDER, Place(account, _NO_REGION), issuer, IdentityProvider(keys=keys, audiences=[*audiences])
+        )
 
     def add_user(self, name: str, account: str = FIRST_ACCOUNT, policy: Policy | None = ADMINISTRATOR) -> str:
         """Add or update a user, and return a new access key.
@@ -350,7 +354,7 @@ class Identities:
                 self.set_policy(name, account, _EMPTY_POLICY)
 
             secret = secrets.token_urlsafe(_SECRET_BYTES)
-            self._records.put(ACCESS_KEY, GLOBAL, key, {"account": account, "user": name, "secret": secret})
+            self._records.put(ACCESS_KEY, GLOBAL, key, AccessKey(account=account, user=name, secret=secret))
         return key
 
     def set_policy(self, name: str, account: str, policy: Policy) -> None:
@@ -383,7 +387,7 @@ class Identities:
     def revoke_key(self, key: str) -> None:
         """Revoke an access key."""
         with self._records.transaction():
-            self._records.put(REVOKED_KEY, GLOBAL, key, {"account": self.account_of(key)})
+            self._records.put(REVOKED_KEY, GLOBAL, key, RevokedKey(account=self.account_of(key)))
             self._records.delete(ACCESS_KEY, GLOBAL, key)
 
     def account_of(self, key: str) -> str:
