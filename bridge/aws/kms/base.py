@@ -77,9 +77,9 @@ class KmsBase:
             alias: also accept the name or ARN of an alias.
 
         Raises:
-            AwsError: ``NotFoundException`` if there is no such key, but ``AccessDeniedException`` if it would be
-                another account's. ``InvalidArnException`` for a malformed ARN, or an alias that is not accepted.
-                ``ValidationException`` for an alias as the target of an alias.
+            AwsError: ``NotFoundException`` if there is no such key or alias, but ``AccessDeniedException`` for a
+                missing key of another account. ``InvalidArnException`` for a malformed ARN, or an alias that is not
+                accepted. ``ValidationException`` for an alias as the target of an alias.
         """
         place, kind, identifier = _parse_key_name(call.place, name)
         if kind == "alias" and alias:

@@ -155,6 +155,9 @@ class Grants(KmsBase):
 
         A grant to an account counts only if the caller's own policy allows the action too (``own``). This is inferred
         from key policies; the developer guide does not specify it.
+
+        Returns:
+            ``TOO_NEW`` if AWS might not know any of the matching grants yet, and the call has none of their tokens.
         """
         operation = action.removeprefix("kms:")
         needed = {operation}

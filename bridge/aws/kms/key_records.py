@@ -15,7 +15,7 @@ DAY = 24 * 60 * 60.0
 
 
 def import_info(key: KmsKey) -> dict[str, MaterialImport]:
-    """Return a copy of a key's imports, by material ID."""
+    """Return a new dict of a key's imports, by material ID. The imports in it are not copied."""
     if "_imports" in key:
         return dict(key["_imports"])
 

@@ -83,7 +83,8 @@ class Credentials:
         """Return the secret of an access key, or None if there is no such key.
 
         Raises:
-            HsmError: ``DEVICE_ERROR`` if its file is damaged. A file that other users can read is refused too.
+            HsmError: ``DEVICE_ERROR`` if its file is damaged, ``TOKEN_NOT_PRESENT`` if it is too open for a secret and
+                cannot be made private.
         """
         if not _KEY.fullmatch(key):
             return None
