@@ -13,9 +13,8 @@ class Differences:
     """The differences between a twin and its files, each with the users, keys or files that it concerns."""
 
     def __init__(self) -> None:
-        self._names: dict[
-            str, dict[str, None]
-        ] = {}  # by difference; the inner dictionary is a set that keeps its order
+        # By difference. The inner dictionary is a set that keeps its order.
+        self._names: dict[str, dict[str, None]] = {}
 
     def add(self, difference: str, name: object = None) -> None:
         """Add a difference, which is a clause that continues "In the twin, "."""

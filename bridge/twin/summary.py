@@ -121,5 +121,5 @@ def _kms_keys(plan: Plan) -> list[str]:
 
 def _count(number: int, noun: str) -> str:
     if number == 1:
-        return f"{number:,} {noun}"
+        return f"1 {noun}"
     return f"{number:,} {noun}s"

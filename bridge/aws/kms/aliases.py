@@ -16,6 +16,7 @@ from bridge.aws.kms.keys import KmsKeys
 from bridge.aws.kms.model import ALIAS, KEY, Alias, AliasNames, KmsKey
 from bridge.aws.kms.quotas import MAX_ALIASES_PER_KEY
 from bridge.aws.kms.rotation import new_rotation
+from bridge.engine import ObjectClass
 
 _PAGE_SIZE = 50
 _AWS_PREFIX = "alias/aws/"
@@ -158,7 +159,7 @@ def _new_alias(call: Call, name: str) -> AliasNames:
     return {"AliasName": name, "AliasArn": call.place.arn("kms", name)}
 
 
-def _key_type(key: KmsKey) -> object:
+def _key_type(key: KmsKey) -> tuple[ObjectClass, str]:
     """Return the properties that the old and the new key of an alias must share."""
     return key_class(key["KeySpec"]), key["KeyUsage"]
 

@@ -80,7 +80,7 @@ class KeyStores(KmsBase):
                 "ConnectionState": "DISCONNECTED",
                 "CreationDate": call.now,
                 **backend,
-                **ConnectionAttempt(),  # none yet
+                **ConnectionAttempt(),  # empty: mypy needs a source for each optional field
             }
             self._require_unique_proxy(place, store)
             self.save_store(place, store)

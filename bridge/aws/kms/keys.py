@@ -64,13 +64,15 @@ class KmsKeys(KeyStores):
             "_policy_form": POLICY_FORMAT,
             "_tags": tags,
             "_aliases": [],
-            **Lifecycle(),  # none yet
+            **Lifecycle(),  # empty: mypy needs a source for each optional field
         }
 
         if key["Origin"] != IMPORTED:
             self.run_in_hsm(key, lambda backing: backing.generate(spec, key["KeyUsage"], backing_key(key)))
         self.save(key)
-        return with_event(key, {"KeyMetadata": self.key_metadata(self.reload(key))})
+
+        saved = self.reload(key)  # with its derived fields
+        return with_event(key, {"KeyMetadata": self.key_metadata(saved)})
 
     def describe_key(self, call: Call) -> Record:
         key = self.find(call, call.params["KeyId"], alias=True)

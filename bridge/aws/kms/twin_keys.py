@@ -191,7 +191,7 @@ def _record(records: Records, now: float, key: PlannedKmsKey, shared: Replicatio
         **shared,
         "_materials": [],
         **StoreLink(),  # a twin has no custom key stores
-        **Lifecycle(),  # none yet
+        **Lifecycle(),  # empty: mypy needs a source for each optional field
     }
 
     if key.state == "PendingDeletion":
