@@ -69,7 +69,7 @@ def read_der(der: bytes, default_name: str, passwords: Passwords) -> Source:
 
     Raises:
         WrongPassword: if no password opens the key.
-        Unreadable: if it is neither, or its cipher is unsupported.
+        Unreadable: if it is neither, only refers to a key in an HSM, or has an unsupported cipher.
     """
     with suppress(ValueError, IndexError):
         return entries.build_chains([], _certificates(der), default_name)

@@ -144,7 +144,12 @@ class Ciphering:
         return available - available % self._block
 
     def compute_part(self, data: bytes) -> bytes:
-        """Return the result for the blocks that the next part completes."""
+        """Return the result for the blocks that the next part completes.
+
+        Raises:
+            HsmError: ``DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_LEN_RANGE`` if a mechanism that waits for all data gets
+                too much; and the engine's refusals.
+        """
         if not self._block and len(self._buffer) + len(data) > MAX_DATA_BYTES:
             raise HsmError(self._range_code, f"The mechanism accepts at most {MAX_DATA_BYTES} bytes in all.")
 

@@ -139,7 +139,11 @@ class Operations(Calls):
 
     @operation(quick=True, name="part")
     def add_part(self, session: int, name: str, data: bytes) -> None:
-        """Add a part of the data to digest, sign or verify."""
+        """Add a part of the data to digest, sign or verify.
+
+        Raises:
+            HsmError: ``OPERATION_NOT_INITIALIZED``; ``FUNCTION_NOT_SUPPORTED`` if the mechanism takes no parts.
+        """
         self._begin_parts(session, name)
         with self._continue_operation(session, name) as running:
             if isinstance(running, Signing) and not running.in_parts:
@@ -240,7 +244,12 @@ class Operations(Calls):
 
     @operation(quick=True, name="check")
     def verify_whole(self, session: int, data: bytes, signature: bytes) -> None:
-        """Finish a single-part verification."""
+        """Finish a single-part verification.
+
+        Raises:
+            HsmError: ``OPERATION_NOT_INITIALIZED`` if it was not begun, or has got parts;
+                and like :meth:`Signing.verify`.
+        """
         with self._continue_operation(session, "verify") as running:
             if running.has_parts:
                 raise inactive_error("verify")

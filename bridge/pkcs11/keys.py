@@ -214,8 +214,8 @@ class KeyCalls(Calls):
         """Wrap a key.
 
         Returns:
-            The HSM's IV, if the mechanism passes it separately, and the wrapped key. If that needs more than ``room``
-            bytes, or ``room`` is None: None and its length.
+            ``[iv, wrapped]``, where ``iv`` is None unless the mechanism passes the HSM's IV separately.
+            ``[None, length]`` if ``room`` is None, or fewer bytes than the wrapped key has.
 
         Raises:
             HsmError: ``WRAPPING_KEY_HANDLE_INVALID``; ``WRAPPING_KEY_TYPE_INCONSISTENT``; ``KEY_HANDLE_INVALID``, also

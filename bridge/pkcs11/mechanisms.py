@@ -10,9 +10,7 @@ from typing import NamedTuple
 
 from bridge.engine import HsmError, MechanismType, ReturnCode, limits
 from bridge.engine.keys.attributes import Attributes
-from bridge.engine.mechanisms.parameters import (
-    Parameter,
-)
+from bridge.engine.mechanisms.parameters import Parameter
 from bridge.pkcs11 import parameters
 from bridge.pkcs11.constants import CkfMechanism, Ckm
 
@@ -83,7 +81,7 @@ class Row(NamedTuple):
         """Return the engine's parameter.
 
         Args:
-            sent: the fields of a structure with pointers as a tuple, other parameters as bytes, or None.
+            sent: the fields of a structure that native/structures.c lists, as a tuple; else bytes, or None.
 
         Raises:
             HsmError: ``MECHANISM_PARAM_INVALID``; ``KEY_TYPE_INCONSISTENT`` for ECDH with a key that has no curve.

@@ -129,7 +129,11 @@ def rsa_aes(sent: Any, _key: Attributes) -> Parameter:
 
 
 def ecdh(sent: Any, key: Attributes) -> Parameter:
-    """Parse ``CK_ECDH1_DERIVE_PARAMS``."""
+    """Parse ``CK_ECDH1_DERIVE_PARAMS``.
+
+    Raises:
+        HsmError: also ``KEY_TYPE_INCONSISTENT``, for a key that has no curve.
+    """
     kdf, shared, public = _fields(sent, 3)
     params = key.get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
