@@ -17,15 +17,21 @@ from bridge.engine.mechanisms.parameters import Ecdh, Gcm, Iv, Oaep, Parameter, 
 Template = Mapping[int, object]
 
 _USER = 1
-_READ_WRITE = 0x2 | 0x4
+_READ_WRITE = 0x2 | 0x4  # CKF_RW_SESSION and CKF_SERIAL_SESSION
 _FOUND = 100
 # PKCS#11's codes for a missing key, where the engine has OBJECT_HANDLE_INVALID.
 _HANDLES = {
-    *(ReturnCode.KEY_HANDLE_INVALID, ReturnCode.WRAPPING_KEY_HANDLE_INVALID),
+    ReturnCode.KEY_HANDLE_INVALID,
+    ReturnCode.WRAPPING_KEY_HANDLE_INVALID,
     ReturnCode.UNWRAPPING_KEY_HANDLE_INVALID,
 }
-_MGF = {MechanismType.SHA_1: 1, MechanismType.SHA256: 2, MechanismType.SHA384: 3, MechanismType.SHA512: 4}
-_MGF[MechanismType.SHA224] = 5
+_MGF = {
+    MechanismType.SHA_1: 1,
+    MechanismType.SHA256: 2,
+    MechanismType.SHA384: 3,
+    MechanismType.SHA512: 4,
+    MechanismType.SHA224: 5,
+}
 
 _copies = itertools.count()
 
