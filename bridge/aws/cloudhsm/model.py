@@ -94,7 +94,7 @@ class HsmBasics(TypedDict):
     EniId: NotRequired[str]
     EniIp: NotRequired[str]
     _address: str  # its real address on this machine, which may differ from EniIp
-    _shown: NotRequired[NetworkInterface]  # reserved while the HSM is being created
+    _shown: NotRequired[NetworkInterface]  # reserved for a new HSM; ignored once it has EniId and EniIp
     _due: NotRequired[float]  # when its creation or deletion ends
 
 
@@ -102,7 +102,7 @@ class HsmBasics(TypedDict):
 class HsmRecord(HsmBasics):
     """A stored HSM."""
 
-    State: HsmState  # DEGRADED comes from the HSM's files, and is never stored
+    State: HsmState  # DEGRADED comes from the HSM's files; only version 0.1.0 has stored it
 
 
 class BackupBasics(TypedDict):
@@ -137,7 +137,7 @@ ResourceRecord = ClusterRecord | HsmRecord | BackupRecord
 
 
 class NetworkRecord(TypedDict):
-    """The fields that VPCs and subnets share. Records from before version 0.2.0 may lack the optional ones."""
+    """The fields that VPCs and subnets share. Records from early builds of 0.1.0 may lack the optional ones."""
 
     VpcId: str
     CidrBlock: str
@@ -148,7 +148,7 @@ class NetworkRecord(TypedDict):
 
 
 class VpcRecord(NetworkRecord):
-    """A stored VPC. Records from before version 0.2.0 may lack the optional fields."""
+    """A stored VPC. Records from early builds of 0.1.0 may lack the optional fields."""
 
     IsDefault: bool
     InstanceTenancy: NotRequired[str]
