@@ -26,6 +26,11 @@ SOCKET_TESTS := $(addprefix tests/provider/, \
 	test_additions.py::test_availability_check_is_on_unless_the_program_switches_it_off)
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools tests/contract tests/store
 C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] bridge/pkcs11/native/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/client/*.c tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
+# The engine's checks of keys, users and quorums.
+MUTATE ?= $(patsubst %,bridge/engine/model/%.py,objects passwords quorum templates users) \
+	$(patsubst %,bridge/engine/operations/%.py,approvals availability changes context crypto deletion doors generation \
+		importing lockout login masking new_keys quorum search sharing usage users wrapping)
+MUTANT_TESTS ?= tests/engine tests/matrix tests/cluster/test_availability_at_use.py tests/cluster/test_session.py
 ENGINE ?= docker
 WYCHEPROOF_DIR ?= tests/vectors/wycheproof
 
@@ -38,7 +43,7 @@ CHANGED_JAVA := $(filter all %.java %.gradle,$(CHANGED))
 # A run of the tests starts Python hundreds of times; each start would compile the package and the tests anew.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: ready tools demo test soak wycheproof bench repository packages image lint format clean
+.PHONY: ready tools demo test soak mutants wycheproof bench repository packages image lint format clean
 
 ready: .venv/.ready
 	@$(BIN)/python java/build_jar.py
@@ -69,6 +74,11 @@ soak: .venv/.tools ready
 	@$(BIN)/pytest -m soak $(PYTEST_ARGS)
 	@$(BIN)/pytest -m "not soak" -n $(TEST_WORKERS) --dist loadfile --every-jdk $(JDK_TESTS)
 	@$(BIN)/pytest -m "not soak" -n $(TEST_WORKERS) --dist loadfile --transport socket tests/provider
+
+# Not the tests with random input: they would spend their time on shrinking each failure.
+mutants: .venv/.tools ready
+	@$(BIN)/pytest -q -p mutation.plugin --tb=no -o tmp_path_retention_policy=none -m "not soak and not hypothesis" \
+		-k "not like_the_model" $(addprefix --mutate=,$(MUTATE)) $(MUTANT_TESTS)
 
 wycheproof: ready
 	@$(BIN)/python tests/wycheproof/run.py "$(WYCHEPROOF_DIR)"

@@ -1,0 +1,65 @@
+"""The engine's checks that need a cluster: copies of keys, counts of wrong passwords, and a change of members."""
+
+import pytest
+from conftest import log_in
+from engine.samples import new_aes, refused
+
+from bridge.cluster import hsm_lifecycle
+from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
+from bridge.engine.mechanisms.parameters import Gcm
+from bridge.engine.state.peers import MembershipChanged
+from bridge.engine.strict_mode import AVAILABILITY_CHECK
+from bridge.store.home.use_counts import read_uses
+
+
+def test_key_is_found_only_while_two_hsms_have_it(cluster, second):
+    session = log_in(cluster, "alice")
+    key = new_aes(session, TOKEN=True)
+    assert session.find({}) == [key]
+
+    hsm_lifecycle.stop(cluster, second)
+    with refused(ReturnCode.FUNCTION_FAILED, "it is on 1 of the running HSMs"):
+        session.find({})
+
+
+def test_key_on_two_hsms_counts_as_checked_and_not_as_an_addition(home, cluster, second):
+    new_aes(log_in(cluster, "alice", SessionRules(min_hsms=2)), TOKEN=True)
+
+    names = {use.name for use in read_uses(home)}
+    assert AVAILABILITY_CHECK in names
+    assert "key-on-one-hsm" not in names
+
+
+def test_each_hsm_counts_wrong_passwords_for_itself(cluster, second):
+    one, another = cluster.refreshed_hsms()
+    with refused(ReturnCode.PIN_INCORRECT):
+        one.open_session().login(Role.CRYPTO_USER, "alice", b"wrong-password")
+
+    assert one.find_user(Role.CRYPTO_USER, "alice").failures == 1
+    assert another.find_user(Role.CRYPTO_USER, "alice").failures == 0
+
+
+def test_iv_stays_valid_when_an_hsm_is_added(cluster):
+    session = log_in(cluster, "alice")
+    key = new_aes(session)
+    iv = session.make_iv()
+
+    hsm_lifecycle.add(cluster)
+    assert session.encrypt(key, MechanismType.AES_GCM, b"data", Gcm(iv, b""))
+
+
+def test_session_with_one_hsm_tells_its_cluster_that_the_members_have_changed(cluster):
+    (first,) = cluster.refreshed_hsms()
+    session = log_in(first, "alice")
+    key = new_aes(session)
+
+    hsm_lifecycle.add(cluster)
+    with pytest.raises(MembershipChanged):
+        session.random(1)
+    with pytest.raises(MembershipChanged):
+        session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+
+
+def test_hsm_that_is_opened_without_its_cluster_goes_on_alone(cluster, session):
+    hsm_lifecycle.add(cluster)
+    assert len(session.random(1)) == 1
