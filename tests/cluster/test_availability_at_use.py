@@ -47,3 +47,12 @@ def test_a_key_that_lost_its_copy_works_and_is_named(home, cluster, hsms, min_hs
     Cli(home, {}).ok("cluster stop-hsm 127.0.1.1")
     assert sign(session, key)
     assert ("key-lost-its-copy" in {use.name for use in read_uses(home)}) is is_named
+
+
+def test_the_strict_mode_spares_session_keys_and_the_sessions_of_hsmbridge_itself(cluster):
+    strict = log_in(cluster, "alice", STRICT)
+    _, session_key = new_pair(strict)
+    assert sign(strict, session_key)
+
+    _, key = new_pair(log_in(cluster, "alice"), TOKEN=True)
+    assert sign(log_in(cluster, "alice", SessionRules(as_aws=Strictness.ON, internal=True)), key)

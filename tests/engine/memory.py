@@ -9,9 +9,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple, Self
 
+from conftest import PASSWORDS
+
 from bridge.engine import Hsm
 from bridge.engine.model.audit import Event
 from bridge.engine.model.objects import Certificate, HsmObject
+from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.quorum import Token
 from bridge.engine.model.settings import Settings
 from bridge.engine.model.users import Actor, Role, User
@@ -135,3 +138,10 @@ class Logins(Presence):
 def in_memory(storage: Memory) -> Hsm:
     """Return the HSM of a storage."""
     return Hsm(storage, Logins(), time.time)
+
+
+def initialized(mode: Mode | None = None, hsm_type: HsmType = HsmType.HSM2M_MEDIUM) -> Hsm:
+    """Return a new HSM with the admin and alice."""
+    hsm = in_memory(Memory())
+    hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"], mode, hsm_type)
+    return hsm

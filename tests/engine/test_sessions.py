@@ -7,8 +7,8 @@ from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.limits import MAX_DATA_BYTES
-from bridge.engine.operations import changes, search
-from bridge.engine.operations import login as login_logout
+from bridge.engine.operations import changes, login, search
+from bridge.engine.operations.search import describe_keys
 from engine.samples import P256, code_of, new_aes, new_pair, refused, run_after
 
 ECDSA = MechanismType.ECDSA
@@ -108,7 +108,7 @@ def test_closed_session_refuses_every_operation(hsm, logged_in):
 
 def test_session_closed_during_its_login_stays_closed(hsm, monkeypatch):
     session = hsm.open_session()
-    run_after(monkeypatch, login_logout, "authenticate", session.close)
+    run_after(monkeypatch, login, "authenticate", session.close)
     with refused(ReturnCode.SESSION_CLOSED):
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     with refused(ReturnCode.SESSION_CLOSED):
@@ -209,3 +209,25 @@ def test_session_rules_can_require_unique_labels(hsm):
     new_aes(session, LABEL="taken", TOKEN=True)
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "'taken' is in use"):
         session.set_attributes(new_aes(session, LABEL="taken"), {Attribute.TOKEN: True})
+
+
+def test_key_is_found_by_all_its_attributes(session):
+    key = new_aes(session)
+    assert session.find(session.attributes(key)) == [key]
+
+
+def test_describing_keys_skips_only_those_that_are_gone(session):
+    gone = new_aes(session)
+    kept = new_aes(session)
+    session.destroy(gone)
+    assert describe_keys(session, [gone, kept]) == [session.info(kept)]
+
+    session.logout()
+    with refused(ReturnCode.USER_NOT_LOGGED_IN):
+        describe_keys(session, [kept])
+
+
+def test_login_that_ends_during_its_check_does_not_count(hsm, session, monkeypatch):
+    run_after(monkeypatch, hsm, "is_valid_login", session.logout)
+    with refused(ReturnCode.USER_NOT_LOGGED_IN):
+        session.find({})

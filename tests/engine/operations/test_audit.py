@@ -347,3 +347,18 @@ def test_opcodes_have_the_log_and_command_types_of_aws():
     assert Opcode.SHARE_OBJECT.log_type is LogType.UNKNOWN_LOG_TYPE
     assert Event(Opcode.CERT_AUTH_STORE_CERT, 0).command_type is CommandType.CERT_AUTH_CMD
     assert Event(Opcode.LOGIN, 0).command_type is CommandType.MGMT_CMD
+
+
+def test_new_users_have_the_opcode_of_their_role(admin, home):
+    log = Log(home)
+    admin.create_user(Role.ADMIN, "officer", b"a-password")
+    admin.create_user(Role.CRYPTO_USER, "carol", b"a-password")
+    assert [event.opcode for event in log.new()] == [Opcode.CREATE_CO, Opcode.CREATE_USER]
+
+
+@pytest.mark.parametrize(("operation", "token"), [("destroy", False), ("destroy", True), ("extract_masked", True)])
+def test_public_key_is_recorded_in_its_own_field(session, log, operation, token):
+    public, _ = new_pair(session, TOKEN=token)
+    log.new()
+    getattr(session, operation)(public)
+    assert log.one().public_key == public

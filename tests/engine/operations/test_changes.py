@@ -3,11 +3,12 @@
 from functools import partial
 
 import pytest
+from conftest import log_in
 
-from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Session, SessionRules
 from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES, Change
 from engine.operations.test_new_keys import one_of_each
-from engine.samples import expect_code, new_aes, refused
+from engine.samples import expect_code, new_aes, new_pair, refused
 
 # spec/jce.md, section 3.3, column "Change later", and the PKCS#11 view below it.
 CHANGES = {
@@ -100,3 +101,31 @@ def test_admin_changes_only_trusted(session, admin):
             admin.set_attributes(handle, {attribute: value, Attribute.TRUSTED: True})
         expect_code(caught.value, code, ReturnCode.ACTION_PROHIBITED)
         assert dict(session.attributes(handle)) == before
+
+
+def test_template_that_is_set_later_is_checked_too(session):
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "cannot hold TRUSTED"):
+        session.set_attributes(new_aes(session), {Attribute.UNWRAP_TEMPLATE: ((Attribute.TRUSTED, True),)})
+
+
+def test_attributes_that_a_caller_has_read_do_not_change_the_key(session):
+    attributes = session.attributes(new_aes(session, EXTRACTABLE=False))
+    with pytest.raises(TypeError):
+        attributes[Attribute.EXTRACTABLE] = True
+
+
+def test_session_key_that_is_not_destroyable_stays(session):
+    key = new_aes(session, DESTROYABLE=False)
+    with refused(ReturnCode.ACTION_PROHIBITED, "DESTROYABLE"):
+        session.destroy(key)
+    assert session.find({}) == [key]
+
+
+def test_unique_label_may_be_that_of_a_public_key_or_of_another_user(hsm, bob):
+    new_aes(bob, TOKEN=True, LABEL="signer")
+    session = log_in(hsm, "alice", SessionRules(unique_labels=True))
+    public, private = new_pair(session, LABEL="signer")
+
+    session.set_attributes(public, {Attribute.TOKEN: True})
+    session.set_attributes(private, {Attribute.TOKEN: True})
+    assert session.find({Attribute.TOKEN: True}) == [public, private]

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from conftest import PASSWORDS, log_in
+from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
@@ -11,8 +11,8 @@ from bridge.engine.keys.curves import CURVES
 from bridge.engine.mechanisms.parameters import Ecdh
 from bridge.engine.model.profiles import Mode
 from engine.calls import SECRET, Use, derived_template, new_key, parameter_of, perform, prepare, uses
-from engine.memory import Memory, in_memory
-from engine.samples import NO_PAD, import_both, private_info, refused, software_rsa
+from engine.memory import initialized
+from engine.samples import NO_PAD, import_both, new_pair, private_info, refused, software_rsa
 
 RSA_PKCS = MechanismType.RSA_PKCS
 
@@ -20,8 +20,7 @@ RSA_PKCS = MechanismType.RSA_PKCS
 @pytest.fixture(scope="module")
 def fips() -> Session:
     """A session of an HSM in FIPS mode, with ECDH without a KDF enabled."""
-    hsm = in_memory(Memory())
-    hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"], Mode.FIPS)
+    hsm = initialized(Mode.FIPS)
     hsm.configure(ecdh_without_kdf=True)
     return log_in(hsm, "alice")
 
@@ -133,3 +132,14 @@ def test_a_derive_template_keeps_the_secret_of_ecdh_in_the_hsm(hsm, session):
     ecdh = MechanismType.ECDH1_DERIVE
     with refused(ReturnCode.TEMPLATE_INCONSISTENT, "DERIVE_TEMPLATE"):
         session.derive_value(key, ecdh, derived_template(), parameter_of(ecdh))
+
+
+def test_switch_for_weak_hashes_lifts_only_the_ban_on_ecdsa():
+    hsm = initialized(Mode.FIPS)
+    hsm.configure(weak_hash=True)
+    session = log_in(hsm, "alice")
+
+    _, key = new_pair(session)
+    assert session.sign(key, MechanismType.ECDSA, bytes(20))
+    with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode"):
+        session.encrypt(new_key(session, KeyType.DES3, SECRET), MechanismType.DES3_ECB, bytes(8))

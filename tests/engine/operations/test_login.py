@@ -9,7 +9,7 @@ from conftest import PASSWORDS, log_in, set_old_password
 from bridge.engine import Hsm, ReturnCode, Role
 from bridge.engine.model import passwords
 from bridge.engine.model.passwords import PasswordHash
-from bridge.engine.operations import login as login_logout
+from bridge.engine.operations import login
 from engine.approvers import log_in_as
 from engine.samples import import_secret, in_threads, new_aes, new_pair, refused, run_after
 
@@ -240,8 +240,28 @@ def test_hsm_is_initialized_only_once(hsm):
 
 def test_password_that_changes_during_its_check_is_refused(hsm, admin, monkeypatch):
     session = hsm.open_session()
-    run_after(monkeypatch, login_logout, "authenticate", lambda: admin.change_password(CU, "alice", b"a-new-password"))
+    run_after(monkeypatch, login, "authenticate", lambda: admin.change_password(CU, "alice", b"a-new-password"))
     with refused(ReturnCode.PIN_INCORRECT):
         session.login(CU, "alice", PASSWORDS["alice"])
     assert not session.logged_in
     session.login(CU, "alice", b"a-new-password")
+
+
+def test_session_that_cannot_log_in_cannot_guess_passwords(session):
+    with refused(ReturnCode.USER_ALREADY_LOGGED_IN):
+        session.login(CU, "bob", b"wrong-password")
+
+    session.close()
+    assert session.user_name == ""
+    with refused(ReturnCode.SESSION_CLOSED):
+        session.login(CU, "bob", b"wrong-password")
+    with refused(ReturnCode.SESSION_CLOSED):
+        session.mfa_token()
+
+
+def test_right_password_of_a_locked_account_costs_as_much_as_a_wrong_one(hsm, hashed):
+    guess(hsm, 5)
+    hashed.clear()
+    with refused(ReturnCode.PIN_LOCKED, "an admin unlocks"):
+        log_in(hsm, "alice")
+    assert len(hashed) == 2

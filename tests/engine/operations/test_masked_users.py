@@ -92,3 +92,27 @@ def test_replication_needs_the_same_approval_as_creation(hsm, clone, admin):
         there.insert_masked_user(blob)
     assert "carol" not in {user.name for user in there.users()}
     assert there.insert_masked_user(blob, approved(there, Service.USER, "admin", "officer")).name == "carol"
+
+
+def test_replacing_a_user_needs_the_quorum(admin, clone):
+    blob = admin.extract_masked_user(CRYPTO_USER, "bob")
+    admin_there = require_two(clone, Service.USER)
+    with refused(ReturnCode.QUORUM_REQUIRED):
+        admin_there.insert_masked_user(blob, replaces=True)
+
+    given = approved(admin_there, Service.USER, "admin", "officer")
+    assert admin_there.insert_masked_user(blob, given, replaces=True).name == "bob"
+
+
+def test_appliance_user_is_not_replaced(hsm, admin):
+    blob = hsm.masker.mask(hsm.user(Role.APPLIANCE_USER, "app_user"))
+    with refused(ReturnCode.ARGUMENTS_BAD, "Users are managed in the roles"):
+        admin.insert_masked_user(blob, replaces=True)
+
+
+def test_user_keeps_a_number_that_is_free(admin, clone):
+    admin.create_user(CRYPTO_USER, "dave", CAROL)
+    carol = admin.create_user(CRYPTO_USER, "carol", CAROL)
+
+    blob = admin.extract_masked_user(CRYPTO_USER, "carol")
+    assert log_in(clone, "admin").insert_masked_user(blob).number == carol.number

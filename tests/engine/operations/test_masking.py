@@ -298,3 +298,17 @@ def test_no_secret_is_in_blobs_messages_and_logs(home, clone_home, hsm, clone, s
         for form in (secret, secret.hex().encode(), base64.b64encode(secret)[:-4], repr(secret)[2:-1].encode()):
             assert form not in content
     assert b"unmistakable" not in b"".join(blobs)
+
+
+@pytest.mark.parametrize(("owner", "key_type"), [("bob", KeyType.AES), ("alice", KeyType.GENERIC_SECRET)])
+def test_same_value_with_another_owner_or_type_is_no_duplicate(session, clone, there, owner, key_type):
+    import_secret(log_in(clone, owner), VALUE, key_type, TOKEN=True)
+    blob = session.extract_masked(import_secret(session, VALUE, TOKEN=True))
+    assert there.insert_masked(blob) in there.find({})
+
+
+def test_local_session_keeps_the_handle(session, clone):
+    new_aes(session)  # uses up the handle that the clone would give
+    key = new_aes(session, TOKEN=True)
+    local = log_in(clone, "alice", SessionRules(local=True))
+    assert local.insert_masked(session.extract_masked(key)) == key

@@ -120,3 +120,23 @@ def test_mutual_tls_changes_need_the_cluster_quorum(hsm):
         admin.deregister_trust_anchor(reference)
     with refused(ReturnCode.QUORUM_REQUIRED):
         admin.set_mtls_enforcement(MtlsEnforcement.NONE)
+
+
+def test_connection_without_a_certificate_cannot_guess_passwords(hsm, open_hsm):
+    session = hsm.open_session(SessionRules(door=Door.NETWORK))
+    log_in(open_hsm(), "admin", SessionRules(door=Door.CERTIFICATE)).set_mtls_enforcement(MtlsEnforcement.CLUSTER)
+
+    with refused(ReturnCode.DEVICE_REMOVED):
+        session.login(Role.CRYPTO_USER, "alice", b"wrong-password")
+
+
+def test_only_local_doors_are_the_owners_and_only_strangers_are_not_told_the_home():
+    assert [door for door in Door if door.is_owner] == [Door.FOLDER, Door.SOCKET]
+    assert [door for door in Door if not door.reveals_home] == [Door.NETWORK]
+
+
+def test_enforcement_also_stops_a_session_that_is_logged_in(hsm):
+    session = log_in(hsm, "alice", SessionRules(door=Door.SOCKET))
+    log_in(hsm, "admin", SessionRules(door=Door.CERTIFICATE)).set_mtls_enforcement(MtlsEnforcement.CLUSTER)
+    with refused(ReturnCode.DEVICE_REMOVED):
+        session.find({})

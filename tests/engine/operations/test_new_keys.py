@@ -6,6 +6,7 @@ from conftest import log_in
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session, SessionRules
 from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES, Origin
 from bridge.engine.keys.attributes import Value, number
+from engine.calls import PRIVATE, PUBLIC, import_template, new_key
 from engine.samples import P256, Template, import_both, new_aes, new_pair, refused, software_rsa
 
 # spec/jce.md, section 3.2 and 3.4; None: the class has no such attribute.
@@ -156,3 +157,59 @@ def test_long_or_malformed_label_is_refused(session, label, text):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, text):
             session.set_attributes(new_aes(session, TOKEN=token), {Attribute.LABEL: label})
     assert session.find({Attribute.LABEL: label}) == []
+
+
+def test_every_key_is_private(session):
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PRIVATE is always true"):
+        new_aes(session, PRIVATE=False)
+
+
+@pytest.mark.parametrize("label", [chr(0xD800), chr(0xDFFF)], ids=["first", "last"])
+def test_label_has_no_surrogate(session, label):
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "surrogate"):
+        new_aes(session, LABEL=label)
+
+
+def test_id_in_a_template_may_be_longer_than_a_label(session):
+    template = ((Attribute.ID, bytes(200)),)
+    assert session.attributes(new_aes(session, WRAP_TEMPLATE=template))[Attribute.WRAP_TEMPLATE] == template
+
+
+def test_only_an_exponent_may_have_leading_zeros(session):
+    assert new_key(session, KeyType.RSA, PUBLIC, {Attribute.PUBLIC_EXPONENT: bytes.fromhex("00010001")})
+    with refused(ReturnCode.TEMPLATE_INCONSISTENT, "EC_PARAMS contradicts"):
+        new_key(session, KeyType.EC, PUBLIC, {Attribute.EC_PARAMS: b"\0" + P256})
+
+
+def test_ed25519_key_may_be_called_ec_and_nothing_else(session):
+    _, key = session.generate_key_pair(MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}, {Attribute.KEY_TYPE: KeyType.EC})
+    assert session.attributes(key)[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS
+    with refused(ReturnCode.TEMPLATE_INCONSISTENT):
+        session.generate_key_pair(MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}, {Attribute.KEY_TYPE: KeyType.RSA})
+
+
+@pytest.mark.parametrize(
+    ("half", "flag"),
+    [(PUBLIC, Attribute.ENCRYPT), (PUBLIC, Attribute.WRAP), (PRIVATE, Attribute.DECRYPT), (PRIVATE, Attribute.UNWRAP)],
+)
+def test_imported_ed25519_key_only_signs(session, half, flag):
+    key = session.import_key({**import_template(KeyType.EC_EDWARDS, half), flag: True})
+    assert session.attributes(key)[flag] is False
+
+
+def test_generated_ed25519_key_keeps_its_flags(session):
+    _, private = session.generate_key_pair(MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}, {})
+    assert session.attributes(private)[Attribute.UNWRAP] is True
+
+
+def test_template_is_checked_without_generating_a_key(session, admin):
+    session.check_generation(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
+    session.check_generation(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256})
+    assert session.find({}) == []
+
+    with refused(ReturnCode.KEY_SIZE_RANGE):
+        session.check_generation(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 8})
+    with refused(ReturnCode.MECHANISM_INVALID):
+        session.check_generation(0x7FFF_FFFF, {})
+    with refused(ReturnCode.USER_TYPE_INVALID):
+        admin.check_generation(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})

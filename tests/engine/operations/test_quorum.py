@@ -347,3 +347,70 @@ def test_approvals_from_doors_are_parsed_or_refused():
     for wrong in (None, "bob", (), ("bob", None), ("bob", "nobody", b""), ("bob", None, "text"), (b"bob", None, b"")):
         with refused(ReturnCode.ARGUMENTS_BAD, "A signature is"):
             approval_of(b"data", [wrong])
+
+
+def test_crypto_user_sets_neither_quorum_values_nor_timeouts(officers, session):
+    with refused(ReturnCode.ACTION_PROHIBITED, "Only an admin sets quorum values"):
+        session.set_quorum_value(Service.QUORUM, 2)
+    with refused(ReturnCode.ACTION_PROHIBITED, "Only an admin sets the timeouts"):
+        session.set_timeouts(60)
+
+
+def test_quorum_value_is_2_to_8_however_many_admins_there_are(admin):
+    for number in range(8):
+        admin.create_user(ADMIN, f"officer{number}", PASSWORD)
+
+    for value in (0, 9):
+        with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "is 2 to 8"):
+            admin.set_quorum_value(Service.QUORUM, value)
+    admin.set_quorum_value(Service.QUORUM, 8)
+    assert admin.quorum_values()[Service.QUORUM] == 8
+
+
+def test_each_timeout_is_set_alone_up_to_its_limits(admin):
+    assert admin.set_timeouts(generated=1) == Timeouts(1, 600)
+    assert admin.set_timeouts(approved=86_400) == Timeouts(1, 86_400)
+
+
+@pytest.mark.parametrize(("age", "listed", "stored"), [(599, 2, 2), (600, 1, 2), (601, 1, 1)])
+def test_expired_token_is_not_listed_and_makes_room(hsm, admin, monkeypatch, age, listed, stored):
+    monkeypatch.setattr(hsm, "now_ms", lambda: 0)
+    admin.generate_token(Service.USER)
+
+    monkeypatch.setattr(hsm, "now_ms", lambda: age * 1000)
+    admin.generate_token(Service.QUORUM)
+
+    assert len(admin.tokens()) == listed
+    assert len(hsm.tokens()) == stored
+
+
+def test_new_token_does_not_take_the_number_of_another(hsm, admin, monkeypatch):
+    numbers = iter([7, 7, 8])
+    monkeypatch.setattr("secrets.randbits", lambda _: next(numbers))
+    admin.generate_token(Service.USER)
+    admin.generate_token(Service.QUORUM)
+    assert sorted(token.number for token in hsm.tokens()) == [7, 8]
+
+
+def test_crypto_user_deletes_own_tokens(hsm, session, bob):
+    session.generate_token(Service.REGISTRATION)
+    bob.generate_token(Service.REGISTRATION)
+
+    assert session.delete_tokens() == 1
+    assert [token.name for token in hsm.tokens()] == ["bob"]
+
+
+def test_tokens_are_deleted_with_their_user(hsm, admin, session, bob):
+    session.generate_token(Service.REGISTRATION)
+    bob.generate_token(Service.REGISTRATION)
+    bob.close()
+
+    admin.delete_user(CRYPTO_USER, "bob")
+    assert [token.name for token in hsm.tokens()] == ["alice"]
+
+
+@pytest.mark.parametrize("deregister", [False, True])
+def test_approvers_key_survives_a_new_password_unless_it_is_deregistered(session, deregister):
+    register(session, "alice")
+    user = session.change_password(CRYPTO_USER, "alice", PASSWORD, deregister_quorum=deregister)
+    assert user.quorum is not deregister

@@ -8,11 +8,12 @@ from pathlib import Path
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, ReturnCode, Session, SessionRules
+from bridge.engine import Attribute, Hsm, KeyType, ReturnCode, Session, SessionRules
 from bridge.engine.model.profiles import PROFILES, HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.store import open_home
 from bridge.store.home.use_counts import Uses, read_uses
+from engine.calls import PUBLIC, import_template
 from engine.samples import new_aes, new_pair, refused
 
 SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=6, asymmetric_keys=4)
@@ -99,3 +100,35 @@ def test_software_keys_of_operations_take_no_room(small, home):
     for _ in range(SMALL.keys + 1):
         session.import_for_use({Attribute.VALUE: bytes(16)})
     assert exceeded(home) == set()
+
+
+@pytest.mark.parametrize("token", [False, True])
+def test_secret_keys_leave_the_quota_of_asymmetric_keys_whole(small, token):
+    session = log_in(small, "alice", LIMITS)
+    secret = new_aes(session)
+    new_pair(session)
+    new_pair(session, TOKEN=token)
+    session.destroy(secret)
+
+    with refused(ReturnCode.DEVICE_MEMORY):
+        new_pair(session, TOKEN=token)
+
+
+def test_too_many_asymmetric_keys_do_not_keep_a_secret_key_out(small):
+    lenient = log_in(small, "bob")
+    new_pair(lenient)
+    new_pair(lenient)
+    public, _ = new_pair(lenient)
+    lenient.destroy(public)
+
+    assert new_aes(log_in(small, "alice", LIMITS))
+
+
+def test_key_of_one_operation_works_on_an_overfull_hsm_and_is_not_counted(small):
+    lenient = log_in(small, "bob")
+    fill(lenient)
+    new_aes(lenient)
+
+    strict = log_in(small, "alice", LIMITS)
+    strict.import_for_use(import_template(KeyType.EC, PUBLIC))
+    assert small.count_with_session_keys() == SMALL.keys + 1

@@ -3,7 +3,7 @@
 from functools import partial
 
 import pytest
-from conftest import log_in
+from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.mechanisms.parameters import CounterKdf, Iv, Oaep
@@ -286,3 +286,78 @@ def test_key_is_not_added_if_a_shared_user_is_deleted_meanwhile(admin, session, 
     with refused(ReturnCode.ARGUMENTS_BAD, "'bob'", "any more"):
         session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, **TOKEN}, ["bob"])
     assert session.find({}) == []
+
+
+def shared_aes(session: Session, names: list[str], quorum: KeyQuorum) -> int:
+    return session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, **TOKEN}, names, quorum)
+
+
+def test_use_and_management_have_their_own_quorum_values(alice):
+    key = shared_aes(alice, ["bob", "carol"], KeyQuorum(manage=3, use=2))
+
+    assert alice.sign(key, MechanismType.AES_CMAC, DIGEST, None, to_use(alice, key))
+    with refused(ReturnCode.QUORUM_FAILED, "3 approvals required"):
+        alice.set_attributes(key, {Attribute.LABEL: "new"}, to_manage(alice, key))
+
+
+def test_token_is_found_by_its_service_and_key(alice):
+    other = quorum_aes(alice)
+    key = shared_aes(alice, ["bob", "carol"], KeyQuorum(manage=3, use=2))
+    alice.generate_token(Service.KEY_MANAGEMENT, other)
+    alice.generate_token(Service.KEY_USAGE, key)
+    alice.generate_token(Service.KEY_MANAGEMENT, key)
+
+    token = alice.token(Service.KEY_MANAGEMENT, key)
+    assert token.key == key
+    assert token.required == 3
+
+    alice.destroy(key)
+    assert alice.token(Service.KEY_MANAGEMENT, key).required == 0
+
+
+def test_key_needs_at_most_8_approvals_however_many_users_it_has(admin, session):
+    names = [f"user{number}" for number in range(8)]
+    for name in names:
+        admin.create_user(CRYPTO_USER, name, PASSWORD)
+
+    assert shared_aes(session, names, KeyQuorum(8, 8))
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "is 2 to 8"):
+        shared_aes(session, names, KeyQuorum(9, 2))
+
+
+def test_shared_user_is_deleted_if_just_enough_approvers_remain(admin, session):
+    admin.create_user(CRYPTO_USER, "carol", PASSWORD)
+    key = shared_aes(session, ["bob", "carol"], BOTH)
+
+    admin.delete_user(CRYPTO_USER, "carol")
+    assert session.info(key).shared_with == {"bob"}
+
+
+def test_key_that_cannot_sign_encrypts_without_approvals(session):
+    template = {Attribute.VALUE_LEN: 32, Attribute.SIGN: False, **TOKEN}
+    key = session.generate_key(MechanismType.AES_KEY_GEN, template, ["bob"], BOTH)
+    assert session.encrypt(key, MechanismType.AES_ECB, DIGEST)
+
+
+def test_approved_unwrap_of_a_session_key_stores_nothing(alice):
+    kek = quorum_aes(alice)
+    wrapped = alice.wrap(kek, ZERO_PAD, new_aes(alice), None, None, to_manage(alice, kek))
+    key = alice.unwrap(kek, ZERO_PAD, wrapped, AES_KEY, None, to_manage(alice, kek))
+    assert key in alice.find({})
+
+    alice.logout()
+    alice.login(CRYPTO_USER, "alice", PASSWORDS["alice"])
+    assert alice.find({}) == [kek]
+
+
+def test_approved_unwrap_of_a_token_key_is_one_transaction(alice, hsm, home):
+    kek = quorum_aes(alice)
+    wrapped = alice.wrap(kek, ZERO_PAD, new_aes(alice), None, None, to_manage(alice, kek))
+    given = to_manage(alice, kek)
+    generation = hsm.generation
+
+    key = alice.unwrap(kek, ZERO_PAD, wrapped, AES_KEY | TOKEN, None, given)
+
+    assert hsm.generation == generation + 1
+    *_, last = read_audit(home)
+    assert last.event.key == key

@@ -12,6 +12,7 @@ from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model import users
 from bridge.store import create_unactivated_home, open_home
 from engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_openssl
+from engine.memory import Memory, in_memory
 from engine.samples import new_aes, public_info, refused, software_rsa
 
 NEW = b"new-password"
@@ -209,3 +210,30 @@ def test_a_name_has_at_most_31_letters_digits_or_underscores(admin):
     for name in ("a" * 32, "a-b"):
         with refused(ReturnCode.ARGUMENTS_BAD, "1 to 31"):
             admin.create_user(CRYPTO_USER, name, NEW)
+
+
+def test_closed_session_does_not_activate():
+    hsm = in_memory(Memory())
+    hsm.initialize_unactivated()
+    session = hsm.open_session()
+    session.close()
+    with refused(ReturnCode.SESSION_CLOSED):
+        session.activate(NEW)
+
+
+def test_second_activation_is_refused_before_its_password_is_looked_at(hsm):
+    with pytest.raises(HsmError, match="already been activated"):
+        hsm.open_session().activate(b"short")
+
+
+def test_token_without_its_signature_is_no_second_factor(hsm, admin):
+    set_mfa(admin, "alice", NEW)
+    session = hsm.open_session()
+    session.mfa_token()
+    with refused(ReturnCode.PIN_INCORRECT):
+        session.login(CRYPTO_USER, "alice", NEW)
+
+
+def test_refusal_of_a_name_shows_the_wrong_character(admin):
+    with refused(ReturnCode.ARGUMENTS_BAD, "has '-'"):
+        admin.create_user(CRYPTO_USER, "app-user", NEW)

@@ -1,0 +1,266 @@
+"""Which calls the engine counts as additions, and which just miss one. The report and the strict mode go by that."""
+
+from collections import defaultdict
+
+import pytest
+from conftest import PASSWORDS, log_in
+
+from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.limits import MAX_KEY_SHARES
+from bridge.engine.mechanisms.parameters import Iv
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.operations import new_keys, users
+from bridge.engine.operations.doors import Door
+from bridge.engine.strict_mode import AVAILABILITY_CHECK, Strictness, Tally
+from engine.calls import PRIVATE, PUBLIC, SECRET, Use, derived_template, import_template, new_key, parameter_of, prepare
+from engine.memory import initialized
+from engine.samples import AES_KEY, ZERO_PAD, import_secret, new_aes, new_pair, private_info, refused, software_rsa
+
+M = MechanismType
+
+
+class Counts(Tally):
+    """The counters of one test."""
+
+    def __init__(self) -> None:
+        self._counters = defaultdict(lambda: memoryview(bytearray(8)).cast("Q"))
+        self.accepted = set()
+
+    def counter(self, name, detail="", place=""):
+        return self._counters[name, detail]
+
+    def accepts(self, name):
+        return name in self.accepted
+
+    def of(self, name: str) -> int:
+        return sum(counter[0] for (each, _), counter in self._counters.items() if each == name)
+
+    def details(self, name: str) -> set[str]:
+        return {detail for each, detail in self._counters if each == name}
+
+    def additions(self) -> set[str]:
+        return {name for name in ADDITIONS if self.of(name)}
+
+
+@pytest.fixture
+def counts() -> Counts:
+    return Counts()
+
+
+@pytest.fixture
+def hsm(hsm: Hsm, counts: Counts) -> Hsm:
+    hsm.tally = counts
+    return hsm
+
+
+def fips_session(counts: Counts, hsm_type: HsmType = HsmType.HSM2M_MEDIUM) -> Session:
+    hsm = initialized(Mode.FIPS, hsm_type)
+    hsm.tally = counts
+    return log_in(hsm, "alice")
+
+
+def test_ordinary_work_is_counted_and_needs_no_addition(session, counts):
+    key = new_aes(session, DERIVE=True)
+    _, private = new_pair(session)
+    session.sign(private, M.ECDSA, bytes(32))
+    wrapped = session.wrap(key, ZERO_PAD, import_secret(session, bytes(32)))
+    session.destroy(session.unwrap(key, ZERO_PAD, wrapped, AES_KEY))
+    session.derive(key, M.SP800_108_COUNTER_KDF, derived_template(), parameter_of(M.SP800_108_COUNTER_KDF))
+    session.find({})
+    session.random(1)
+
+    assert counts.additions() == set()
+    assert counts.details("generate") == {"AES", "EC secp256r1"}
+    for operation in ("login", "sign", "import", "wrap", "unwrap", "destroy", "derive", "find", "random"):
+        assert counts.of(operation) == 1, operation
+
+
+def test_searches_of_a_client_that_notes_its_own_are_not_counted(hsm, counts):
+    log_in(hsm, "alice", SessionRules(program="a program")).find({})
+    assert counts.of("find") == 0
+
+
+@pytest.mark.parametrize(
+    ("rules", "additions"),
+    [
+        (SessionRules(), {"software-key-in-init"}),
+        (SessionRules(door=Door.NETWORK), {"software-key-in-init"}),
+        (SessionRules(internal=True), set()),
+        (SessionRules(exempt_from="software-key-in-init"), set()),
+    ],
+)
+def test_software_key_counts_unless_the_session_is_exempt(hsm, counts, rules, additions):
+    log_in(hsm, "alice", rules).import_for_use(import_template(KeyType.AES, SECRET))
+    assert counts.additions() == additions
+
+
+@pytest.mark.parametrize(("door", "before_login"), [(Door.SOCKET, 1), (Door.NETWORK, 0)])
+def test_strangers_uses_count_only_after_their_login(hsm, counts, door, before_login):
+    session = hsm.open_session(SessionRules(door=door))
+    session.use_addition("many-shares")
+    assert counts.of("many-shares") == before_login
+
+    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    assert counts.of("many-shares") == 1
+
+
+def test_strict_mode_refuses_before_the_login_unless_the_test_accepts_it(hsm, counts):
+    session = hsm.open_session(SessionRules(door=Door.NETWORK, as_aws=Strictness.ON))
+    with refused(ADDITIONS["many-shares"].code):
+        session.use_addition("many-shares")
+
+    counts.accepted.add("many-shares")
+    session.use_addition("many-shares")
+
+
+def test_password_with_a_line_break_counts(hsm, counts):
+    hsm.open_session().login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"] + b"\n")
+    assert counts.additions() == {"odd-passwords"}
+
+
+@pytest.mark.parametrize(("min_hsms", "checks"), [(None, 1), (1, 0)])
+def test_token_key_on_one_hsm_counts_and_so_does_its_check(hsm, counts, min_hsms, checks):
+    new_aes(log_in(hsm, "alice", SessionRules(min_hsms=min_hsms)), TOKEN=True)
+    assert counts.additions() == {"key-on-one-hsm"}
+    assert counts.of(AVAILABILITY_CHECK) == checks
+
+
+def test_second_key_with_an_id_counts(session, counts):
+    new_pair(session, TOKEN=True, ID=b"id")
+    assert counts.of("id-in-use") == 0
+    new_aes(session, TOKEN=True, ID=b"id")
+    assert counts.of("id-in-use") == 1
+
+
+def test_only_the_share_beyond_the_limit_counts(admin, session, counts):
+    key = new_aes(session, TOKEN=True)
+    for number in range(MAX_KEY_SHARES):
+        admin.create_user(Role.CRYPTO_USER, f"user{number}", b"a-password")
+        session.share(key, f"user{number}")
+    assert counts.of("many-shares") == 0
+
+    session.share(key, "bob")
+    assert counts.of("many-shares") == 1
+
+
+def test_only_the_key_beyond_the_older_type_counts(session, counts, monkeypatch):
+    monkeypatch.setattr(new_keys, "MAX_KEYS_HSM1", 1)
+    new_aes(session)
+    assert counts.additions() == set()
+    new_aes(session)
+    assert counts.details("hsm2m-only") == {"keys"}
+
+
+def test_only_the_user_beyond_the_older_type_counts(admin, counts, monkeypatch):
+    monkeypatch.setattr(users, "MAX_USERS_HSM1", len(admin.users()) + 1)
+    admin.create_user(Role.CRYPTO_USER, "carol", b"a-password")
+    assert counts.additions() == set()
+    admin.create_user(Role.CRYPTO_USER, "dave", b"a-password")
+    assert counts.details("hsm2m-only") == {"users"}
+
+
+@pytest.mark.parametrize(
+    ("key_type", "additions"),
+    [(KeyType.RSA, set()), (KeyType.EC_EDWARDS, {"fips-ed25519"}), (KeyType.ML_DSA, {"hsm2m-only", "ml-dsa-import"})],
+)
+def test_kinds_of_keys_that_some_hsms_lack_count(session, counts, key_type, additions):
+    new_key(session, key_type, PRIVATE)
+    assert counts.additions() == additions
+
+
+def test_small_rsa_key_counts(session, counts):
+    session.import_key({Attribute.PRIVATE_KEY_INFO: private_info(software_rsa(1024))})
+    assert counts.additions() == {"fips-small-rsa"}
+
+
+def test_ml_dsa_key_of_one_operation_is_no_import(session, counts):
+    session.import_for_use(import_template(KeyType.ML_DSA, PUBLIC))
+    assert counts.additions() == {"hsm2m-only"}
+    assert counts.details("hsm2m-only") == {"ML-DSA"}
+
+
+def test_unwrapped_ml_dsa_key_counts(session, counts):
+    kek = new_aes(session)
+    wrapped = session.wrap(kek, ZERO_PAD, new_key(session, KeyType.ML_DSA, PRIVATE))
+    session.unwrap(kek, ZERO_PAD, wrapped, {Attribute.CLASS: PRIVATE, Attribute.KEY_TYPE: KeyType.ML_DSA})
+    assert counts.details("ml-dsa-import") == {"import", "unwrap"}
+
+
+@pytest.mark.parametrize(
+    ("hsm_type", "iv", "additions"),
+    [
+        (HsmType.HSM2M_MEDIUM, bytes(16), {"cbc-unwrap-zero-iv"}),
+        (HsmType.HSM2M_MEDIUM, bytes(range(16)), set()),
+        (HsmType.HSM1_MEDIUM, bytes(16), {"hsm1"}),
+    ],
+)
+def test_unwrapping_with_a_zero_iv_counts_on_the_newer_type(counts, hsm_type, iv, additions):
+    session = fips_session(counts, hsm_type)
+    session.unwrap(new_aes(session), M.AES_CBC, bytes(32), AES_KEY, Iv(iv))
+    assert counts.additions() == additions
+
+
+@pytest.mark.parametrize(("trusted", "uses"), [(False, 1), (True, 0)])
+def test_unwrapping_for_trusted_wrapping_counts_without_a_trusted_key(admin, session, counts, trusted, uses):
+    kek = new_aes(session, TOKEN=True)
+    admin.set_attributes(kek, {Attribute.TRUSTED: trusted})
+    wrapped = session.wrap(kek, ZERO_PAD, new_aes(session))
+
+    session.unwrap(kek, ZERO_PAD, wrapped, {**AES_KEY, Attribute.WRAP_WITH_TRUSTED: True})
+    assert counts.of("unwrap-without-trust") == uses
+
+
+@pytest.mark.parametrize(("key_type", "uses"), [(KeyType.EC, 0), (KeyType.ML_DSA, 1)])
+def test_key_in_clear_counts(hsm, session, counts, key_type, uses):
+    hsm.configure(clear_extraction=True)
+    session.export(new_key(session, key_type, PRIVATE))
+    assert counts.of("clear-keys") == 1
+    assert counts.of("ml-dsa-in-clear") == uses
+
+
+@pytest.mark.parametrize(
+    ("use", "addition"),
+    [
+        (Use(M.ECDH1_DERIVE, "derive", KeyType.EC), "ecdh-plain-bytes"),
+        (Use(M.SP800_108_COUNTER_KDF, "derive", KeyType.AES), "clear-keys"),
+    ],
+)
+def test_derived_secret_in_clear_counts_once(hsm, session, counts, use, addition):
+    hsm.configure(clear_extraction=True, ecdh_without_kdf=True)
+    key = new_key(session, use.key_type, use.object_class)
+    session.derive_value(key, use.mechanism, derived_template(), parameter_of(use.mechanism))
+    assert counts.additions() == {addition}
+
+
+@pytest.mark.parametrize(
+    ("use", "addition"),
+    [
+        (Use(M.ECDH1_DERIVE, "derive", KeyType.EC), "ecdh-plain-key"),
+        (Use(M.DES3_ECB, "encrypt", KeyType.DES3), "fips-triple-des"),
+    ],
+)
+def test_use_that_fips_mode_would_refuse_counts(session, counts, use, addition):
+    prepare(session, use)(new_key(session, use.key_type, use.object_class), {})
+    assert counts.additions() == {addition}
+
+
+def test_refused_use_counts_until_the_program_uses_a_like_key_instead(counts):
+    session = fips_session(counts)
+    with refused(ReturnCode.MECHANISM_INVALID):
+        session.encrypt(new_key(session, KeyType.DES3, SECRET), M.DES3_ECB, bytes(8))
+    assert counts.of("fips-triple-des") == 1
+
+    session.encrypt(new_aes(session), M.AES_ECB, bytes(16))
+    assert counts.additions() == set()
+
+
+def test_refused_key_counts_until_the_program_makes_a_like_key_instead(counts):
+    session = fips_session(counts)
+    with refused(ReturnCode.KEY_TYPE_INCONSISTENT):
+        new_key(session, KeyType.EC_EDWARDS, PRIVATE)
+    new_aes(session)
+    assert counts.of("fips-ed25519") == 1
+
+    new_pair(session)
+    assert counts.additions() == set()
