@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, encode_identifier, encode_value
+from bridge.der import EXPLICIT_0, INTEGER, OCTET_STRING, SEQUENCE, encode_identifier, encode_value
 from bridge.engine import Attribute
 from bridge.engine.limits import MAX_CERTIFICATE_FIELD_BYTES, MAX_CERTIFICATES
 from bridge.engine.model.objects import Certificate
@@ -18,7 +18,6 @@ KEYSTORE = "twin.p12"
 
 _SET = 0x31
 _BMP_STRING = 0x1E
-_EXPLICIT = 0xA0
 
 # RFC 7292, appendix D.
 _PFX_VERSION = 3
@@ -79,14 +78,16 @@ def keystore_file(keys: Sequence[PlannedKey]) -> bytes:
 def _bag(name: str, certificate: bytes) -> bytes:
     friendly_name = _attribute(_FRIENDLY_NAME, encode_value(_BMP_STRING, name.encode("utf-16-be")))
     trusted = _attribute(_TRUSTED_KEY_USAGE, encode_identifier(_ANY_USAGE))
-    value = encode_value(_EXPLICIT, _typed(_X509_CERTIFICATE, certificate))
+    value = encode_value(EXPLICIT_0, _typed(_X509_CERTIFICATE, certificate))
     attributes = encode_value(_SET, *sorted([friendly_name, trusted]))
     return encode_value(SEQUENCE, encode_identifier(_CERTIFICATE_BAG), value, attributes)
 
 
 def _typed(kind: str, content: bytes) -> bytes:
     """Return bytes with their type, as both ContentInfo and CertBag have them."""
-    return encode_value(SEQUENCE, encode_identifier(kind), encode_value(_EXPLICIT, encode_value(OCTET_STRING, content)))
+    return encode_value(
+        SEQUENCE, encode_identifier(kind), encode_value(EXPLICIT_0, encode_value(OCTET_STRING, content))
+    )
 
 
 def _attribute(kind: str, value: bytes) -> bytes:
