@@ -55,6 +55,15 @@ def parse_template(template: tuple[object, ...]) -> dict[int, object]:
     return found
 
 
+def asks_for_token(template: tuple[object, ...]) -> bool:
+    """Return whether a template, not yet parsed, has a true ``CKA_TOKEN``. Every ``CK_BBOOL`` but 0 is true."""
+    for pair in template:
+        match pair:
+            case (A.TOKEN, bytes(value)) if len(value) == 1 and value != CK_FALSE:
+                return True
+    return False
+
+
 def engine_template(template: Mapping[int, object]) -> dict[Attribute, Value]:
     """Convert a template for the engine.
 

@@ -14,8 +14,7 @@ from bridge.engine.mechanisms import mechanism as engine_mechanism
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Gcm
 from bridge.pkcs11.attribute_tables import Call, Finding, findings_in, kind_of
-from bridge.pkcs11.attributes import RECOVER, engine_template, with_defaults
-from bridge.pkcs11.constants import CK_TRUE
+from bridge.pkcs11.attributes import RECOVER, asks_for_token, engine_template, with_defaults
 from bridge.pkcs11.program_state import KEY_CODES, READ_WRITE_BIT, Calls, map_codes
 
 NEW_KEY_CODES = {
@@ -140,7 +139,7 @@ class KeyCalls(Calls):
             return
 
         why = "The session is read-only: open it with CKF_RW_SESSION."
-        if is_token or any((Attribute.TOKEN, CK_TRUE) in template for template in templates):
+        if is_token or any(asks_for_token(template) for template in templates):
             raise HsmError(ReturnCode.SESSION_READ_ONLY, why)
         self._refuse_as_aws("standard-sessions", "a key in a read-only session", ReturnCode.SESSION_READ_ONLY, why)
 

@@ -53,9 +53,9 @@ class Program:
         self.slot = slot.value
         self.open_session()
 
-    def open_session(self) -> None:
+    def open_session(self, flags: int = _READ_WRITE) -> None:
         """Open a session for the following calls."""
-        self.session = self._number("C_OpenSession", self.slot, _READ_WRITE, 0, 0)
+        self.session = self._number("C_OpenSession", self.slot, flags, 0, 0)
 
     def close_session(self) -> None:
         self._call("C_CloseSession", self.session)

@@ -94,3 +94,13 @@ def test_the_remedy_for_one_hsm_changes_the_file_of_c_programs(module, start, tm
 def test_servers_that_are_all_switched_off_are_refused():
     with pytest.raises(ValueError, match='all have "enable": false'):
         enabled_servers({"servers": [{"hostname": "h", "enable": False}]})
+
+
+@pytest.mark.parametrize("true", [b"\x01", b"\xff"])
+def test_a_standard_read_only_session_makes_only_session_keys(start, true):
+    program = start(HSMBRIDGE_PKCS11="standard")
+    program.open_session(flags=4)  # CKF_SERIAL_SESSION alone
+
+    assert program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.TOKEN: False})
+    with refused(ReturnCode.SESSION_READ_ONLY):
+        program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.TOKEN: true})
