@@ -92,17 +92,8 @@ def _keys_by_reference(entries: Sequence[Node], differences: Differences) -> lis
     by_reference = defaultdict[str, list[Node]](list)
     for key in filter(_has_type, entries):
         reference = key.text("key-reference")
-        if not reference:
-            continue
-
-        known = by_reference[reference]
-        position = next((position for position, each in enumerate(known) if _has_same_value(each, key)), None)
-        if position is None:
-            known.append(key)
-        elif not known[position].covers(key):
-            if not key.covers(known[position]):
-                differences.add("keys that have changed between two lists are as in the last one", reference)
-            known[position] = key
+        if reference:
+            _merge_entry(by_reference[reference], key, differences)
 
     for reference, known in by_reference.items():
         if len(known) > 1:
@@ -112,6 +103,23 @@ def _keys_by_reference(entries: Sequence[Node], differences: Differences) -> lis
         if not _has_type(key) and key.text("key-reference") not in by_reference:
             raise key.error_at("The key has no 'key-type' in 'attributes': run `key list --verbose` as a crypto user.")
     return [key for known in by_reference.values() for key in known]
+
+
+def _merge_entry(known: list[Node], key: Node, differences: Differences) -> None:
+    """Add an entry to those with its reference. It replaces an earlier one of its key, unless that says as much."""
+    for position, earlier in enumerate(known):
+        if not _has_same_value(earlier, key):
+            continue
+        if earlier.covers(key):
+            return
+
+        if not key.covers(earlier):
+            reference = key.text("key-reference")
+            differences.add("keys that have changed between two lists are as in the last one", reference)
+        known[position] = key
+        return
+
+    known.append(key)
 
 
 def _check_value(key: Node) -> str:
@@ -136,10 +144,13 @@ def _keys_without_reference(
     new = others
     for entries in lists:
         for key in new:
+            label = str(key["attributes"].get("label"))
+            # A later entry of this key may have lost its check value.
             for check_value in {_check_value(key), ""}:
-                known[str(key["attributes"].get("label")), check_value].append(key)
+                known[label, check_value].append(key)
 
-        new = _new_keys([key for key in entries if not key.text("key-reference")], known, differences)
+        without_reference = [key for key in entries if not key.text("key-reference")]
+        new = _new_keys(without_reference, known, differences)
         keys += new
     return keys
 
@@ -171,7 +182,9 @@ def _page(node: Node, differences: Differences) -> _Page:
         differences.add("keys that were taken out of a list are missing", node.start.file.name)
 
     viewers: dict[object, set[str]] = {key.text("key-reference") or id(key): _viewers(key) for key in keys}
-    return _Page(node, viewers, returned, node.number("total_key_count"), str(node.get("next_token") or ""))
+    total = node.number("total_key_count")
+    token = str(node.get("next_token") or "")
+    return _Page(node, viewers, returned, total, token)
 
 
 def _viewers(key: Node) -> set[str]:

@@ -76,7 +76,8 @@ class Memory(Storage, Transaction):
         )
 
     def allocate_handles(self) -> range:
-        return range(number := next(self._numbers), number + 1)
+        number = next(self._numbers)
+        return range(number, number + 1)
 
     @contextmanager
     def transaction(self) -> Iterator[Transaction]:

@@ -135,10 +135,12 @@ def test_every_process_has_the_same_counts_and_labels(open_hsm):
         if action == 0:
             labels |= dict.fromkeys(new_pair(session, TOKEN=True, LABEL=label), label)
         elif action == 1 and labels:
-            session.destroy(key := rng.choice(sorted(labels)))
+            key = rng.choice(sorted(labels))
+            session.destroy(key)
             del labels[key]
         elif action == 2 and labels:
-            session.set_attributes(key := rng.choice(sorted(labels)), {Attribute.LABEL: label})
+            key = rng.choice(sorted(labels))
+            session.set_attributes(key, {Attribute.LABEL: label})
             labels[key] = label
         else:
             labels[new_aes(session, TOKEN=True, LABEL=label)] = label
