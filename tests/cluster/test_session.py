@@ -2,7 +2,7 @@
 
 import pytest
 from conftest import log_in
-from engine.samples import new_aes, refused
+from engine.samples import new_aes, refused, run_after
 
 from bridge.cluster import hsm_lifecycle
 from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
@@ -61,5 +61,17 @@ def test_session_with_one_hsm_tells_its_cluster_that_the_members_have_changed(cl
 
 
 def test_hsm_that_is_opened_without_its_cluster_goes_on_alone(cluster, session):
+    key = new_aes(session, TOKEN=True)
     hsm_lifecycle.add(cluster)
-    assert len(session.random(1)) == 1
+    assert session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+
+
+def test_key_that_is_deleted_during_a_search_is_not_reported_as_unavailable(cluster, other, second, monkeypatch):
+    owner = log_in(other, "alice")
+    key = new_aes(owner, TOKEN=True)
+    hsm = cluster.refreshed_hsms()[0]
+    session = log_in(hsm, "alice")
+    hsm_lifecycle.stop(cluster, second)
+
+    run_after(monkeypatch, hsm, "all", lambda: owner.destroy(key))
+    assert session.find({}) == []

@@ -12,7 +12,7 @@ from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
 from bridge.engine.habits import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
 from bridge.production.report import collect
 from bridge.store.home.use_counts import Use, clear_uses, read_uses
-from engine.samples import new_aes, refused
+from engine.samples import ZERO_PAD, new_aes, refused
 
 PATH = 7
 SEARCHES = Use("search-for-each-operation", "", "here")
@@ -203,3 +203,19 @@ def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     assert later_memory < memory + 1000
     assert later_files == files
     assert read_uses(cluster.home)[Use("encrypt", "AES")] == 1_000_000
+
+
+def test_wrapping_is_an_operation_that_a_search_serves(cluster):
+    session = client(cluster)
+    key = new_aes(session)
+    payload = new_aes(session)
+    for _ in range(2 * REPEATS):
+        session.note_request(Request.SEARCH, key, PATH, "here")
+        session.wrap(key, ZERO_PAD, payload)
+    assert SEARCHES in collect(cluster.home)
+
+
+def test_each_use_of_a_key_is_one_operation_of_its_program(session):
+    key = new_aes(session)
+    session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+    assert session._context.session.program.operations == 2

@@ -1,11 +1,10 @@
 """``pytest -p mutation.plugin --mutate FILE TESTS``: list the mistakes in a file that the tests do not notice.
 
 The tests run once, to learn which lines each reaches. Then each mutant gets a fork of this process, which runs only
-the tests that reach the mistake. A survivor may be a false alarm: programs that a test starts keep the right code, and
-the number of tests for a mutant is limited.
+the tests that reach the mistake. Programs that a test starts keep the right code.
 
-mutmut leaves out decorated functions, as most operations of a session are. Cosmic Ray starts all tests anew for each
-mutant, which takes hours.
+mutmut leaves out decorated functions, as most operations of a session are. Cosmic Ray starts the tests anew for each
+mutant.
 """
 
 import gc
@@ -24,9 +23,6 @@ import pytest
 from _pytest.runner import runtestprotocol
 
 from mutation.mutants import Mutant, mutants_of
-
-_MAX_TESTS = 300
-"""For each mutant. Nearly all tests reach a login, so that each survivor there would cost a whole run."""
 
 _SPARE_SECONDS = 20
 """A mutant counts as killed if it makes a test take that much longer: it loops or waits for ever."""
@@ -78,7 +74,7 @@ def _try_mutants(file: Path, tests: list[TracedTest]) -> Iterator[tuple[Mutant, 
     tests = _most_telling_first(file, tests)
     for mutant in mutants_of(file):
         candidates = [test for test in tests if test.reaches(mutant)]
-        killer = _find_killer(mutant, functions, candidates[:_MAX_TESTS])
+        killer = _find_killer(mutant, functions, candidates)
         if killer is not None:
             # The next mutant is near this one, so the same test may kill it.
             tests.remove(killer)

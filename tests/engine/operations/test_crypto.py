@@ -1,8 +1,8 @@
 """What all uses of keys share: the check in advance, the limits of data and IVs, and the order of refusals."""
 
-from conftest import log_in
+from conftest import PASSWORDS, log_in
 
-from bridge.engine import MechanismType, ReturnCode, SessionRules
+from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.limits import MAX_DATA_BYTES, MAX_UNUSED_IVS
 from bridge.engine.mechanisms.parameters import Gcm
 from engine.calls import derived_template, parameter_of
@@ -52,3 +52,13 @@ def test_session_can_forbid_the_clear_extraction_that_the_hsm_allows(hsm):
     session = log_in(hsm, "alice", SessionRules(clear_extraction=False))
     with refused(ReturnCode.KEY_UNEXTRACTABLE):
         session.export(new_aes(session))
+
+
+def test_sessions_that_share_their_ivs_use_each_others(hsm):
+    """A cluster's session may ask one HSM for the IV, and have another encrypt."""
+    ivs = {}
+    iv = hsm.open_session(ivs=ivs).make_iv()
+
+    session = hsm.open_session(ivs=ivs)
+    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    assert session.encrypt(new_aes(session), M.AES_GCM, b"data", Gcm(iv, b""))

@@ -143,3 +143,8 @@ def test_switch_for_weak_hashes_lifts_only_the_ban_on_ecdsa():
     assert session.sign(key, MechanismType.ECDSA, bytes(20))
     with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode"):
         session.encrypt(new_key(session, KeyType.DES3, SECRET), MechanismType.DES3_ECB, bytes(8))
+
+
+def test_banned_pair_is_refused_when_only_its_template_is_checked(fips):
+    with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode"):
+        fips.check_generation(MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {})

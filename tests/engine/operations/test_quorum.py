@@ -414,3 +414,10 @@ def test_approvers_key_survives_a_new_password_unless_it_is_deregistered(session
     register(session, "alice")
     user = session.change_password(CRYPTO_USER, "alice", PASSWORD, deregister_quorum=deregister)
     assert user.quorum is not deregister
+
+
+def test_tokens_stay_when_a_namesake_in_the_other_role_is_deleted(admin, session):
+    session.generate_token(Service.REGISTRATION)
+    admin.create_user(ADMIN, "alice", PASSWORD)
+    admin.delete_user(ADMIN, "alice")
+    assert len(session.tokens()) == 1

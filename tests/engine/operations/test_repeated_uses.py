@@ -128,3 +128,11 @@ def test_destroyed_key_is_refused_while_other_threads_use_it(session, attempt):
         use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
 
     assert in_threads(destroy, work, work, work) == [None] + [ReturnCode.OBJECT_HANDLE_INVALID] * 3
+
+
+def test_repeated_use_is_not_checked_again(session, monkeypatch):
+    _, key = new_pair(session)
+    session.sign(key, M.ECDSA, DIGEST)
+
+    monkeypatch.setattr(crypto, "check_usage", lambda *_: pytest.fail("the use was checked again"))
+    assert session.sign(key, M.ECDSA, DIGEST)

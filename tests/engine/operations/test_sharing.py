@@ -361,3 +361,14 @@ def test_approved_unwrap_of_a_token_key_is_one_transaction(alice, hsm, home):
     assert hsm.generation == generation + 1
     *_, last = read_audit(home)
     assert last.event.key == key
+
+
+def test_approved_unwraps_go_on_when_the_reserved_handles_run_out(alice, hsm, home, monkeypatch):
+    """Handles are reserved in a transaction of their own, which cannot begin within that of the approval."""
+    kek = quorum_aes(alice)
+    wrapped = alice.wrap(kek, ZERO_PAD, new_aes(alice), None, None, to_manage(alice, kek))
+    last = hsm.next_handle()
+    monkeypatch.setattr(hsm, "_free_handles", iter([last]))
+
+    assert alice.unwrap(kek, ZERO_PAD, wrapped, AES_KEY, None, to_manage(alice, kek)) == last
+    assert alice.unwrap(kek, ZERO_PAD, wrapped, AES_KEY, None, to_manage(alice, kek)) > last
