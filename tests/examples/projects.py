@@ -87,10 +87,14 @@ def package(example: str, factory: pytest.TempPathFactory) -> Path:
 def libraries(project: Path, environment: Mapping[str, str]) -> list[Path]:
     """Return the jars that a project needs. They are kept between runs."""
     folder = ROOT / "build" / f"libraries-{crc32((project / 'pom.xml').read_bytes()):x}"
-    if not folder.exists():
-        draft = folder.with_suffix(".draft")
-        maven(project, environment, COPY_DEPENDENCIES, f"-DoutputDirectory={draft}")
-        draft.rename(folder)
+    folder.parent.mkdir(exist_ok=True)
+
+    with folder.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another worker may ask for the same jars
+        if not folder.exists():
+            draft = folder.with_suffix(".draft")
+            maven(project, environment, COPY_DEPENDENCIES, f"-DoutputDirectory={draft}")
+            draft.rename(folder)
     return list(folder.glob("*.jar"))
 
 
