@@ -14,6 +14,7 @@ from bridge.engine import ReturnCode
 SAMPLES = {
     "ReturnCode": ReturnCode.PIN_INCORRECT,
     "str": "a text",
+    "str | None": "another text",
     "int": 403,
     "Path": Path("home"),
     "Path | None": Path("ca.crt"),
