@@ -205,14 +205,16 @@ def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     assert read_uses(cluster.home)[Use("encrypt", "AES")] == 1_000_000
 
 
-def test_wrapping_is_an_operation_that_a_search_serves(cluster):
+@pytest.mark.parametrize(("wraps", "is_habit"), [(1, True), (2 * OPERATIONS_PER_REQUEST, False)])
+def test_wrapping_is_an_operation_that_a_search_serves(cluster, wraps, is_habit):
     session = client(cluster)
     key = new_aes(session)
     payload = new_aes(session)
     for _ in range(2 * REPEATS):
         session.note_request(Request.SEARCH, key, PATH, "here")
-        session.wrap(key, ZERO_PAD, payload)
-    assert SEARCHES in collect(cluster.home)
+        for _ in range(wraps):
+            session.wrap(key, ZERO_PAD, payload)
+    assert (SEARCHES in collect(cluster.home)) is is_habit
 
 
 def test_each_use_of_a_key_is_one_operation_of_its_program(session):

@@ -362,3 +362,9 @@ def test_public_key_is_recorded_in_its_own_field(session, log, operation, token)
     log.new()
     getattr(session, operation)(public)
     assert log.one().public_key == public
+
+
+def test_refused_template_of_a_pair_is_recorded_as_its_generation(session, log):
+    with refused(ReturnCode.KEY_SIZE_RANGE):
+        session.check_generation(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 512})
+    assert log.one().opcode is Opcode.GENERATE_KEY_PAIR
