@@ -7,9 +7,10 @@ from pathlib import Path
 from engine.state_machines import examples, run
 from engine.test_users_model import UsersMachine
 from hypothesis import strategies as st
-from hypothesis.stateful import rule
+from hypothesis.stateful import invariant, rule
 
 from bridge.cluster import Cluster, backups, hsm_lifecycle
+from bridge.engine.limits import MAX_FAILED_LOGINS
 
 HSMS = 3
 draw = st.integers(0, HSMS - 1)
@@ -72,6 +73,18 @@ class ClusterMachine(UsersMachine):
         self.add_hsms()
         for which in range(len(self.hsms)):
             self.restart(which)
+
+    @invariant()
+    def every_process_has_the_same_state(self) -> None:
+        self.end_outdated_logins()
+        super().every_process_has_the_same_state()
+
+    def end_outdated_logins(self) -> None:
+        """After a new password or a lock, a login holds only on the HSMs that admitted it, and those may be gone."""
+        for number, seat in enumerate(self.seats):
+            user = self.users.get(seat.account)
+            if user and (user.salt != seat.salt or user.failures >= MAX_FAILED_LOGINS):
+                self.log_out(number)
 
 
 @examples(5)

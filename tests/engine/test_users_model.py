@@ -1,9 +1,10 @@
 """Random sequences of user, key, quorum and session commands, compared with a small model."""
 
+import itertools
 import shutil
 import tempfile
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from conftest import PASSWORDS
@@ -28,6 +29,9 @@ PASSWORDS_GIVEN = ("first-password", "second-password")
 SESSIONS = range(4)
 """Two in each of two HSMs that have one home open, as two processes would."""
 
+SALTS = itertools.count()
+"""Each password that is set gets a new hash, even if it is the same as before."""
+
 RULES = SessionRules(min_hsms=1)
 
 Account = tuple[Role, str]
@@ -44,6 +48,7 @@ class User:
     password: str
     failures: int = 0
     registered: bool = False
+    salt: int = field(default_factory=lambda: next(SALTS))
 
 
 @dataclass
@@ -61,6 +66,7 @@ class Key:
 class Seat:
     session: Session
     account: Account | None = None
+    salt: int | None = None  # of the password at the login
 
 
 class UsersMachine(RuleBasedStateMachine):
@@ -150,6 +156,7 @@ class UsersMachine(RuleBasedStateMachine):
             user.failures = 0
         if self.check(expected, lambda: seat.session.login(*account, given.encode())):
             seat.account = account
+            seat.salt = user.salt
 
     @rule(number=number)
     def log_out(self, number: int) -> None:
@@ -200,8 +207,7 @@ class UsersMachine(RuleBasedStateMachine):
             given, expected = self.approve(number, Service.USER, signers, expected)
         expected = expected or self.logged_in_code(seat, account)
         if self.check(expected, lambda: seat.session.change_password(*account, password.encode(), given)):
-            self.users[account].password = password
-            self.users[account].failures = 0
+            self.users[account] = User(password, registered=self.users[account].registered)
 
     @rule(number=number)
     def register(self, number: int) -> None:
