@@ -7,7 +7,6 @@ import re
 import shlex
 from collections.abc import Mapping
 from contextlib import suppress
-from importlib import metadata
 from pathlib import Path
 
 import click
@@ -129,6 +128,8 @@ def write_command(home: Path) -> None:
 
 
 def _installed_program() -> Path | None:
+    from importlib import metadata  # it loads slowly, and of the commands that read a login few create a home
+
     try:
         files = metadata.files("hsmbridge") or []
     except metadata.PackageNotFoundError:
