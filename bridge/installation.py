@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-from importlib.metadata import requires
 from importlib.util import find_spec
 from pathlib import Path
 from sysconfig import get_path
@@ -36,6 +35,8 @@ def command_to_add(extra: str) -> str:
     if sys.prefix == sys.base_prefix and Path(get_path("stdlib"), "EXTERNALLY-MANAGED").exists():
         # Installing hsmbridge into the system's Python already needed this option.
         command.append("--break-system-packages")
+
+    from importlib.metadata import requires  # it loads slowly, and most commands import this module
 
     requirements = [line.split("; ") for line in requires("hsmbridge") or ()]
     packages = [package for package, *markers in requirements if markers == [f"extra == '{extra}'"]]
