@@ -37,10 +37,14 @@ def provider_in_mode(user: str | None, as_aws: str, *, checks: bool = False, at:
 
 @contextmanager
 def recording(home: Path) -> Iterator[list[Use]]:
-    """Give the uses of additions in a block, each as often as it was recorded, without the needs of production."""
+    """Give the uses of additions in a block, each as often as it was recorded, without the needs of production.
+
+    Habits are left out too. The tests of a process share one JVM, so its habits depend on the tests that ran before.
+    tests/testing/test_java.py proves them, with a program of its own.
+    """
     before = read_uses(home)
     found: list[Use] = []
     yield found
     uses = (read_uses(home) - before).elements()
-    rows = {name for name, row in ADDITIONS.items() if row.effect is not Effect.NEED} - SURROUNDINGS
+    rows = {name for name, row in ADDITIONS.items() if row.effect not in (Effect.NEED, Effect.HABIT)} - SURROUNDINGS
     found += sorted(use for use in uses if use.name in rows)
