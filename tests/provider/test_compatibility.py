@@ -85,7 +85,7 @@ def services(jvm: Jvm) -> dict[str, dict[str, set[str]]]:
 
 def linked_additions(text: str) -> list[str]:
     """Return the additions that a text links."""
-    links = re.findall(r"\[([^]]+)\]\(additions\.md#([^)]*)\)", text)
+    links = re.findall(r"\[([^]]+)\]\(findings\.md#([^)]*)\)", text)
     assert all(shown == anchor for shown, anchor in links), links
     return [anchor for _, anchor in links]
 

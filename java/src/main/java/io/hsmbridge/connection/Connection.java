@@ -218,7 +218,7 @@ public final class Connection {
    * Reports that the program uses a feature that AWS lacks, and where. A use is sent once, unless
    * it is refused.
    *
-   * @param name a row of the engine's table, docs/additions.md
+   * @param name a row of the engine's table, docs/findings.md
    * @param detail such as the name of an algorithm; never a secret
    * @param exception converts a refusal into AWS's exception
    */

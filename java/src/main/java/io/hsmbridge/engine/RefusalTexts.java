@@ -23,7 +23,7 @@ public final class RefusalTexts {
    * Returns whether the strict mode has refused an addition. It uses the code that AWS would, so
    * {@code DEVICE_BUSY}, for example, may also come from a daemon that is busy.
    *
-   * @param addition a row of docs/additions.md
+   * @param addition a row of docs/findings.md
    */
   public static boolean isByStrictMode(HsmException refusal, String addition) {
     return refusal.getMessage().contains("(" + addition);
