@@ -15,55 +15,38 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from textwrap import dedent
 
 import forking
 from short_lived import QUICK_KEYSTORES, QUICK_START
 
-ROOT = Path(__file__).parents[2]
-README = "README.md"
-GETTING_STARTED = "docs/getting-started.md"
-(GO_ON,) = re.findall(r"`(\. ~/\S+)`", (ROOT / GETTING_STARTED).read_text())
+from docs.pages import ROOT, text_of
+from docs.steps import GETTING_STARTED, Step
+
+(GO_ON,) = re.findall(r"`(\. ~/\S+)`", text_of(GETTING_STARTED))
 """What that page says to type in another terminal."""
 
-JOURNEY = ("docs/aws.md", "docs/clusters.md", "docs/kms.md", "docs/pkcs11.md")
-"""Pages that one reads after the other."""
+_CHECKOUT = ("LICENSE", "README.md", "bridge", "docs", "examples", "java", "pyproject.toml", "tests")
+"""Not all of its files: somebody may have followed the manual there, and left a keystore."""
 
-CANNOT_RUN = {
-    "--cli /opt/cloudhsm": "AWS's client is needed, and a real cluster",
-    ".jar --classes-only": "AWS's jar is needed",
-    "xks --listen 0.0.0.0:443": "AWS KMS connects there, at a name in the public DNS",
-    "--openssl provider": "only Debian 13 has pkcs11-provider, and tests/pkcs11/test_tools.py gets it from there",
-}
-"""Commands that cannot run here, and why; their blocks are left out."""
-
-_PROGRAMS = {"jq ": "jq", "pkcs11-tool ": "pkcs11-tool", "--openssl engine": "libp11"}
-"""Words of commands, and the outside program that they need."""
+_SHOWN_PORTS = ("2223", "2224", "4566")
+_STOP_AT_A_FAILURE = """set -euo pipefail; trap 'echo "Failed: $BASH_COMMAND" >&2' ERR"""
 
 
-def blocks(page: str) -> list[str]:
-    """Return the command blocks of a page that can run here."""
-    found = re.findall(r"^( *```sh\n.*?^) *```$", (ROOT / page).read_text(), re.MULTILINE | re.DOTALL)
-    commands = [dedent(block).removeprefix("```sh\n") for block in found]
-    return [block for block in commands if not any(command in block for command in CANNOT_RUN)]
+def _replace_ports(text: str, ports: dict[str, str]) -> str:
+    return re.sub(r"\b\d{4,5}\b", lambda number: ports.get(number[0], number[0]), text)
 
 
-def programs_in(*commands: str) -> list[str]:
-    """Return the outside programs that commands need, as needs.py names them."""
-    return [program for words, program in _PROGRAMS.items() if any(words in command for command in commands)]
-
-
-_DEMO_AND_TEST, CONTAINER = blocks(README)  # .ci/first-steps runs the first
-FIRST_STEPS = blocks(GETTING_STARTED)[:3]
-"""Create an HSM, sign a jar, run a program: all other pages go on from there."""
-
-
-def _beside_others(script: str) -> str:
+def _beside_others(script: str, ports: dict[str, str]) -> str:
     """Let servers listen on loopback, at ports that no other test has."""
-    for port in ("2223", "2224", "4566"):
-        script = re.sub(rf"\b{port}\b", _free_port(), script)
+    script = _replace_ports(script, ports)
     script = script.replace("$(hsmbridge xks)", f"$(hsmbridge xks --listen {_free_port()})", 1)
     return script.replace("0.0.0.0", "127.0.0.1")  # noqa: S104
+
+
+def _as_for_a_user(output: str, ports: dict[str, str]) -> str:
+    """Remove the traces of the test's ports and JVM options."""
+    output = re.sub(r"(?m)^Picked up JAVA_TOOL_OPTIONS: .*\n", "", output)
+    return _replace_ports(output, {free: shown for shown, free in ports.items()})
 
 
 _PORTS = itertools.cycle(range(0, 200, 5))
@@ -119,8 +102,35 @@ class Reader:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
 
-    def types(self, *commands: str) -> str:
-        """Type commands in a new terminal, until one fails; return what they print."""
+    def types(self, *commands: str | Step) -> str:
+        """Type commands in a new terminal. All must succeed, and each step must print what its page shows.
+
+        Returns:
+            The standard output of the commands whose output no page shows.
+        """
+        lines = [_STOP_AT_A_FAILURE]
+        shown = {}
+        for number, command in enumerate(commands):
+            if isinstance(command, str):
+                lines.append(command)
+            elif command.output is None:
+                lines.append(command.script)
+            else:
+                file = self.folder / f".output-{number}"
+                file.write_text("")
+                shown[file] = command.output
+                lines.append(f"{{\n{command.script}\n}} >>{file} 2>&1")
+
+        ports = {port: _free_port() for port in _SHOWN_PORTS}
+        run = self._run(_beside_others("\n".join(lines), ports))
+        outputs = {file: _as_for_a_user(file.read_text(), ports) for file in shown}
+        assert run.returncode == 0, run.stdout[-2000:] + "".join(outputs.values())[-2000:] + run.stderr[-3000:]
+
+        for file, block in shown.items():
+            block.assert_shows(outputs[file])
+        return run.stdout
+
+    def _run(self, commands: str) -> subprocess.CompletedProcess[str]:
         environment = {name: os.environ[name] for name in ("JAVA_HOME",) if name in os.environ}
         environment |= {
             "PATH": f"{self.folder}/.venv/bin:{os.environ['PATH']}",
@@ -136,9 +146,9 @@ class Reader:
             "PYTEST_ADDOPTS": "-p no:cacheprovider",
         }
         script = self.folder / "typed"
-        script.write_text(_beside_others("\n".join(("set -euo pipefail", *commands))))
-        run = subprocess.run(
-            ["bash", "--norc", "--noprofile", "-v", script],
+        script.write_text(commands)
+        return subprocess.run(
+            ["bash", "--norc", "--noprofile", script],
             cwd=self.folder,
             env=environment,
             stdin=subprocess.DEVNULL,
@@ -146,8 +156,6 @@ class Reader:
             text=True,
             check=False,
         )
-        assert run.returncode == 0, run.stdout[-2000:] + run.stderr[-3000:]
-        return run.stdout
 
 
 @contextmanager
@@ -177,9 +185,12 @@ def reader(before: Reader | None = None) -> Iterator[Reader]:
 
 
 def _look_like_the_checkout(folder: Path) -> None:
+    for name in _CHECKOUT:
+        (folder / name).symlink_to(ROOT / name)
+
     own = Path(".venv/bin")
     (folder / own).mkdir(parents=True)
-    for parent in (Path(), own.parent, own):
+    for parent in (own.parent, own):
         for entry in (ROOT / parent).iterdir():
             link = folder / parent / entry.name
             if not link.exists() and entry.name != "hsmbridge":

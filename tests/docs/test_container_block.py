@@ -8,8 +8,10 @@ from pathlib import Path
 
 from bridge import __version__
 from bridge.jvm import jar_path
-from docs.reader import CONTAINER, ROOT, reader
+from docs.pages import ROOT, block
+from docs.reader import reader
 
+CONTAINER = block("container").text
 (_ENTRYPOINT,) = re.findall(r"^ENTRYPOINT (.*)", (ROOT / "Containerfile").read_text(), re.MULTILINE)
 _DOCKER = f"""
 inside() {{ env -i PATH={Path(sys.executable).parent}:/usr/bin:/bin HSMBRIDGE_HOME="$TMPDIR/volume" "$@"; }}

@@ -2,15 +2,17 @@
 
 import re
 
-from docs.reader import FIRST_STEPS, JOURNEY, blocks, programs_in, reader
+from docs.reader import reader
+from docs.steps import FIRST_STEPS, JOURNEY, needed_by, steps
 
 
 def test_nothing_is_lost_from_page_to_page_or_overnight():
-    create, _sign, program = FIRST_STEPS
+    create = FIRST_STEPS[0].script
+    program = FIRST_STEPS[-1].script
     with reader() as newcomer:
         newcomer.types(
             *FIRST_STEPS,
-            *(block for page in JOURNEY for block in blocks(page) if not programs_in(block)),
+            *(step for page in JOURNEY for step in steps(page) if not needed_by([step])),
             "hsmbridge aws --stop",
             "hsmbridge serve --stop",
         )

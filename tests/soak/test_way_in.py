@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from docs.reader import CONTAINER
+from docs.pages import block
 from examples.projects import EXAMPLES, copy_of
 from needs import needs
 
@@ -66,11 +66,11 @@ def run_script(command: list[str], text: str, machine: dict[str, str], folder: P
 
 @pytest.mark.parametrize("shell", ["bash --norc -i", pytest.param("zsh -f -i", marks=needs("zsh"))])
 def test_the_container_block_of_the_readme_signs_a_jar(machine, tmp_path, shell):
-    block = re.sub(r"\bhsm\b", NAME, CONTAINER)
-    block = block.replace(" hsmbridge --test", ' "$IMAGE" --test')
+    pasted = re.sub(r"\bhsm\b", NAME, block("container").text)
+    pasted = pasted.replace(" hsmbridge --test", ' "$IMAGE" --test')
     begun = time.monotonic()
     # In a network of its own, where the ports are free.
-    printed = run_script(["unshare", "-n", "sh", "-c", f"ip link set lo up && exec {shell}"], block, machine, tmp_path)
+    printed = run_script(["unshare", "-n", "sh", "-c", f"ip link set lo up && exec {shell}"], pasted, machine, tmp_path)
     seconds = time.monotonic() - begun
     print(f"{seconds:.1f} s")
     assert re.search(r"(?s)\tACTIVE\n.*jar signed\..*jar verified\..*\n[0-9a-f]{512}\n$", printed), printed
