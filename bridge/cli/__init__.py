@@ -82,15 +82,19 @@ def cli() -> None:
           -dname CN=signer -keystore keys.p12 -storetype CloudHSM
 
     login, logout, interactive, cluster, user, quorum, key and crypto are the commands of cloudhsm-cli, with the same
-    options and output. `hsmbridge VERB --help` explains a verb and its variables.
+    options and output. `hsmbridge COMMAND --help` explains a command and its variables.
+
+    The home is the folder with your HSMs. It is ~/.local/share/hsmbridge on Linux, unless --home, HSMBRIDGE_HOME or
+    XDG_DATA_HOME moves it. `hsmbridge status` shows where it is.
 
     On a terminal, hsmbridge prompts for names and passwords that are not in the environment.
 
     Exit codes:
-      0  done
-      1  refused; the reason is on standard error
-      2  wrong usage
-      74 the output could not be written
+      0   done
+      1   refused; the reason is on standard error, or in the JSON output
+      2   wrong usage, or a missing password without a terminal
+      3   the daemon or server is not running, or `report --check` fails
+      74  the output could not be written
     keytool, jarsigner and java return the exit code of the tool or program.
     """
 

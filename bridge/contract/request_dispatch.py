@@ -176,7 +176,7 @@ METHODS: Mapping[str, Method] = {
 
 
 class RequestContext(NamedTuple):
-    """The session that requests go to, the HSM's folder, the client's name for the log, and the methods on offer.
+    """The session that requests go to, the home, the client's name for the log, and the methods on offer.
 
     ``reword`` makes the message of a refusal name the commands that this client has.
     """

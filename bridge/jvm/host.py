@@ -54,7 +54,7 @@ def start(
     A second call returns the same provider, unless :func:`stop` was called in between.
 
     Args:
-        home: the HSM's folder; by default the one that ``hsmbridge status`` shows.
+        home: the home; by default the one that ``hsmbridge status`` shows.
         user: the crypto user to log in; by default ``HSM_USER`` with ``HSM_PASSWORD``, or else the program logs in.
         password: that user's password.
         jvm_options: such as ``-Xmx1g``.

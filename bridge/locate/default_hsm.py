@@ -41,7 +41,7 @@ def default_home() -> Path:
         return home
     raise HsmError(
         ReturnCode.TOKEN_NOT_PRESENT,
-        "Set HSMBRIDGE_HOME to the folder of the HSM, with its whole path: this user has no home folder.",
+        "Set HSMBRIDGE_HOME to the full path of the folder with your HSMs: this user has no home directory.",
     )
 
 
@@ -67,7 +67,7 @@ def local_clusters() -> dict[str, Path]:
 
 
 class HsmChoice(NamedTuple):
-    """An HSM's folder, its identifier if it is one of :func:`local_clusters`, and the reason why it was chosen."""
+    """A home, its identifier if it is one of :func:`local_clusters`, and the reason why it was chosen."""
 
     home: Path
     cluster: str | None = None

@@ -100,9 +100,7 @@ def _users_and_keys(plan: Plan, user: str) -> list[str]:
     if from_files := sum(each.file is not None for each in plan.keys):
         details.append(f"Key files give the values of {_count(from_files, 'key')}.")
     if with_chain := sum(bool(each.chain) for each in plan.keys):
-        details.append(
-            f"The keystore file {KEYSTORE} in the HSM's folder has certificates for {_count(with_chain, 'key')}."
-        )
+        details.append(f"The keystore file {KEYSTORE} in the home has certificates for {_count(with_chain, 'key')}.")
     return details
 
 

@@ -117,7 +117,7 @@ def test_jarsigner_signs_with_the_twin_s_chain_and_any_password(folder):
     environment = ENVIRONMENT | QUICK_JVM | {"HSM_USER": "app"}
     signed = process(folder.home, environment, "jarsigner", *store, "app.jar", "Signer", cwd=Path.cwd())
 
-    assert "twin.p12 in the HSM's folder has certificates for 1 key" in made.stdout
+    assert "twin.p12 in the home has certificates for 1 key" in made.stdout
     assert signed.returncode == 0, signed.stdout + signed.stderr
     with zipfile.ZipFile("app.jar") as jar:
         block = jar.read("META-INF/SIGNER.RSA")

@@ -38,7 +38,7 @@ def chosen_home() -> Path:
     """
     home = local_home()
     if home is None:
-        why = "This command needs the cluster's folder, not a daemon: run it where the folder is, and give --home."
+        why = "This command needs the cluster's home, not a daemon: run it where the home is, and give --home."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
 
     note_command(home)

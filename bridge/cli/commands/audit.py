@@ -47,7 +47,7 @@ def audit() -> None:
 def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
     """Print the log in the format of CloudWatch. Times are UTC.
 
-    You need no login, only access to the HSM's folder. Each HSM of a cluster has its own log. To check that nobody
+    You need no login, only access to the home. Each HSM of a cluster has its own log. To check that nobody
     changed the logs, use `audit verify`.
 
     Example:
@@ -75,7 +75,7 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
 
 
 @home_command(audit, None, "HSMBRIDGE_PASSPHRASE", where=hsm_options)
-@click.option("--json", "as_json", is_flag=True, help="Print JSON, in the envelope of the other verbs.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON, with error_code and data, as other commands do.")
 def verify(as_json: bool) -> None:
     """Check that no record was changed, removed, added or moved, in the log of every HSM.
 

@@ -26,7 +26,7 @@ _host_option = host_option("A name or address of the server besides localhost, 1
 def certs() -> None:
     """Manage the TLS certificates of `hsmbridge serve --listen`: a private CA, the server and its clients.
 
-    They are stored in the subfolder certs of the HSM's folder. A client needs three files: ca.crt, client.crt and
+    They are stored in the subfolder certs of the home. A client needs three files: ca.crt, client.crt and
     client.key. To certify a key in the HSM, such as for signing jars, use `hsmbridge certificate`.
 
     Example:
@@ -58,7 +58,7 @@ def renew(hosts: tuple[str, ...]) -> dict[str, object]:
 
 @home_command(certs)
 @click.argument("name")
-@file_option("--out", metavar="FOLDER", text="Output folder; by default certs/clients/NAME in the HSM's folder.")
+@file_option("--out", metavar="FOLDER", text="Output folder; by default certs/clients/NAME in the home.")
 def client(name: str, out: Path | None) -> dict[str, object]:
     """Make a key and a certificate, valid for 825 days, for the client NAME.
 

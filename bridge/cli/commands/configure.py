@@ -49,7 +49,7 @@ _config_option = click.option(
     "--config",
     metavar="FILE",
     type=click.Path(dir_okay=False, path_type=Path),
-    help="The configuration file; by default $HSMBRIDGE_CONFIG, or cloudhsm-jce.cfg in the HSM's folder.",
+    help="The configuration file; by default $HSMBRIDGE_CONFIG, or cloudhsm-jce.cfg in the home.",
 )
 
 

@@ -25,10 +25,10 @@ _PASSWORD_OPTIONS = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env 
 
 _HELP = f"""Create an HSM with an admin, named admin, and a first crypto user.
 
-Its folder must be empty or new. User names consist of letters, digits and underscores; passwords have
+The home must be empty or new. User names consist of letters, digits and underscores; passwords have
 {MIN_PASSWORD_LENGTH} to {MAX_PASSWORD_LENGTH} characters. The HSM's master key is stored in a file that only you can
 read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is also encrypted. With --as-aws there are two HSMs by
-default, and strict mode applies to all programs until you delete the file as-aws in the folder.
+default, and strict mode applies to all programs until you delete the file as-aws in the home.
 
 Example:
   hsmbridge init

@@ -82,7 +82,7 @@ def serve(
 ) -> None:
     """Serve an HSM to Java programs, keytool and jarsigner that are started by plain java.
 
-    It listens on the socket engine.sock in the HSM's folder, which only its owner may open, and with --listen
+    It listens on the socket engine.sock in the home, which only its owner may open, and with --listen
     on TLS, for which `hsmbridge certs` makes the certificates. It returns when the daemon serves; the daemon's log
     is serve.log in the same folder. Clients must log in as a crypto user. It replaces a daemon that a Java program
     has started for itself; such programs reconnect.

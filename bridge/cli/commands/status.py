@@ -37,7 +37,7 @@ _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}
 
 @click.command(epilog=environment("HSMBRIDGE_HOME"))
 @hsm_options
-@click.option("--json", "kind", flag_value="json", help="Print JSON, in the envelope of the other verbs.")
+@click.option("--json", "kind", flag_value="json", help="Print JSON, with error_code and data, as other commands do.")
 @click.option("--prometheus", "kind", flag_value="prometheus", help="Print metrics in Prometheus' text format.")
 @click.option(
     "--timeout",

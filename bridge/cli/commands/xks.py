@@ -56,7 +56,7 @@ def xks(
     Starts an external key store proxy in the background, unless one is running. Prints variables with its address and
     with the file of its first access key. It serves the keys of the crypto user who logs in, by their labels. Without
     --certificate, it uses the certificate that `hsmbridge certs create` makes. Its files are in the folder xks of the
-    HSM's folder; serve.log has every request.
+    home; serve.log has every request.
 
     Example:
       hsmbridge key generate-symmetric aes --label orders --key-length-bytes 32 \\

@@ -79,7 +79,7 @@ new_home_options = options(
     click.option(
         "--keep-login/--no-keep-login",
         default=None,
-        help="Save the passwords, and HSMBRIDGE_KEYSTORE_PASSWORD if it is set, to env.sh in the HSM's folder, for "
+        help="Save the passwords, and HSMBRIDGE_KEYSTORE_PASSWORD if it is set, to env.sh in the home, for "
         "other terminals. By default init asks.",
     ),
     click.option("--unactivated", is_flag=True, help="Set no admin password until `cluster activate`, as AWS does."),
@@ -240,7 +240,7 @@ def _login_to_save(home: Path, login: dict[str, str], passphrase: str | None, ke
         variables[_KEYSTORE_PASSWORD] = keystore_password
 
     if passphrase is not None and _can_ask():
-        question = "Keep the passphrase there too? Anybody who gets the folder can then use the keys."
+        question = "Keep the passphrase there too? Anybody who gets the home can then use the keys."
         if click.confirm(question, default=False, err=True):
             variables[_PASSPHRASE] = passphrase
     return variables

@@ -103,7 +103,10 @@ def _option(name: str, metavar: str, text: str, kind: Any = None) -> Decorator:
 
 
 home_option = _option(
-    "--home", "DIR", f"Folder of the HSM; by default ${HOME}, or the platform's folder for user data.", click.Path()
+    "--home",
+    "DIR",
+    f"The home: the folder with your HSMs. By default ${HOME}, or hsmbridge in your folder for user data.",
+    click.Path(),
 )
 hsm_options = options(
     home_option,
@@ -210,7 +213,7 @@ def connection() -> Connection:
     if endpoint is None and not in_folder:
         endpoint = setting(ENDPOINT) or None
     if endpoint is not None and in_folder:
-        raise click.UsageError("--endpoint names a daemon, --home and --cluster-id a folder: give one of them.")
+        raise click.UsageError("--endpoint names a daemon, --home and --cluster-id a home: give one of them.")
 
     ca = _stored_option("hsm_ca_cert")
     certificate = _stored_option("client_cert")
@@ -238,7 +241,7 @@ def require_local_hsm() -> None:
     """
     if os.environ.get(ENDPOINT) and not has_home_option() and named_cluster() is None:
         raise click.UsageError(
-            f"{click.get_current_context().info_name} works with HSMs in a folder on this machine, and not through the "
+            f"{click.get_current_context().info_name} works with HSMs in a home on this machine, and not through the "
             f"daemon that {ENDPOINT} names: give --home or --cluster-id."
         )
 

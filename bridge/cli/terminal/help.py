@@ -162,12 +162,12 @@ class CommandGroup(click.Group):
 
 
 _MEANINGS = {
-    "HSMBRIDGE_HOME": "the folder of the HSM",
+    "HSMBRIDGE_HOME": "the home: the folder with your HSMs",
     "HSMBRIDGE_HOST": "HOST or HOST:PORT at which others reach this server; by default localhost",
     "HSMBRIDGE_PASSPHRASE": "the passphrase of the HSM's master key, if it has one",
     "HSMBRIDGE_BACKUP_PASSPHRASE": "the passphrase of the backup",
     "HSMBRIDGE_CLUSTERS": "homes of other clusters, each as identifier=folder, separated by colons",
-    "HSMBRIDGE_ENDPOINT": "the daemon that has the HSM, instead of a folder",
+    "HSMBRIDGE_ENDPOINT": "the daemon that has the HSM, instead of a home",
     "HSMBRIDGE_TLS_CA_DATA": "the certificate of that daemon's CA, in Base64 or PEM",
     "HSMBRIDGE_AS_AWS": "true: refuse what AWS is known to refuse; limits: apply its limits too",
     "HSMBRIDGE_ANY_PRINCIPAL": "true: policies and grants may name users and roles that do not exist",

@@ -34,7 +34,7 @@ typedef struct {
     char more[MAX_FIELD];    /* further options, which an older daemon may ignore */
 } Place;
 
-/* Writes the path of the HSM's folder; returns false if there is none, or it is too long. */
+/* Writes the path of the home; returns false if there is none, or it is too long. */
 bool find_home(char *path, size_t size);
 
 /* Finds the slots that the configuration names, or the one of the home; returns their number, or 0. */

@@ -176,11 +176,11 @@ def require_home(home: Path) -> None:
         raise HsmError(
             ReturnCode.TOKEN_NOT_PRESENT,
             f"There is no HSM in {home}. "
-            f"HSMBRIDGE_ENDPOINT names the daemon at {endpoint}, but this needs the folder of an HSM: "
-            "run it where that daemon runs, or set HSMBRIDGE_HOME to such a folder.",
+            f"HSMBRIDGE_ENDPOINT names the daemon at {endpoint}, but this needs a home: "
+            "run it where that daemon runs, or set HSMBRIDGE_HOME to a home on this machine.",
         )
     else:
-        remedy = f"set HSMBRIDGE_HOME to the folder of another. {RULES['error.no_login']}"
+        remedy = f"set HSMBRIDGE_HOME to another home. {RULES['error.no_login']}"
 
     raise HsmError(
         ReturnCode.TOKEN_NOT_PRESENT,

@@ -308,7 +308,7 @@ def test_daemon_endpoint_is_refused(pair):
     environment = {"HSMBRIDGE_ENDPOINT": "unix:/run/hsm"}
     result = run(pair, environment, "cloudhsm_mgmt_util")
     assert result.exit_code == 2
-    assert "in a folder on this machine" in result.stderr
+    assert "in a home on this machine" in result.stderr
 
     identifier = cluster_identifier(pair)
     assert identifier

@@ -228,4 +228,4 @@ def test_a_user_without_a_home_folder_is_told_to_name_one(monkeypatch):
         monkeypatch.delenv(variable, raising=False)
     result = run(Path("."), {**NEW, "HSMBRIDGE_HOME": ""}, "init")
     assert result.exit_code == 1
-    assert result.stderr.startswith("hsmbridge: Set HSMBRIDGE_HOME to the folder of the HSM")
+    assert result.stderr.startswith("hsmbridge: Set HSMBRIDGE_HOME to the full path of the folder with your HSMs")

@@ -45,7 +45,7 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
       cc -I "$(hsmbridge pkcs11 --include)" program.c
 
     Environment, of programs that load it:
-      HSMBRIDGE_HOME            the folder of the HSM
+      HSMBRIDGE_HOME            the home: the folder with your HSMs
       HSMBRIDGE_PKCS11          `standard`: allow all of PKCS#11, even calls that AWS's library refuses
       HSMBRIDGE_AS_AWS          `true`: refuse all that AWS is known to refuse; `limits`: apply its limits too
       HSMBRIDGE_PKCS11_LOG      a file, or `stderr`, for the reasons of refused calls
