@@ -133,7 +133,7 @@ def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = 
     """
     row = ADDITIONS.get(name)
     if row is None:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no addition {name[:32]!r}: update hsmbridge.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}: update hsmbridge.")
 
     recorded_detail = "" if name in _WITH_LABELS else detail
     tally.counter(name, recorded_detail, place)[0] += 1

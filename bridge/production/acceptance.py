@@ -43,7 +43,7 @@ def checked_reasons(reasons: Mapping[str, object]) -> dict[str, str]:
 
 
 def parse_reasons(texts: Iterable[str]) -> dict[str, str]:
-    """Parse texts of the form ``ROW=REASON``.
+    """Parse texts of the form ``NAME=REASON``.
 
     Raises:
         HsmError: as :func:`checked_reasons`.
@@ -60,7 +60,7 @@ def _unknown_row(name: str) -> str:
     sentences = [f"There is no finding {name!r} to accept."]
     if nearest := difflib.get_close_matches(name.lower(), ADDITIONS, n=1):
         sentences.append(f"Did you mean {nearest[0]}?")
-    sentences.append("`hsmbridge report --table` lists all.")
+    sentences.append("`hsmbridge report --table` lists all names.")
     return " ".join(sentences)
 
 

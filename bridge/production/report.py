@@ -65,7 +65,7 @@ SECTIONS = {
     "habits": "Habits that stop production",
     "not-recorded": "Cannot be judged",
     "needs": "Production needs",
-    "notes": "Check yourself",
+    "notes": "Notes on other differences from AWS",
 }
 
 _SECTION_OF = {

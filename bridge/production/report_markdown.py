@@ -71,7 +71,7 @@ def _closing_sentences(report: Report, named: Sequence[str]) -> Iterator[str]:
     if report["rate"] is not None:
         yield rate_sentence(report)
     if named:
-        yield f"Check yourself: {', '.join(named)}."
+        yield f"Other findings: {', '.join(named)}."
     if report["deprecated"]:
         yield f"Deprecated at AWS: {', '.join(each['row'] for each in report['deprecated'])}."
 

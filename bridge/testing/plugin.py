@@ -29,7 +29,7 @@ _OPTIONS = {
     "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
     "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
     "fail_on": "may-fail: each finding fails its test; fails: only what AWS refuses; never, the default",
-    "accept": "ROW=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated",
+    "accept": "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated",
 }
 _INI_TYPES = {"twin": "paths", "accept": "linelist"}
 _POLICY = ("fail_on", "accept")  # the marker's arguments that do not shape the HSM

@@ -42,7 +42,7 @@ class Policy:
 
         reasons = arguments.get("accept", {})
         if not isinstance(reasons, Mapping):
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, 'accept takes a dictionary: accept={"ROW": "REASON"}.')
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, 'accept takes a dictionary: accept={"NAME": "REASON"}.')
         self.reasons |= checked_reasons(reasons)
 
 

@@ -156,7 +156,7 @@ def test_markdown_describes_a_need_only_if_the_hsm_has_refused_it(file):
     text = report(file, "--format", "markdown").output
     assert text.startswith("### hsmbridge: This may fail in production.\n")
     assert "#### Production needs\n\n- **fips-triple-des**: The program generates" in text
-    assert "Check yourself: fips-ed25519." in text
+    assert "Other findings: fips-ed25519." in text
 
 
 @pytest.mark.parametrize("variable", [names[0] for names in RUN_VARIABLES])

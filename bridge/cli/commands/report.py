@@ -52,16 +52,25 @@ _PASSING = {"fails": ("passes", "may-fail"), "may-fail": ("passes",)}
     type=click.IntRange(1, MAX_RATE),
     metavar="N",
     envvar="HSMBRIDGE_RATE",
-    help="Requests per second to expect.",
+    help="Production's requests a second, to learn how many HSMs they take.",
 )
-@click.option("--verbose", is_flag=True, envvar=VERBOSE, help="Add the operations, and what describes this machine.")
-@click.option("--format", "form", type=click.Choice(["text", "json", "markdown"]), help="By default text.")
-@click.option("--json", "as_json", is_flag=True, help="Print JSON, in the envelope of the other verbs.")
-@click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} if it would fail, used no key or is unfinished.")
-@click.option("--fail-on", type=click.Choice(list(_PASSING)), help="Check, and fail from this verdict on.")
-@click.option("--accept", multiple=True, metavar="ROW=REASON", help="Leave a finding out of the verdict; repeatable.")
-@click.option("--clear", is_flag=True, help="Delete the recorded uses or the FILE, and print nothing.")
-@click.option("--table", is_flag=True, help="Print every feature that hsmbridge has and AWS lacks, in Markdown.")
+@click.option(
+    "--verbose",
+    is_flag=True,
+    envvar=VERBOSE,
+    help="Add all operations, and the findings about this machine and the set-up.",
+)
+@click.option(
+    "--format", "form", type=click.Choice(["text", "json", "markdown"]), help="Form of the report; by default text."
+)
+@click.option("--json", "as_json", is_flag=True, help="The same as --format json. The report is the value of `data`.")
+@click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} if the verdict is fails, empty or unfinished.")
+@click.option(
+    "--fail-on", type=click.Choice(list(_PASSING)), help="Like --check; with may-fail, that verdict fails too."
+)
+@click.option("--accept", multiple=True, metavar="NAME=REASON", help="Leave a finding out of the verdict; repeatable.")
+@click.option("--clear", is_flag=True, help="Delete what was recorded, or the FILE.")
+@click.option("--table", is_flag=True, help="List all possible findings in Markdown, instead of a report.")
 @click.pass_context
 def report(
     context: click.Context,
@@ -79,11 +88,13 @@ def report(
 ) -> None:
     """Show whether your programs would work in production, and what they need there.
 
-    The report covers all uses since the last --clear: of the home's HSM, its clusters and AWS's API, or with
-    --cluster-id of one cluster. To make tests fail where production would, run them with --as-aws.
+    The report lists findings: what a program did that AWS refuses or limits, or that harms production. It covers the
+    home's HSM, its clusters and AWS's API since the last --clear. With --cluster-id, it covers one cluster.
 
-    With a FILE that tests have written to $HSMBRIDGE_REPORT, it covers their run, and needs no HSM. --check refuses
-    a file that it finds outdated, and exits with 1, as for a missing one.
+    Tests with temporary HSMs write their results to the file that $HSMBRIDGE_REPORT names. Pass that FILE to see their
+    report; this needs no HSM. The exit code is 1 if the file is missing or damaged, or if --check finds it outdated.
+
+    To make a program fail at the call that AWS would refuse, run it with HSMBRIDGE_AS_AWS=true.
 
     Example:
       hsmbridge report --clear
@@ -233,7 +244,7 @@ def _table() -> Iterator[str]:
     for door, rows in DOORS.items():
         yield f"## {door[0].upper()}{door[1:]}"
         yield ""
-        yield "| row | the program | AWS | effect | known | what to do |"
+        yield "| name | the program | AWS | effect | evidence | what to do |"
         yield "| --- | --- | --- | --- | --- | --- |"
 
         for row in rows:

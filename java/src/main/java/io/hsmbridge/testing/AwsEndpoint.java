@@ -115,7 +115,7 @@ public final class AwsEndpoint implements AutoCloseable {
    * A cluster with a crypto user.
    *
    * @param identifier such as {@code cluster-abcdefghijk}
-   * @param home its folder
+   * @param home the folder that holds the cluster
    * @param user the name of the crypto user
    * @param password that user's random password
    * @param authority the file of the customer's CA, with which clients verify the cluster
@@ -124,7 +124,7 @@ public final class AwsEndpoint implements AutoCloseable {
       String identifier, Path home, String user, String password, Path authority) {
 
     /**
-     * Returns the folder of the cluster.
+     * Returns the home: the folder that holds the cluster.
      *
      * @return the value for the system property {@code hsmbridge.home}; set it before you create a
      *     provider

@@ -80,7 +80,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
   }
 
   /**
-   * Returns the folder of the HSM.
+   * Returns the home: the folder that holds this HSM.
    *
    * @return an absolute path; set {@code HSMBRIDGE_HOME} to it for programs that the test starts
    */
