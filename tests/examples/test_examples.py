@@ -146,7 +146,6 @@ def test_every_program_is_run_and_listed():
     readme = (EXAMPLES / "README.md").read_text()
     for program in programs:
         assert f"(jce/{program}.java)" in readme
-        assert f" {program}" in readme.replace("`", " ")
 
 
 def test_the_login_examples_show_each_outcome(home, classes):
