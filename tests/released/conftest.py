@@ -1,4 +1,4 @@
-"""The release of commit c591f45: its wheel, and a home and files that its commands wrote."""
+"""Version 0.1.0: its wheel, and a home and files that its commands wrote."""
 
 import json
 import os
@@ -24,7 +24,7 @@ HERE = Path(__file__).parent
 def released() -> Iterator[Path]:
     """A folder with the ``home``, other files, and ``facts.json``."""
     folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))  # short enough for a Unix socket
-    unpack(HERE / "c591f45.tar.gz", folder)
+    unpack(HERE / "files-0.1.0.tar.gz", folder)
     (folder / "home").chmod(0o700)
     yield folder
     shutil.rmtree(folder)

@@ -1,4 +1,4 @@
-"""The PKCS#11 modules of the released commits work with a daemon of this version; the archives hold their sources."""
+"""The PKCS#11 modules of earlier versions work with a daemon of this version; the archives hold their sources."""
 
 import subprocess
 from collections.abc import Iterator
@@ -18,7 +18,7 @@ from released.conftest import HERE
 CC = (*(build.compiler() or ["cc"]), "-std=c11", "-pthread", f"-I{build.HEADERS}")
 
 
-@pytest.fixture(scope="module", params=["062df20", "56060f1"])
+@pytest.fixture(scope="module", params=["0.1.0", "0.2.0"])
 def module(
     request: pytest.FixtureRequest, pristine_home: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Module]:
