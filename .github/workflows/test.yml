@@ -20,6 +20,8 @@ jobs:
             26
             21
       - run: make demo
+      - run: make lint
+        if: matrix.system == 'ubuntu-latest'
       - run: make test
         if: runner.os == 'Linux'
       # The other folders have tests that read /proc.
