@@ -3,12 +3,14 @@
 import json
 import os
 import re
+import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import forking
 import pytest
+from docs.pages import ROOT, block
 from transport import transport
 
 from wycheproof import own
@@ -85,6 +87,18 @@ def test_all_vectors_pass(tmp_path):
     assert done.lines[-1] == f"{len(lines)} files: passed {passed}, failed 0, not applicable {left_out}"
     assert done.code == 0
     assert done.errors == ""
+
+
+def test_the_command_of_the_manual_prints_what_it_shows(tmp_path):
+    shown = block("wycheproof-output")
+    for name in re.findall(r"\w+\.json", shown.text):
+        (tmp_path / name).symlink_to(VECTORS / name)
+    # Other tests use .venv and the jar, so make must not renew them.
+    command = [*block("wycheproof").text.split(), "--old-file=ready", f"WYCHEPROOF_DIR={tmp_path}"]
+
+    ran = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True)
+
+    shown.assert_shows(ran.stdout)
 
 
 def corrupt(name: str, change: Any) -> dict[str, Any]:
