@@ -26,10 +26,9 @@ Row = dict[str, str]
 
 @lru_cache(maxsize=1)
 def tables() -> dict[str, list[Row]]:
-    """Return the rows of all tables by their headings; a second table of a section is called ``heading 2``."""
+    """Return the rows of all tables by their headings."""
     found: dict[str, list[Row]] = {}
     heading = ""
-    title = ""
     names: list[str] = []
     for line in DOCUMENT.read_text().splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")]
@@ -40,11 +39,11 @@ def tables() -> dict[str, list[Row]]:
             names = []
         elif not names:
             names = cells
-            title = heading if heading not in found else f"{heading} 2"
-            found[title] = []
+            assert heading not in found, f"{heading} has two tables"
+            found[heading] = []
         elif set(line) - set("|- "):
             assert len(cells) == len(names), line
-            found[title].append(dict(zip(names, cells, strict=True)))
+            found[heading].append(dict(zip(names, cells, strict=True)))
     return found
 
 
@@ -98,7 +97,7 @@ def test_each_link_names_an_addition():
 
 def test_algorithm_is_an_addition_if_it_has_a_link(jvm, new_user_name):
     strict = provider_in_mode(new_user_name(), "true")
-    for row in rows("Algorithms 2"):
+    for row in rows("Algorithms"):
         kind = word(row["type"])
         links = linked_additions(row["algorithms"])
         factory = java(FACTORIES[kind])
@@ -111,7 +110,7 @@ def test_algorithm_is_an_addition_if_it_has_a_link(jvm, new_user_name):
     keys = {name: java(FACTORIES["KeyGenerator"]).getInstance(name, strict).generateKey() for name in ("AES", "DESede")}
     keys["RSA"] = generate("RSA", strict).getPublic()
     with recording(jvm.home) as uses:
-        for row in rows("Algorithms"):
+        for row in rows("Ciphers"):
             for name in algorithms(row["cipher"]):
                 key = next(keys[each] for each in keys if name.startswith(each))
                 java(FACTORIES["Cipher"]).getInstance(name, strict).init(MODES[row["modes"].split(", ")[0]], key)
@@ -120,8 +119,8 @@ def test_algorithm_is_an_addition_if_it_has_a_link(jvm, new_user_name):
 
 
 def test_page_lists_all_services(jvm):
-    documented = {"Cipher": [name for row in rows("Algorithms") for name in algorithms(row["cipher"])]}
-    for row in rows("Algorithms 2"):
+    documented = {"Cipher": [name for row in rows("Ciphers") for name in algorithms(row["cipher"])]}
+    for row in rows("Algorithms"):
         documented.setdefault(word(row["type"]), []).extend(algorithms(row["algorithms"]))
     actual = services(jvm)
     assert {kind: sorted(names) for kind, names in documented.items()} == {
@@ -131,7 +130,7 @@ def test_page_lists_all_services(jvm):
 
 def test_page_lists_the_modes_of_ciphers(jvm):
     nobody = java("java.security.PublicKey")
-    for row in rows("Algorithms"):
+    for row in rows("Ciphers"):
         for name in algorithms(row["cipher"]):
             modes = []
             for mode, number in MODES.items():

@@ -1,0 +1,100 @@
+"""The parts of docs/signing.md that need Maven."""
+
+import base64
+import os
+from collections.abc import Iterator
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric import ec, padding, utils
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import load_pem_public_key
+from examples.findings import objections
+from examples.projects import COPY_DEPENDENCIES, EXAMPLES, maven
+from needs import needs
+
+from docs.pages import Block, block
+from docs.reader import GO_ON, Reader, reader
+from docs.steps import FIRST_STEPS, Step
+
+pytestmark = needs("mvn")
+
+
+@pytest.fixture
+def follower() -> Iterator[Reader]:
+    """Somebody who has created an HSM."""
+    with reader() as somebody:
+        somebody.types(FIRST_STEPS[0])
+        yield somebody
+
+
+def variables_of(follower: Reader) -> dict[str, str]:
+    """Return the home and the passwords that the reader's terminal has."""
+    lines = follower.types(GO_ON, "env | grep ^HSM").splitlines()
+    return dict(line.split("=", 1) for line in lines)
+
+
+def type_maven(follower: Reader, command: Block, *options: str) -> str:
+    """Run a page's Maven command with the local repository and the plugin versions that the other tests use."""
+    pinned = command.text.replace("dependency:copy", COPY_DEPENDENCIES.removesuffix("-dependencies"))
+    arguments = follower.types(r"""mvn() { printf '%s\n' "$@"; }""", pinned).splitlines()
+    return maven(follower.folder, os.environ | variables_of(follower), *arguments, *options)
+
+
+def pom_with(plugin: str) -> str:
+    """Return the POM of the Maven example without its dependencies, and with one more plugin."""
+    pom = (EXAMPLES / "maven/pom.xml").read_text()
+    bare = pom[: pom.index("<properties>")] + pom[pom.index("<build>") :]
+    return bare.replace("</plugins>", f"{plugin}</plugins>")
+
+
+def public_key(follower: Reader, label: str):
+    export = f"hsmbridge key generate-file --home jwt-hsm --encoding pem --path {label} --filter attr.label={label}"
+    follower.types(GO_ON, export)
+    return load_pem_public_key((follower.folder / label).read_bytes())
+
+
+def signature_and_data(token: str) -> tuple[bytes, bytes]:
+    data, _, signature = token.rpartition(".")
+    return base64.urlsafe_b64decode(f"{signature}=="), data.encode()
+
+
+def test_the_maven_plugin_signs_without_a_password_in_its_arguments(follower):
+    follower.types(GO_ON, FIRST_STEPS[1])
+    (follower.folder / "pom.xml").write_text(pom_with(block("jarsigner-plugin").text))
+
+    log = type_maven(follower, block("jarsigner-plugin-build"), "-X")
+
+    block("jarsigner-plugin-output").assert_part_of(log)
+    assert "jar verified." in follower.types("jarsigner -verify target/*.jar")
+    (command,) = (line for line in log.splitlines() if "Executing:" in line)
+    assert [word for word in command.split("'") if word.startswith(("-storepass", "-keypass"))] == ["-storepass:env"]
+    (database,) = follower.folder.glob("home/**/hsm.db")
+    assert objections(database.parent) == {}
+
+
+def test_nimbus_signs_valid_tokens_in_the_strict_mode(follower):
+    type_maven(follower, block("jwt-library"))
+    follower.types(GO_ON, block("jwt-keys").text, Step(block("jwt-program")))
+
+    output = follower.types(GO_ON, block("jwt-run").text)
+
+    block("jwt-output").assert_shows(output)
+    rs256, es256 = output.splitlines()[:2]
+    public_key(follower, "jwt-rsa-public").verify(*signature_and_data(rs256), padding.PKCS1v15(), SHA256())
+
+    signature, data = signature_and_data(es256)
+    der = utils.encode_dss_signature(int.from_bytes(signature[:32]), int.from_bytes(signature[32:]))
+    public_key(follower, "jwt-ec-public").verify(der, data, ec.ECDSA(SHA256()))
+
+
+def test_both_mistakes_with_es256_are_found(follower):
+    type_maven(follower, block("jwt-library"))
+    program = block("jwt-program").text.replace("signer.getJCAContext().setProvider(hsm);", "")
+    end_of_main = "\n  }"
+    program = program.replace(end_of_main, block("jwt-trap").text + end_of_main, 1)
+    (follower.folder / "Tokens.java").write_text(program)
+
+    output = follower.types(GO_ON, block("jwt-keys").text, f"! ({block('jwt-run').text}) 2>&1")
+
+    block("jwt-trap-output").assert_part_of(output)
+    assert "provider-by-key-ec" in output
