@@ -369,7 +369,7 @@ def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, [\w.]+, )?"([\w-]+)"', source))
     assert {"hsm1", "rate"} <= named | DEPRECATED.keys()
     assert named | DEPRECATED.keys() <= ADDITIONS.keys()
-    left = (ROOT / "docs/findings.md").read_text().partition("check them yourself:")[2].partition(".")[0]
+    left = (ROOT / "docs/findings.md").read_text().partition("review your program for them:")[2].partition(".")[0]
     assert [name for name in ADDITIONS if f'"{name}"' not in source] == re.findall(r"`(.+?)`", left)
 
 

@@ -18,6 +18,7 @@ from bridge.cli.session.selection import (
     warn_of_other_endpoint,
 )
 from bridge.cli.terminal.help import environment
+from bridge.engine.additions.rows import Effect
 from bridge.engine.additions.table import DOORS
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.production.acceptance import Reasons, parse_reasons, with_reasons
@@ -42,6 +43,15 @@ _REPORT = "HSMBRIDGE_REPORT"
 
 _PASSING = {"fails": ("passes", "may-fail"), "may-fail": ("passes",)}
 """The verdicts that pass, for each value of ``--fail-on``."""
+
+_EFFECT_IN_TABLE = {
+    Effect.REFUSE: "refusal",
+    Effect.LIMIT: "limit",
+    Effect.HABIT: "habit",
+    Effect.HIDE: "not recorded",
+    Effect.NEED: "need",
+    Effect.TELL: "note",
+}
 
 
 @click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_RATE", VERBOSE, RUN))
@@ -248,9 +258,9 @@ def _table() -> Iterator[str]:
         yield "| --- | --- | --- | --- | --- | --- |"
 
         for row in rows:
-            name = f'<a id="{row.name}"></a>{row.name}'
+            name = f'<a id="{row.name}"></a>`{row.name}`'
             known = row.evidence.value
             if row.source:
                 known = f"[{known}]({row.source})"
-            yield f"| {name} | {row.use} | {row.at_aws} | {row.effect} | {known} | {row.remedy} |"
+            yield f"| {name} | {row.use} | {row.at_aws} | {_EFFECT_IN_TABLE[row.effect]} | {known} | {row.remedy} |"
         yield ""
