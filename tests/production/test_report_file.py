@@ -2,13 +2,10 @@
 
 import json
 import os
-import re
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
-import yaml
 from cli.command import answer, refusal, run
 
 from bridge.engine.additions.table import FORBIDDEN
@@ -187,18 +184,6 @@ def test_a_program_that_runs_again_replaces_its_own_result_only(file):
 
     launch("signer", SIGNED)
     assert verdict(file) == "passes"
-
-
-def test_the_documented_step_for_github_writes_the_summary_and_fails(file):
-    page = (Path(__file__).parents[2] / "docs/production.md").read_text()
-    job = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[0])
-    summary = file.with_name("summary.md")
-    path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
-    variables = {**os.environ, "PATH": path, "GITHUB_STEP_SUMMARY": str(summary)}
-    publish([SIGNED, REFUSED])
-
-    assert subprocess.run(["/bin/sh", "-c", job["steps"][-1]["run"]], env=variables).returncode == 3
-    assert summary.read_text().startswith("### hsmbridge: This would fail in production.")
 
 
 def test_the_pass_of_another_run_is_refused(file, monkeypatch):

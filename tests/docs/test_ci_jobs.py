@@ -1,0 +1,143 @@
+"""The jobs of docs/ci.md. No runner of GitHub or GitLab is at hand, so a shell runs their commands."""
+
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+import yaml
+from examples.builds import Project
+from examples.debian import Debian, install
+from examples.projects import REPOSITORY, _lock, copy_of, output_of
+from needs import needs
+from publishing import published
+from short_lived import QUICK_START
+
+from bridge.jvm import find_jdk
+from docs.pages import ROOT, block
+
+GITHUB = yaml.safe_load(block("ci-github").text)["jobs"]["test"]
+GITLAB = yaml.safe_load(block("ci-gitlab").text)["test"]
+
+SOURCE = "src/test/java/ReceiptKeyTest.java"
+PASSES = "### hsmbridge: Nothing was used that AWS is known to refuse."
+FAILS = "### hsmbridge: This would fail in production."
+
+
+def new_project(parent: Path) -> Project:
+    """Follow the first two steps of the page. The repository that the pom.xml names does not exist."""
+    folder = copy_of("first-test", parent)
+    (folder / "src/test/java/SigningTest.java").unlink()
+
+    shutil.copytree(ROOT / "docs/example-cluster", folder / "src/test/production")
+    (folder / SOURCE).write_text(block("ci-test").text)
+    return Project(folder)
+
+
+@dataclass(frozen=True)
+class Runner:
+    """A project with a clone of hsmbridge in it, and the variables of a job."""
+
+    project: Project
+    variables: dict[str, str]
+
+    def run(self, *commands: str) -> subprocess.CompletedProcess[str]:
+        shell = ["bash", "-ec", "\n".join(commands)]
+        return subprocess.run(
+            shell, cwd=self.project.folder, env=self.variables, input="", capture_output=True, text=True, timeout=200
+        )
+
+
+@pytest.fixture
+def runner(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runner]:
+    """A runner whose clone is built already, without a runtime. Only the soak test takes the minutes to build one."""
+    project = new_project(tmp_path / "work")
+    clone = project.folder / "hsmbridge"
+    clone.mkdir()
+    (clone / "Makefile").write_text("repository:\n")
+    (clone / "dist").symlink_to(published(tmp_path_factory).parent)
+    (clone / ".venv").symlink_to(sys.prefix)
+
+    (tmp_path / ".m2").mkdir()
+    (tmp_path / ".m2/repository").symlink_to(REPOSITORY)
+    variables = {
+        "PATH": os.environ["PATH"],
+        "HOME": str(tmp_path),
+        "LANG": "C.UTF-8",
+        "JAVA_HOME": str(find_jdk()),
+        "JAVA_TOOL_OPTIONS": " ".join(QUICK_START),
+        "MAVEN_OPTS": f"-Dmaven.repo.local={REPOSITORY}",
+        "HSMBRIDGE_COMMAND": str(Path(sys.executable).with_name("hsmbridge")),
+    }
+    with _lock(REPOSITORY):
+        # Only the job may bring the artifacts.
+        shutil.rmtree(REPOSITORY / "io/hsmbridge", ignore_errors=True)
+        yield Runner(project, variables)
+
+
+@needs("mvn")
+def test_the_job_for_gitlab_signs_with_a_fips_twin(runner):
+    folder = runner.project.folder
+    report = GITLAB["variables"]["HSMBRIDGE_REPORT"].replace("$CI_PROJECT_DIR", str(folder))
+    runner.variables.update(HSMBRIDGE_REPORT=report, CI_PIPELINE_ID="1")
+
+    log = output_of(runner.run("exec 2>&1", *GITLAB["script"], *GITLAB["after_script"]))
+
+    block("ci-log").assert_part_of(log.partition("BUILD SUCCESS")[0])
+    assert (folder / GITLAB["artifacts"]["paths"][0]).read_text().startswith(PASSES)
+    assert len(list(folder.glob(GITLAB["artifacts"]["reports"]["junit"]))) == 1
+
+
+@needs("mvn")
+def test_the_job_for_github_fails_for_an_algorithm_that_aws_lacks(runner, tmp_path):
+    summary = tmp_path / "summary.md"
+    report = GITHUB["env"]["HSMBRIDGE_REPORT"].replace("${{ github.workspace }}", str(runner.project.folder))
+    runner.variables.update(HSMBRIDGE_REPORT=report, GITHUB_RUN_ID="1", GITHUB_STEP_SUMMARY=str(summary))
+    runner.project.edit(SOURCE, "SHA256withECDSA", "SHA256withECDSAinP1363Format")
+    *build, check = (step["run"] for step in GITHUB["steps"] if "run" in step)
+
+    built = runner.run(*build)
+    if not runner.project.cases():
+        output_of(built)  # says why no test has run
+    checked = runner.run(check)
+
+    assert built.returncode == 1
+    assert checked.returncode == 3, checked.stderr
+    assert summary.read_text().startswith(FAILS)
+
+
+@pytest.fixture
+def debian(tmp_path: Path) -> Iterator[Debian]:
+    try:
+        yield install(tmp_path)
+    finally:
+        shutil.rmtree(tmp_path)
+
+
+@pytest.mark.soak
+@pytest.mark.timeout(2400)
+@needs("root", "mount", "debootstrap")
+def test_the_whole_job_for_gitlab_passes_in_a_new_debian(debian):
+    """It builds the last commit of this checkout. Git takes a folder in the place of the server."""
+    project = new_project(debian.root / "builds")
+    copy = debian.root / "srv/your-team/hsmbridge.git"
+    subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", ROOT.as_uri(), copy], check=True)
+    settings = '[url "file:///srv/"]\ninsteadOf = https://gitlab-ci-token:token@gitlab.invalid/\n'
+    (debian.root / "root/.gitconfig").write_text(settings)
+
+    start = [
+        "exec 2>&1",
+        "export HOME=/root PIP_CERT=/etc/ssl/certs/ca-certificates.crt",
+        "export CI_PROJECT_DIR=/builds/first-test CI_PIPELINE_ID=1 CI_JOB_TOKEN=token CI_SERVER_HOST=gitlab.invalid",
+        *(f"export {name}={value}" for name, value in GITLAB["variables"].items()),
+        "cd $CI_PROJECT_DIR",
+    ]
+    job = [*start, *GITLAB["before_script"], *GITLAB["script"], *GITLAB["after_script"]]
+    log = output_of(debian.as_root("\n".join(job)))
+
+    block("ci-log").assert_part_of(log)
+    assert (project.folder / "hsm.md").read_text().startswith(PASSES)
