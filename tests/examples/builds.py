@@ -10,12 +10,13 @@ from subprocess import CompletedProcess
 from xml.etree import ElementTree
 
 import pytest
+from docs.pages import Block, block
 from gradle import find_gradle
 from publishing import published
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk
-from examples.projects import REPOSITORY, copy_of, install_stand_in, run_gradle, run_maven
+from examples.projects import REPOSITORY, commands_in, copy_of, install_stand_in, run_gradle, run_maven
 
 ALARM = "AWS'S PROVIDER WAS REACHED"
 """What the stand-in for AWS's jar prints when any code of its provider runs."""
@@ -60,6 +61,14 @@ class Project:
     def gradle(self, *arguments: str) -> CompletedProcess[str]:
         local_repository = f"-Dmaven.repo.local={REPOSITORY}"
         return run_gradle(find_gradle(), self.folder, self._environment(), local_repository, *arguments)
+
+    def build_as(self, shown: Block, *options: str) -> CompletedProcess[str]:
+        """Run the build of a block in the manual. Skip its line for the stand-in, which is installed once for a run."""
+        done = commands_in(block("install-stand-in"))
+        ((program, *arguments),) = (command for command in commands_in(shown) if command not in done)
+
+        run = {"mvn": self.maven, "gradle": self.gradle}[program]
+        return run(*arguments, *options)
 
     def cases(self) -> list[Case]:
         """Return the tests of the last build."""

@@ -3,6 +3,7 @@
 import fcntl
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import time
@@ -13,6 +14,7 @@ from zlib import crc32
 
 import pytest
 from archives import unpack
+from docs.pages import Block, block
 from once import make_once
 from short_lived import QUICK_START
 
@@ -32,6 +34,11 @@ def copy_of(example: str, folder: Path) -> Path:
     """Copy the sources of an example, without any build output."""
     built = shutil.ignore_patterns("repository", "target", "build", ".gradle")
     return Path(shutil.copytree(EXAMPLES / example, folder / example, ignore=built))
+
+
+def commands_in(shown: Block) -> list[list[str]]:
+    """Return the words of each command in a block of the manual."""
+    return [shlex.split(line) for line in shown.text.replace("\\\n", "").splitlines()]
 
 
 def maven(project: Path, environment: Mapping[str, str], *arguments: str) -> str:
@@ -71,7 +78,12 @@ def _run(command: list[str], cwd: Path, environment: Mapping[str, str]) -> subpr
 
 def install_stand_in(factory: pytest.TempPathFactory) -> Path:
     """Install the stand-in for AWS's jar in the local repository, once for a run, and return a copy of the jar."""
-    folder = make_once(factory, "stand-in", lambda draft: maven(copy_of("aws-stand-in", draft), os.environ, "install"))
+
+    def install(draft: Path) -> None:
+        (command,) = commands_in(block("install-stand-in"))
+        maven(copy_of("aws-stand-in", draft), os.environ, *command[1:])
+
+    folder = make_once(factory, "stand-in", install)
     (jar,) = folder.glob("aws-stand-in/target/*.jar")
     return jar
 

@@ -1,18 +1,23 @@
 """The example first-test in a new Debian that has a JDK and Maven, but no Python, no Docker and no checkout."""
 
+import os
+import platform
 import re
 import shutil
+import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass
+from pathlib import Path
 
 import pytest
+from docs.pages import block
 from gradle import find_gradle
 from needs import needs
-from publishing import run_gradle
 
+from bridge import __version__
 from examples.builds import Project
 from examples.debian import Debian, install
-from examples.projects import EXAMPLES, ROOT, copy_of, output_of
+from examples.projects import EXAMPLES, ROOT, commands_in, copy_of, output_of
 
 pytestmark = [needs("root", "mount", "debootstrap"), pytest.mark.timeout(1500)]
 
@@ -27,8 +32,20 @@ class Tool:
     command: str
 
 
-MAVEN = Tool("maven", "mvn --batch-mode --no-transfer-progress test")
-GRADLE = Tool("gradle", "/opt/gradle/bin/gradle --no-daemon test")
+WITH_MAVEN, WITH_GRADLE = block("first-test-example").text.splitlines()
+MAVEN = Tool("maven", f"{WITH_MAVEN} --batch-mode --no-transfer-progress")
+GRADLE = Tool("gradle", f"/opt/gradle/bin/{WITH_GRADLE} --no-daemon")
+
+
+def make_repository(folder: Path) -> None:
+    """Run the manual's command in the checkout, which keeps the runtime's parts. Leave dist/ and .venv alone."""
+    (command,) = commands_in(block("make-repository"))
+    command.append("--assume-old=.venv/.tools")
+    environment = {**os.environ, "MAKEFLAGS": "", "ORG_GRADLE_PROJECT_repository": str(folder)}
+
+    made = subprocess.run(command, cwd=ROOT, env=environment, input="", capture_output=True, text=True, check=False)
+
+    block("repository-url").assert_part_of(output_of(made))
 
 
 @pytest.fixture(scope="module")
@@ -39,8 +56,7 @@ def debian(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Debian]:
         system = install(root)
         shutil.copytree(find_gradle().resolve().parents[1], root / "opt/gradle")
 
-        # In the checkout, which keeps the parts of the runtime from run to run.
-        output_of(run_gradle(ROOT, "publish", f"-Prepository={root}/srv/dist/maven"))
+        make_repository(root / "srv/dist/maven")
         assert system.as_root("chmod -R a+rX /opt/gradle /srv/dist").returncode == 0
         yield system
     finally:
@@ -88,3 +104,15 @@ def test_one_dependency_signs_and_an_algorithm_that_aws_lacks_fails_the_build(de
     assert "and convert its DER" in case.message
     assert f"at SigningTest.signs(SigningTest.java:{line_of(ALGORITHM)})" in case.trace
     assert "and convert its DER" in failed.stdout
+
+
+@pytest.mark.soak
+def test_gradle_takes_the_one_runtime_that_the_build_names(debian):
+    tool = Tool("one-runtime", GRADLE.command)
+    project = new_project(debian, tool)
+    lines = block("one-runtime").text.replace("x86_64", platform.machine())
+    project.edit("build.gradle", f"testImplementation 'io.hsmbridge:hsmbridge-junit:{__version__}'", lines)
+
+    output_of(debian.as_user(f"cd /srv/{tool.name}/first-test && {tool.command}"))
+
+    assert project.outcomes() == ["passed"]

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from docs.pages import block
 from needs import needs
 
 from bridge import __version__
@@ -23,6 +24,7 @@ def test_every_folder_is_listed():
     "file",
     [
         "docs/builds.md",
+        "docs/testing.md",
         "examples/first-test/build.gradle",
         "examples/first-test/pom.xml",
         "examples/gradle/build.gradle",
@@ -33,7 +35,7 @@ def test_every_folder_is_listed():
     ],
 )
 def test_the_file_names_this_version(file):
-    version = r"(?:<hsmbridge.version>|hsmbridge-junit:|hsmbridge-junit</artifactId>\s*<version>)([\d.]+)"
+    version = r"(?:<hsmbridge.version>|hsmbridge-\w+:|hsmbridge-junit</artifactId>\s*<version>)([\d.]+)"
     assert set(re.findall(version, (ROOT / file).read_text())) == {__version__}
 
 
@@ -41,7 +43,7 @@ def test_the_file_names_this_version(file):
 def test_the_maven_example_passes_its_tests(tmp_path_factory):
     project = project_of("maven", tmp_path_factory)
 
-    output = output_of(project.maven("package"))
+    output = output_of(project.build_as(block("maven-example")))
 
     assert project.outcomes() == ["passed"] * 6
     assert not project.has_reached_aws()
@@ -72,7 +74,7 @@ def test_in_forks_only_the_test_with_a_finding_fails(tmp_path_factory):
 def test_the_spring_boot_example_is_tested_with_our_jar_and_ships_the_other(tmp_path_factory):
     project = project_of("spring-boot", tmp_path_factory)
 
-    output_of(project.maven("package"))
+    output_of(project.build_as(block("spring-boot-example")))
 
     assert project.outcomes() == ["passed"]
     assert not project.has_reached_aws()
@@ -85,7 +87,7 @@ def test_the_spring_boot_example_is_tested_with_our_jar_and_ships_the_other(tmp_
 def test_the_gradle_example_is_tested_with_our_jar_and_ships_the_other(tmp_path_factory):
     project = project_of("gradle", tmp_path_factory)
 
-    output = output_of(project.gradle("build", "--warning-mode=fail"))
+    output = output_of(project.build_as(block("gradle-example"), "--warning-mode=fail"))
 
     assert project.outcomes() == ["passed"] * 4
     assert not project.has_reached_aws()

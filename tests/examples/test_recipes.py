@@ -1,16 +1,18 @@
 """With AWS's jar on its class path, a test gets our provider, or a refusal whose line mends the build."""
 
+import os
 import re
 import subprocess
 from pathlib import Path
 
 import pytest
+from docs.pages import block
 from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk
 from examples.builds import ALARM, Project, project_of
-from examples.projects import EXAMPLES, ROOT, install_stand_in, output_of
+from examples.projects import EXAMPLES, REPOSITORY, commands_in, install_stand_in, maven, output_of
 
 pytestmark = needs("mvn")
 
@@ -69,10 +71,28 @@ def advised_line(project: Project, file: str) -> str:
     return re.search(rf" of {file}:\n +(.*)", case.trace)[1]
 
 
-@pytest.mark.parametrize(("line", "file"), [(MAVEN_LINE, "maven/pom.xml"), (GRADLE_LINE, "gradle/build.gradle")])
-def test_the_manual_has_the_line_of_the_example(line, file):
-    assert line in (EXAMPLES / file).read_text()
-    assert line in (ROOT / "docs/builds.md").read_text()
+def test_the_recipe_for_maven_is_the_example_with_the_version_of_aws():
+    pom = re.sub(r"<!--.*-->", "", (EXAMPLES / "maven/pom.xml").read_text())
+
+    block("maven-recipe").assert_part_of(pom.replace("${cloudhsm.version}", "5.18.0"))
+
+
+def test_the_recipe_for_gradle_is_the_example_with_the_version_of_aws():
+    build = (EXAMPLES / "gradle/build.gradle").read_text()
+
+    block("gradle-recipe").assert_part_of(build.replace("$cloudhsmVersion", "5.18.0"))
+
+
+def test_the_manual_installs_the_jar_that_the_recipes_name(tmp_path, tmp_path_factory):
+    """The stand-in takes the place of AWS's jar."""
+    jar = install_stand_in(tmp_path_factory)
+    installed = REPOSITORY / "com/amazonaws/cloudhsm/5.18.0/cloudhsm-5.18.0.jar"
+    installed.unlink(missing_ok=True)
+    (command,) = commands_in(block("install-aws-jar"))
+
+    maven(tmp_path, os.environ, *(re.sub(r"/opt/cloudhsm/.*", str(jar), word) for word in command[1:]))
+
+    assert installed.read_bytes() == jar.read_bytes()
 
 
 def test_the_line_of_the_refusal_mends_surefire_and_failsafe(tmp_path_factory):
@@ -97,6 +117,7 @@ def test_spring_is_refused_before_a_bean_creates_the_provider(tmp_path_factory):
     assert project.maven("test").returncode == 1
 
     assert advised_line(project, "pom.xml") == MAVEN_LINE
+    block("other-jar-first").assert_part_of(project.cases()[0].trace)
 
 
 def test_without_the_line_the_order_of_the_pom_gives_our_provider(tmp_path_factory):
