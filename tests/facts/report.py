@@ -50,13 +50,13 @@ def without_secrets(text: str, secrets: Iterable[str]) -> str:
 
 def write(runs: Sequence[Run], fips: bool, classes: Comparison | None = None) -> str:
     """Return the report in Markdown."""
-    lines = ["# Facts about AWS CloudHSM and KMS", ""]
+    lines = ["# Conformance checks of AWS CloudHSM and KMS", ""]
     lines += [f"HSM in {'FIPS' if fips else 'non-FIPS'} mode", ""] if any(r.door is not Door.AWS for r in runs) else []
-    lines += ["| door | run with | hold | differ |", "| --- | --- | --- | --- |"] if runs else []
+    lines += ["| interface | run with | same | different |", "| --- | --- | --- | --- |"] if runs else []
     for run in runs:
         held = sum(result.holds for result in run.results)
         lines.append(f"| {run.door} | {run.with_what} | {held} | {len(run.results) - held} |")
-    lines += [f"\nNo fact of {run.door} ran: {run.failure}" for run in runs if run.failure]
+    lines += [f"\nNo conformance check for {run.door} ran: {run.failure}" for run in runs if run.failure]
     results = [result for run in runs for result in run.results]
     if differing := [result for result in results if not result.holds]:
         lines += ["", "## Different", ""]

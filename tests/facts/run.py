@@ -1,7 +1,7 @@
-"""Check facts about AWS: ``python tests/facts/run.py``.
+"""Run the conformance checks, which compare AWS with hsmbridge: ``python tests/facts/run.py``.
 
-Without options, all programs run against hsmbridge, the Java ones in its strict mode. With --jar, --module, --cli,
---profile or --endpoint, only the matching programs run, against that target. HSM_USER and HSM_PASSWORD log in.
+Without options, all checks run against hsmbridge, the Java ones in its strict mode. With --jar, --module, --cli,
+--profile or --endpoint, only the matching checks run, against that target. HSM_USER and HSM_PASSWORD log in.
 With --jar, the report also compares the public classes of that jar with hsmbridge's.
 """
 
@@ -68,11 +68,11 @@ def main() -> int:
     parser.add_argument("--jar", help="AWS's provider, such as /opt/cloudhsm/java/cloudhsm-jce-5.18.1.jar")
     parser.add_argument("--module", help="a PKCS#11 module, such as /opt/cloudhsm/lib/libcloudhsm_pkcs11.so")
     parser.add_argument("--cli", help="AWS's command line, such as /opt/cloudhsm/bin/cloudhsm-cli")
-    parser.add_argument("--profile", help="a profile of ~/.aws/config: programs make KMS keys in its account")
+    parser.add_argument("--profile", help="a profile of ~/.aws/config: checks make KMS keys in its account")
     parser.add_argument("--endpoint", help="a server of AWS's API on this machine, such as http://127.0.0.1:5000")
     parser.add_argument("--classes-only", action="store_true", help="only compare the classes of --jar; no cluster")
     parser.add_argument("--fips", action="store_true", help="the HSM is in FIPS mode")
-    parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="facts, by the names of their files")
+    parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="checks, by file name without suffix")
     parser.add_argument("--yes", action="store_true", help="do not ask before it begins")
     parser.add_argument("--out", type=Path, default=Path("facts.md"), help="the report; by default facts.md")
     options = parser.parse_args()
@@ -85,14 +85,14 @@ def main() -> int:
             possible = named_targets(options) or emulated_targets(stack, with_aws=bool(facts[Door.AWS]))
             targets = [target for target in possible if facts[target.door]]
             if not targets:
-                raise Refused("There is no such fact.")
+                raise Refused("There is no such conformance check.")
             prefix = f"fact-{secrets.token_hex(4)}-"
             print("\n".join(plan(targets, facts, prefix)))
             if named_targets(options) and not options.yes and not confirm():
-                raise Refused("Nothing was run. --yes runs the programs without a question.")
+                raise Refused("Nothing was run. --yes runs the checks without asking.")
             runs = [run(target, facts[target.door], prefix, options.fips) for target in targets]
             for use in [] if named_targets(options) else emulated.refused_additions(targets[0].environment):
-                print(f"A Java program used the addition {use}.")
+                print(f"A Java check caused the finding {use}.")
     except (Refused, Malformed) as refusal:
         print(refusal, file=sys.stderr)
         return REFUSED
@@ -158,7 +158,7 @@ def absolute_path(what: str) -> str:
 def local_environment(endpoint: str) -> dict[str, str]:
     """Return an environment in which AWS's clients reach a server on this machine, and nothing else."""
     if urlsplit(endpoint).hostname not in {"localhost", "127.0.0.1", "::1"}:
-        raise Refused(f"{endpoint} is not on this machine. --profile runs the programs with AWS.")
+        raise Refused(f"{endpoint} is not on this machine. --profile runs the checks against AWS.")
     return {
         **emulated.without_logins(os.environ),
         "AWS_ENDPOINT_URL": endpoint,
@@ -187,7 +187,7 @@ def emulated_targets(stack: ExitStack, with_aws: bool) -> Iterator[Target]:
 def plan(targets: list[Target], facts: Mapping[Door, list[Fact]], prefix: str) -> Iterator[str]:
     """Describe the programs that will run, the resources that they create, and the cost."""
     for target in targets:
-        yield f"{len(facts[target.door])} facts of {target.door} with {target.shown}"
+        yield f"Conformance checks for {target.door}: {len(facts[target.door])} with {target.shown}"
     yield f"Their resources have names that begin with {prefix}, and are removed afterwards."
     if any(target.what == _AWS for target in targets):
         keys = sum(fact.path.read_text(encoding="utf-8").count("create_key(") for fact in facts[Door.AWS])
