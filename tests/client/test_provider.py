@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from cli.command import ADMIN, answer, run
+from docs.pages import block
 from jdk_choice import jdks
 from mounting import mount_namespace
 from needs import needs
@@ -115,6 +116,11 @@ def test_the_boot_class_path_wins_over_the_jar_of_aws_in_a_shaded_jar(tree, clas
     # The variable as the command prints it, in a shell.
     (assignment,) = re.findall(r"JAVA_TOOL_OPTIONS=.*", tree.installed.stdout)
     assert tree.ok("sh", "-c", f'{assignment} "$@"', "sh", *command, "SHA256", "clear") == "signed\nnull\n"
+
+    # The variable as the manual has it, which is for a path without spaces.
+    (tmp_path / "opt").symlink_to(tree.root)
+    export = block("boot-class-path").text.replace("/opt/cloudhsm", str(tmp_path / "opt"))
+    assert tree.ok("sh", "-c", f'{export}"$@"', "sh", *command, "SHA256") == "signed\n"
 
 
 def test_a_running_program_learns_of_a_stopped_container(new_tree, classes):

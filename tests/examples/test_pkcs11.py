@@ -1,58 +1,74 @@
-"""The examples for programs that load the PKCS#11 module."""
+"""The examples for programs that load the PKCS#11 module, as their README has them."""
 
-import os
-import subprocess
-import sys
-from collections.abc import Iterator, Mapping
+import getpass
+import socket
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE, clean_environment
+from docs.pages import block
 from needs import needs
-from server.daemon import running
 
 from bridge.pkcs11 import build
 from examples.findings import objections
-from examples.projects import ROOT, copy_of, output_of
+from examples.terminal import Terminal, terminal_for
+
+NGINX = "nginx -p . -c \"$PWD/nginx.conf\" -g 'daemon off; worker_processes 2; pid pid; error_log stderr notice;'"
+WITHOUT_SYSTEM_FOLDERS = """
+access_log off; client_body_temp_path a; proxy_temp_path b; fastcgi_temp_path c; uwsgi_temp_path d; scgi_temp_path e;
+"""
 
 
-@pytest.fixture(scope="module")
-def environment(pristine_home: Path) -> Iterator[Mapping[str, str]]:
-    """Variables for a user with an HSM."""
-    with running(pristine_home) as daemon:
-        path = {
-            "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
-            "PKCS11_MODULE": str(build.build()),
-        }
-        yield clean_environment(daemon.home, {**ALICE, **path})
-
-
-def run(folder: Path, environment: Mapping[str, str], *command: str | Path) -> str:
-    ran = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, timeout=200)
-    return output_of(ran)
-
-
-def objections_so_far(environment: Mapping[str, str]) -> dict[str, list[str]]:
-    return objections(Path(environment["HSMBRIDGE_HOME"]))
+@pytest.fixture
+def terminal(pristine_home: Path, tmp_path: Path) -> Iterator[Terminal]:
+    build.build()
+    with terminal_for(pristine_home, tmp_path, "pkcs11") as opened:
+        opened.types(block("pkcs11-module").text)
+        yield opened
 
 
 @needs("cmake")
-def test_the_c_example_signs(environment, tmp_path):
-    run(tmp_path, environment, "cmake", "-S", ROOT / "examples/pkcs11/c", "-B", tmp_path)
-    run(tmp_path, environment, "cmake", "--build", tmp_path)
-    pin = f"{environment['HSM_USER']}:{environment['HSM_PASSWORD']}"
-    output = run(tmp_path, environment, tmp_path / "sign", "--pin", pin, "--library", environment["PKCS11_MODULE"])
-    assert output == "signed and verified: 64 bytes\n"
-    assert objections_so_far(environment) == {}
+def test_the_c_example_signs(terminal):
+    block("pkcs11-c-output").assert_shows(terminal.types(block("pkcs11-c").text))
+    assert objections(terminal.home) == {}
 
 
 @needs("go")
-def test_the_go_example_issues_a_certificate(environment, tmp_path):
-    output = run(copy_of("pkcs11", tmp_path) / "go", environment, "go", "run", ".")
-    assert "issued a certificate with ECDSA-SHA256\n" in output  # go also prints its downloads
-    assert objections_so_far(environment) == {}
+def test_the_go_example_issues_a_certificate(terminal):
+    block("pkcs11-go-output").assert_shows(terminal.types(block("pkcs11-go").text))
+    assert objections(terminal.home) == {}
 
 
-def test_the_python_example_signs(environment):
-    assert run(ROOT / "examples/pkcs11/python", environment, sys.executable, "sign.py") == "verified: True\n"
-    assert objections_so_far(environment) == {}
+def test_the_python_example_signs(terminal):
+    block("pkcs11-python-output").assert_shows(terminal.types(block("pkcs11-python").text))
+    assert objections(terminal.home) == {}
+
+
+@needs("ssh-keygen")
+def test_ssh_gets_the_key(terminal, tmp_path):
+    """There is no SSH server, so ``ssh -G`` only reads its options. In pkcs11/test_tools.py, OpenSSH signs."""
+    askpass = tmp_path / "askpass"
+    askpass.write_text('#!/bin/sh\necho "$HSM_USER:$HSM_PASSWORD"\n')
+    askpass.chmod(0o700)
+    terminal.types(f"export SSH_ASKPASS={askpass} SSH_ASKPASS_REQUIRE=force")
+
+    keys = terminal.types(block("ssh-key").text)
+    options = terminal.types("ssh -G -F none " + block("ssh-login").text.removeprefix("ssh "))
+
+    block("ssh-key-output").assert_shows(keys)
+    assert f"pkcs11provider {terminal.environment['PKCS11_MODULE']}\n" in options
+
+
+@needs("curl", "libp11", "nginx")
+def test_nginx_serves_tls_with_a_key_in_the_hsm(terminal):
+    terminal.types(block("nginx-key").text)
+
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    settings = block("nginx-configuration").text.replace("443", f"127.0.0.1:{port}").replace("OWNER", getpass.getuser())
+    (terminal.folder / "nginx.conf").write_text(settings.replace("http {", "http {" + WITHOUT_SYSTEM_FOLDERS))
+
+    with terminal.serves(NGINX, "start worker process"):
+        terminal.types("unset OPENSSL_CONF")
+        for _ in range(4):  # both workers
+            assert terminal.types(f"curl -sS -4 --cacert server.crt https://localhost:{port}/") == "hello"

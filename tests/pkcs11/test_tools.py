@@ -1,21 +1,20 @@
 """The module with other people's tools."""
 
-import getpass
 import os
 import shlex
-import socket
 import subprocess
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
+import sys
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 
 import pytest
 from cli import command
 from conftest import PASSWORDS, log_in
+from docs.pages import block
 from engine.samples import new_pair
 from needs import needs
-from server.daemon import admin_session, until
+from server.daemon import admin_session
 
 from bridge.engine import Role
 from bridge.jvm import find_jdk
@@ -98,9 +97,25 @@ def test_openssl_signs_through_the_engine(module, tmp_path):
     assert is_request(tmp_path / "csr")
 
 
+@pytest.fixture(scope="module")
+def openssl(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """An OpenSSL that has pkcs11-provider."""
+    return debian13.install(tmp_path_factory.mktemp("debian"))
+
+
 @needs("debian")
-def test_openssl_signs_through_the_provider_with_a_reference_file(module, tmp_path):
-    openssl = debian13.install(tmp_path / "debian")
+def test_the_manuals_commands_for_the_provider_sign_a_request(module, openssl, tmp_path):
+    path = f"PATH={openssl.parent}:{Path(sys.executable).parent}:{os.environ['PATH']}"
+    login = [f"{name}={value}" for name, value in command.ALICE.items()]
+    commands = block("openssl-provider").text.replace("attr.label=signer", "attr.label=tools")
+
+    module.run("env", "-C", tmp_path, path, *login, "sh", "-ec", commands)
+
+    assert "verify OK" in module.run("openssl", "req", "-in", tmp_path / "signer.csr", "-verify", "-noout")
+
+
+@needs("debian")
+def test_openssl_signs_through_the_provider_with_a_reference_file(module, openssl, tmp_path):
     user, _, password = PIN.partition(":")
     hsm = partial(command.run, module.daemon.home, {"HSM_USER": user, "HSM_PASSWORD": password}, "key")
     variables = (f"OPENSSL_CONF={configuration(module, tmp_path, 'provider')}", f"CLOUDHSM_PIN={PIN}")
@@ -137,47 +152,3 @@ def test_ssh_agent_signs(module, tmp_path):
     ask = ("env", "-C", tmp_path, f"SSH_ASKPASS={tmp_path}/pin", "SSH_ASKPASS_REQUIRE=force")
     output = module.run(*ask, "ssh-agent", "-P", f"{module.path.parent}/*", "sh", "-ec", script)
     assert 'Good "file" signature for me' in output
-
-
-NGINX = """\
-daemon off; worker_processes 2; pid pid; error_log stderr; user {user};
-env HSMBRIDGE_HOME; env CLOUDHSM_PIN; env OPENSSL_CONF;
-events {{}}
-http {{
-  access_log off; client_body_temp_path a; proxy_temp_path b; fastcgi_temp_path c; uwsgi_temp_path d; scgi_temp_path e;
-  server {{
-    listen 127.0.0.1:{port} ssl;
-    ssl_certificate {folder}/crt;
-    ssl_certificate_key "engine:pkcs11:{key}";
-    location / {{ return 200 "hello"; }}
-  }}
-}}
-"""
-
-
-@contextmanager
-def nginx(module: Module, folder: Path, port: int, **variables: str) -> Iterator[None]:
-    """Run a server whose key is in the HSM."""
-    (folder / "nginx.conf").write_text(NGINX.format(user=getpass.getuser(), port=port, folder=folder, key=KEY))
-    program = ["nginx", "-p", folder, "-c", folder / "nginx.conf"]
-    with subprocess.Popen(program, env={**module.environment, **variables}) as server:
-        try:
-            until(lambda: server.poll() is not None or (folder / "pid").exists(), "it serves")
-            yield
-        finally:
-            server.terminate()
-
-
-@needs("curl", "libp11", "nginx")
-def test_nginx_serves_tls_with_a_key_in_the_hsm(module, tmp_path):
-    variables = {"OPENSSL_CONF": str(configuration(module, tmp_path)), "CLOUDHSM_PIN": PIN}
-    request = ("req", "-engine", "pkcs11", "-keyform", "engine", "-key", KEY, "-x509", "-subj", "/CN=localhost")
-    module.run(
-        "env", *(f"{name}={value}" for name, value in variables.items()), "openssl", *request, "-out", tmp_path / "crt"
-    )
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
-    with nginx(module, tmp_path, port, **variables):
-        ask = ("curl", "--silent", "--cacert", tmp_path / "crt", "--resolve", f"localhost:{port}:127.0.0.1")
-        for _ in range(4):  # both workers
-            assert module.run(*ask, f"https://localhost:{port}/") == "hello"
