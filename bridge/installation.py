@@ -21,8 +21,8 @@ def command_to_add(extra: str) -> str:
     if runtime_folder() is not None:
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            f"This needs the extra '{extra}', which the hsmbridge of the container and of the client's tree lacks. "
-            f"Install hsmbridge[{extra}] with pip on a machine that has Python.",
+            f"This needs the extra '{extra}', which the hsmbridge of the container and of the client tree lacks. "
+            f"On a machine with Python and a JDK, run `pip install '.[{extra}]'` in a clone of hsmbridge.",
         )
 
     python = sys.executable

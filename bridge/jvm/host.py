@@ -34,8 +34,8 @@ def jar_path() -> Path:
     if not _JAR.is_file():
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            f"The provider's jar is missing at {_JAR}: in a checkout run `make`; else install hsmbridge again, "
-            "with a JDK present.",
+            f"The provider's jar is missing at {_JAR}: in a clone of hsmbridge, run `make`, "
+            "or `pip install .` if you installed it that way. Both need a JDK.",
         )
     return _JAR
 

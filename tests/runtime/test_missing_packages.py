@@ -31,6 +31,7 @@ def test_a_verb_that_hosts_java_says_what_to_do(without_jpype):
     ran = hsmbridge(without_jpype, "keytool", "-list")
     assert ran.returncode == 1
     assert ran.stderr.startswith("hsmbridge: This needs Java inside the command")
+    assert "run `make` in a clone of hsmbridge" in ran.stderr
     assert ran.stderr.count("\n") == 1
 
 
@@ -41,5 +42,5 @@ def test_the_jar_is_found_all_the_same(without_jpype):
 def test_no_command_is_offered_to_add_an_extra(tmp_path, monkeypatch):
     (tmp_path / bridge.runtime.MARKER).touch()
     monkeypatch.setattr(sys, "prefix", str(tmp_path))
-    with pytest.raises(HsmError, match=r"Install hsmbridge\[plot\] with pip on a machine that has Python"):
+    with pytest.raises(HsmError, match=r"run `pip install '\.\[plot\]'` in a clone of hsmbridge"):
         command_to_add("plot")

@@ -21,8 +21,8 @@ record ClassPath(List<ClassLoader> loaders) {
 
   private static final String JAR_PREFIX = "hsmbridge-runtime-";
   private static final String CONTAINER =
-      ". Use HsmBridgeContainer of hsmbridge-testcontainers, or install hsmbridge with pip and put"
-          + " it on the PATH";
+      ". Use HsmBridgeContainer of hsmbridge-testcontainers, or run `make` in a clone of hsmbridge"
+          + " and put its .venv/bin on the PATH";
 
   /** Returns the loader of the provider, that of the thread, and one for the module path. */
   static ClassPath current() throws IOException {
