@@ -118,7 +118,8 @@ def test_a_folder_that_cannot_be_written_gets_a_remedy(tmp_path):
 
 
 def test_configure_needs_a_cluster_before_anything_is_written(tmp_path):
-    assert "`hsmbridge aws --ready` makes one" in install(tmp_path / "cloudhsm", "--configure").stderr
+    message = install(tmp_path / "cloudhsm", "--configure").stderr
+    assert "`hsmbridge aws --ready` makes one, but only in a home that never had an HSM" in message
     assert list(tmp_path.iterdir()) == []
 
 

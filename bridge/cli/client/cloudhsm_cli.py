@@ -24,9 +24,10 @@ Example:
   cloudhsm-cli key list
 
 Exit codes:
-  0  done
-  1  refused; the reason is in the JSON on standard output
-  2  wrong usage
+  0   done
+  1   refused; the reason is in the JSON on standard output
+  2   wrong usage
+  74  the output could not be written
 """
 
 

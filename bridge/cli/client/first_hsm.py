@@ -76,7 +76,8 @@ def hsm_of_home(first_port: int | None = None) -> FirstHsm:
 
     raise HsmError(
         ReturnCode.TOKEN_NOT_PRESENT,
-        "There is no cluster to configure the client for. `hsmbridge aws --ready` makes one. "
+        "There is no cluster to configure the client for. `hsmbridge aws --ready` makes one, but only in a home "
+        "that never had an HSM: set HSMBRIDGE_HOME to a new folder if yours did. "
         "For a container's, set the variables that `hsmbridge aws login` prints there.",
     )
 

@@ -69,6 +69,7 @@ def install_client(prefix: Path, sdk_version: str | None, configure: bool, into:
     programs and keeps etc/. AWS's real client is never overwritten.
 
     Example:
+      export HSMBRIDGE_HOME=~/new-hsm
       hsmbridge aws --ready
       hsmbridge install-client --prefix ~/cloudhsm --configure
       ~/cloudhsm/bin/cloudhsm-cli user list

@@ -22,7 +22,7 @@ from bridge.engine.model.users import FIRST_ADMIN
 mtls = group("mtls", "Set mutual TLS between client and HSM.")
 cluster = group(
     "cluster",
-    "Make clusters, add and remove HSMs, and set their mutual TLS.",
+    "Manage the cluster, its HSMs and mutual TLS.",
     *cluster_hsms.COMMANDS,
     cluster_backups.backup,
     cluster_backups.restore,
@@ -83,7 +83,10 @@ def anchors() -> dict[str, object]:
 
 @mtls.command("get-enforcement")
 def get_enforcement() -> dict[str, str]:
-    """Show whether clients need a certificate. `cluster` means yes, `none` no. Only AWS needs a login."""
+    """Show whether clients need a certificate.
+
+    `cluster` means yes, `none` no. No login is needed, unlike with AWS.
+    """
     with session_without_login() as session:
         if aws_login_role() is None:
             note_addition(session, "enforcement-without-login")
@@ -94,7 +97,10 @@ def get_enforcement() -> dict[str, str]:
 @choice_option("--level", MtlsEnforcement, "cluster: clients must have a certificate.")
 @approval_option()
 def set_enforcement(level: str, approval: Approval | None) -> dict[str, str]:
-    """Set whether clients must have a certificate."""
+    """Set whether clients must have a certificate.
+
+    To set the level `cluster`, you must be connected with a client certificate yourself.
+    """
     with session_with_login(Role.ADMIN) as session:
         session.set_mtls_enforcement(MtlsEnforcement(level), approval=approval)
     return {"message": f"Mtls enforcement level set to {level.capitalize()} successfully"}

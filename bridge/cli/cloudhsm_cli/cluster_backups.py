@@ -45,7 +45,7 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
 
     Example:
       hsmbridge cluster backup monday.backup
-      hsmbridge cluster backup --key-file backup.key monday.backup
+      hsmbridge cluster backup --key-file backup.key tuesday.backup
     """
     home = chosen_home()
     if key_file is None:

@@ -91,8 +91,9 @@ class ConnectedCommand(Command):
             return
 
         if tree_cli():
+            formatter.write_paragraph()
             with formatter.indentation():
-                formatter.write_text(_TREE_ENVIRONMENT)
+                formatter.write_text(_TREE_ENVIRONMENT.lstrip())
         else:
             super().format_epilog(ctx, formatter)
 

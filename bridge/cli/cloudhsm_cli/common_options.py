@@ -33,9 +33,9 @@ def filter_option(name: str = "--filter", *, required: bool = True, text: str = 
     return click.option(name, cls=VariadicOption, required=required, metavar="TERM", callback=read, help=text)
 
 
-def attributes_option(name: str, of: str) -> Decorator:
+def attributes_option(name: str, of: str, usage: str = "sign") -> Decorator:
     """Add ``--attributes NAME=VALUE...`` or a similar option, whose value is a template."""
-    text = f"Attributes of {of}, such as sign=true id=0x01."
+    text = f"Attributes of {of}, such as {usage}=true id=0x01."
     return click.option(name, cls=VariadicOption, metavar="NAME=VALUE", callback=_callback(_parse_template), help=text)
 
 
@@ -74,9 +74,9 @@ user_options = options(
 )
 
 
-def password_option(what: str = "The password") -> Decorator:
+def password_option(what: str, variable: str = "$HSMBRIDGE_NEW_PASSWORD") -> Decorator:
     """Add ``--password``."""
-    return click.option("--password", metavar="PASSWORD", help=f"{what}. Without this option, a prompt asks for it.")
+    return click.option("--password", metavar="PASSWORD", help=f"{what}. By default {variable}, or a prompt.")
 
 
 class KeyFilter(NamedTuple):

@@ -40,7 +40,7 @@ import_ = group("import", "Import a public key, or a key from a clone.")
 @file_option("--path", required=True, text="A public key or a certificate, in PEM or DER.")
 @click.option("--label", required=True, help="Label of the key.")
 @choice_option("--key-type-class", _TYPES, "Type of the key in the file.")
-@attributes_option("--attributes", "the key")
+@attributes_option("--attributes", "the key", usage="verify")
 def import_pem(path: Path, label: str, key_type_class: str, attributes: Attributes) -> dict[str, object]:
     """Import a public key from a PEM file.
 

@@ -56,7 +56,7 @@ def _secret_key_options(lengths: str) -> Decorator:
 _PAIR_OPTIONS = options(
     click.option("--public-label", required=True, help="Label of the public key."),
     click.option("--private-label", required=True, help="Label of the private key."),
-    attributes_option("--public-attributes", "the public key"),
+    attributes_option("--public-attributes", "the public key", usage="verify"),
     attributes_option("--private-attributes", "the private key"),
     sharing_options("private-key"),
 )

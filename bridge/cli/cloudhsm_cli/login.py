@@ -28,8 +28,8 @@ class _Login(HsmGroup, JsonCommand):
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         # Help about the second factor needs no user.
-        if "--help" in args:
-            before_help = args[: args.index("--help")]
+        for option in set(ctx.help_option_names).intersection(args):
+            before_help = args[: args.index(option)]
             if any(name in before_help for name in self.commands):
                 ctx.resilient_parsing = True
         return super().parse_args(ctx, args)
@@ -37,12 +37,13 @@ class _Login(HsmGroup, JsonCommand):
 
 @click.group("login", cls=_Login, invoke_without_command=True)
 @user_options
-@password_option()
+@password_option("The password", "this user's variable")
 @click.pass_context
 def login(context: click.Context, username: str, role: Role, password: str | None) -> dict[str, str] | None:
-    """Log in.
+    """Log in to the HSM.
 
-    In interactive mode you stay logged in until `logout`. Otherwise this only checks the login.
+    In interactive mode you stay logged in until `logout`. Otherwise this only checks the password: each single command
+    logs in by itself, with its variables. To get the variables for a container, use `hsmbridge aws login`.
     """
     if context.invoked_subcommand is not None:
         return None
@@ -81,7 +82,11 @@ def mfa_token_sign(context: click.Context, token: Path) -> dict[str, str]:
 
 @click.command("logout", cls=HsmCommand)
 def logout() -> str:
-    """Log out of interactive mode. This deletes your session keys."""
+    """Log out of interactive mode. This deletes your session keys.
+
+    Example:
+      { echo login --username alice --role crypto-user; echo logout; } | hsmbridge interactive
+    """
     interactive = interactive_session()
     if interactive is None:
         why = "Nobody is logged in: a single command logs in and out by itself. Use `hsmbridge interactive`."

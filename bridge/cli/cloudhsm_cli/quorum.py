@@ -28,6 +28,8 @@ quorum = group("quorum", "Require several users to approve an operation.", token
 def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
     """Make a token, which approvers sign outside the HSM.
 
+    A token ends with its login, so make it and use it in `hsmbridge interactive`.
+
     Example:
       hsmbridge quorum token-sign generate --service user --token token.json
       hsmbridge quorum token-sign generate --service key-usage --filter attr.label=signer --token token.json
@@ -93,7 +95,7 @@ def list_values() -> dict[str, int]:
 @click.option("--value", required=True, type=int, help=f"How many approvals, {MIN_QUORUM} to {MAX_QUORUM}; 1 for none.")
 @approval_option()
 def set_value(service: str, value: int, approval: Approval | None) -> str:
-    """Set how many approvals a service needs."""
+    """Set how many approvals a service needs. There must be enough admins to give them."""
     with session_with_login(Role.ADMIN) as session:
         session.set_quorum_value(Service(service), value, approval=approval)
     return "Set Quorum Value successful"
@@ -110,8 +112,8 @@ def list_timeouts() -> dict[str, int]:
 
 
 @tokens.command("set-timeout")
-@click.option("--generated", type=int, metavar="SECONDS", help="For a token that is not yet approved.")
-@click.option("--approved", type=int, metavar="SECONDS", help="For an approved token.")
+@click.option("--generated", type=int, metavar="SECONDS", help="For every token: 1 to 86400.")
+@click.option("--approved", type=int, metavar="SECONDS", help="For an approved token; stored, but has no effect.")
 def set_timeout(generated: int | None, approved: int | None) -> str:
     """Set after how many seconds tokens expire. A timeout that you omit is unchanged.
 

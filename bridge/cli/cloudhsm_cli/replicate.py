@@ -41,9 +41,9 @@ def key(filter: KeyFilter, source: str, destination: str) -> dict[str, object]:
 
     The copy has the same attributes, owner, shares and quorum values, and a new reference. The key need not be
     extractable. You must own it, or be an admin, on both clusters. For the login to the destination, set
-    DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN; only hsmbridge can do without them.
+    DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN. AWS needs them; hsmbridge can reuse the source's login.
 
-    `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the folders. For a clone on another machine,
+    `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the homes. For a clone on another machine,
     hsmbridge has a file, which AWS lacks: see `key generate-file --encoding masked-object`.
 
     Example:
@@ -66,10 +66,10 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
     """Copy a user to a clone of the cluster.
 
     The copy has the same password, second factor and approver's key. You must be an admin on both clusters. For the
-    login to the destination, set DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN; only hsmbridge can do without
-    them.
+    login to the destination, set DESTINATION_CLOUDHSM_ROLE and DESTINATION_CLOUDHSM_PIN. AWS needs them; hsmbridge
+    can reuse the source's login.
 
-    `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the folders.
+    `hsmbridge cluster clone` makes a clone. HSMBRIDGE_CLUSTERS names the homes.
 
     Example:
       export HSMBRIDGE_CLUSTERS=cluster-1=/srv/hsm-1:cluster-2=/srv/hsm-2
@@ -130,7 +130,7 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
 
         if not (interactive and interactive.has(target)):
             # Clones start with the same users, so reuse the login unless variables name another.
-            has_own_login = any(name.startswith(_DESTINATION) and os.environ[name] for name in os.environ)
+            has_own_login = any(os.environ.get(_DESTINATION + name) for name in ("CLOUDHSM_ROLE", "CLOUDHSM_PIN"))
             if not has_own_login:
                 note_addition(origin, "one-login-for-two")
             if has_own_login or login is None:

@@ -75,6 +75,8 @@ def change_password(
     This also unlocks the account, and the user keeps all keys. Stop the user's programs first: you cannot change the
     password of a user who is logged in to another session. If `hsmbridge init` saved the login in env.sh, that file is
     updated too.
+
+    A single command logs in as an admin, unless CLOUDHSM_ROLE is crypto-user.
     """
     with session_with_login(Role.ADMIN) as session:
         new = new_password(username, password)
@@ -85,7 +87,9 @@ def change_password(
 
 @mfa.command("token-sign")
 @user_options
-@click.option("--change-password", metavar="PASSWORD", help="The user's new password; by default a prompt asks.")
+@click.option(
+    "--change-password", metavar="PASSWORD", help="The new password. By default $HSMBRIDGE_NEW_PASSWORD, or a prompt."
+)
 @file_option("--token", text="File for the token that the new key signs.")
 @click.option("--deregister", "--disable", is_flag=True, help="Remove the key; set a password only if one is given.")
 @click.option("--change-quorum", is_flag=True, help="With --deregister: also remove a key that only approves.")
@@ -137,7 +141,8 @@ def register(public_key: Path, signed_token: Path) -> dict[str, object]:
     """Register the key that you approve with.
 
     `hsmbridge quorum token-sign generate --service registration` writes the token. Signing it proves that you have the
-    private key.
+    private key. A token ends with its login, so type both commands in `hsmbridge interactive`, without the program's
+    name.
     """
     approval_data, signature = read_registration(signed_token)
     with session_with_login(Role.ADMIN) as session:

@@ -23,7 +23,7 @@ from bridge.cli.formats.mechanisms.signing import RAW, SIGNINGS
 from bridge.cli.session.login import login_session
 from bridge.cli.session.selection import connection_options
 from bridge.cli.terminal.files import write
-from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.cli.terminal.options import file_option, host_option, options
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode, Session
 from bridge.engine.keys.material import PublicKey
@@ -39,7 +39,6 @@ _Hash = SHA256 | SHA384 | SHA512 | None
 _MAX_LISTED = 5
 _CLOCK_SKEW = timedelta(minutes=5)  # for hosts whose clock is behind
 
-_LOGIN = "HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"
 _shared_options = options(
     connection_options,
     click.option("--label", required=True, help="Label of the private key: its alias in keytool."),
@@ -61,7 +60,7 @@ _KEYWORDS = {
 """Keywords that keytool supports in addition to those of RFC 4514."""
 
 
-@click.group(epilog=environment(*_LOGIN))
+@click.group(epilog=environment(*AS_CRYPTO_USER))
 def certificate() -> None:
     """Make a certificate request, or a self-signed certificate, for a key pair that is in the HSM.
 
@@ -74,7 +73,7 @@ def certificate() -> None:
     """
 
 
-@certificate.command(epilog=environment(*_LOGIN))
+@certificate.command(epilog=environment(*AS_CRYPTO_USER))
 @_shared_options
 def request(label: str, subject: str | None, hosts: tuple[str, ...], out: Path | None) -> None:
     """Make a certificate request (PKCS#10, PEM) for a CA.
@@ -97,7 +96,7 @@ def request(label: str, subject: str | None, hosts: tuple[str, ...], out: Path |
         _write_pem(signed, out)
 
 
-@certificate.command("self-signed", epilog=environment(*_LOGIN, "HSMBRIDGE_KEYSTORE_PASSWORD"))
+@certificate.command("self-signed", epilog=environment(*AS_CRYPTO_USER, "HSMBRIDGE_KEYSTORE_PASSWORD"))
 @_shared_options
 @click.option("--days", type=click.IntRange(1, 36500), default=365, show_default=True, help="Days of validity.")
 @file_option("--keystore", text="Add it to this CloudHSM keystore file, new or existing, and do not print it.")

@@ -70,8 +70,8 @@ def _warn_of_cmu(context: click.Context, parameter: click.Parameter, value: str 
 @_config_option
 @click.option("--pkcs11", is_flag=True, help="Change the file of C programs: $CLOUDHSM_CONFIG_FILENAME, or the home's.")
 @switch("clear-key-extraction-in-software", SWITCHES["clear-key-extraction-in-software"])
-@switch("implicit-import", "Whether an operation imports a software key that it is given; enabled at first.")
-@switch("audit-crypto", "Whether the audit log records every use of a key, such as a signature; disabled at first.")
+@switch("implicit-import", "Whether an operation imports a software key that it is given; enabled by default.")
+@switch("audit-crypto", "Whether the audit log records every use of a key, such as a signature; disabled by default.")
 @switch("ecdh-without-kdf", SWITCHES["ecdh-without-kdf"])
 @switch("ecdsa-with-weak-hash-function", SWITCHES["ecdsa-with-weak-hash-function"])
 @click.option("--cluster-id", type=cluster_id, metavar="ID", help="The cluster; by default the first one in the file.")

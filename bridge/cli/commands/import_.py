@@ -20,7 +20,7 @@ from bridge.cli.formats.keystore_file import stage_certificates
 from bridge.cli.session.file_passwords import AskedPasswords
 from bridge.cli.session.login import login_session
 from bridge.cli.session.selection import connection, connection_options
-from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.cli.terminal.options import file_option
 from bridge.cli.terminal.progress import progress_line
 from bridge.contract.protocol_frames import MAX_ENTRIES
@@ -42,10 +42,7 @@ from bridge.quoting import for_shell, printable
 @click.command(
     "import",
     epilog=environment(
-        "HSMBRIDGE_HOME",
-        "HSMBRIDGE_PASSPHRASE",
-        "HSM_USER",
-        "HSM_PASSWORD",
+        *AS_CRYPTO_USER,
         "HSMBRIDGE_SOURCE_PASSWORD",
         "HSMBRIDGE_KEY_PASSWORD",
         "HSMBRIDGE_KEYSTORE_PASSWORD",

@@ -11,7 +11,7 @@ from textwrap import indent
 import click
 
 from bridge.cli.session.selection import STRICT_OPTIONS, connection, hsm_home, set_strict_mode
-from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.cli.terminal.options import file_option
 from bridge.typing_override import override
 
@@ -25,16 +25,7 @@ class JdkTool(click.Command):
             f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, it prompts for a missing login. "
             "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
         )
-        epilog = environment(
-            "HSMBRIDGE_HOME",
-            "HSMBRIDGE_PASSPHRASE",
-            "HSMBRIDGE_ENDPOINT",
-            "HSMBRIDGE_APPROVAL_FILE",
-            "HSMBRIDGE_AS_AWS",
-            "HSM_USER",
-            "HSM_PASSWORD",
-            "JAVA_HOME",
-        )
+        epilog = environment(*AS_CRYPTO_USER, "HSMBRIDGE_APPROVAL_FILE", "JAVA_HOME")
         super().__init__(name, help=text, epilog=epilog, add_help_option=False)
 
     @override

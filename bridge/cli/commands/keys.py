@@ -8,7 +8,7 @@ from bridge.cli.formats.json import key_json, reference
 from bridge.cli.session.envelope import print_envelope, refusals_in_json
 from bridge.cli.session.login import login_session
 from bridge.cli.session.selection import connection, connection_options, home_of
-from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.engine import Attribute, KeyInfo
 from bridge.engine.keys.material import size_name
 from bridge.engine.notations import FIELDS, attributes_json
@@ -31,11 +31,13 @@ _SHOWN_FLAGS = (
 )
 
 
-@click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"))
+@click.command(epilog=environment(*AS_CRYPTO_USER))
 @connection_options
 @click.option("--json", "as_json", is_flag=True, help="Print all details, as `hsmbridge key list --verbose` does.")
 def keys(as_json: bool) -> None:
-    """List your own keys, keys shared with you, and all public keys.
+    """List your own keys, keys shared with you, and all public keys, in a table.
+
+    AWS has no such command. In scripts, or to filter the keys, use `hsmbridge key list`.
 
     Example:
       HSM_USER=alice HSM_PASSWORD=... hsmbridge keys

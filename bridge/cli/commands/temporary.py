@@ -32,6 +32,7 @@ _shape_options = options(
         "HSMBRIDGE_RATE",
         "HSMBRIDGE_REPORT",
         "HSMBRIDGE_REPORT_VERBOSE",
+        "HSMBRIDGE_RUN",
         "TMPDIR",
     )
 )
@@ -52,7 +53,7 @@ def temporary(aws: bool, **values: Any) -> None:
                       and send "returned", "threw MESSAGE" or "stop"
       NAME reset      make it as it was when it was new
       NAME save       add a checkpoint; `NAME restore` returns to the last
-      NAME accept ROW=REASON...
+      NAME accept FINDING=REASON...
                       replace the accepted findings
       NAME check may-fail|fails|never TEST
                       judge the uses since the last check; if they fail,

@@ -145,6 +145,6 @@ def list_keys() -> None:
 def remove_key(key: str) -> None:
     """Remove the access key KEY.
 
-    The proxy rejects it immediately.
+    The proxy rejects it immediately. `hsmbridge xks list-keys` lists the keys.
     """
     _credentials().remove(key)

@@ -52,10 +52,10 @@ _FILES = {
 
 SWITCHES = {
     "clear-key-extraction-in-software": "Whether getEncoded() and similar calls give owners their keys in clear, if "
-    "EXTRACTABLE is true and WRAP_WITH_TRUSTED false; disabled at first.",
+    "EXTRACTABLE is true and WRAP_WITH_TRUSTED false; disabled by default.",
     "ecdh-without-kdf": 'Whether KeyAgreement "ECDH" gives the shared secret itself, and exists in FIPS mode, and C '
-    "programs derive with CKD_NULL; disabled at first.",
-    "ecdsa-with-weak-hash-function": "Whether FIPS mode signs with a hash weaker than the key; disabled at first.",
+    "programs derive with CKD_NULL; disabled by default.",
+    "ecdsa-with-weak-hash-function": "Whether FIPS mode signs with a hash weaker than the key; disabled by default.",
 }
 """The help of the switches that are settings of the HSM, and in a tree settings of one component."""
 
@@ -90,19 +90,19 @@ cluster_options = options(
     ),
     switch(
         "key-availability-check",
-        "Whether a key must be on two HSMs to be used; at first only in the strict mode, or with several HSMs.",
+        "Whether a key must be on two HSMs to be used; by default enabled with several HSMs or in strict mode.",
     ),
     switch("validate-key-at-init", "Has no effect: permissions are checked whenever a key is used."),
-    _choice("--default-retry-mode", "default_retry_mode", "Whether the client retries requests; standard at first."),
+    _choice("--default-retry-mode", "default_retry_mode", "Whether the client retries requests; standard by default."),
 )
 
 c_options = options(
-    switch("certificate-storage", "Whether C programs keep certificates in the HSM; disabled at first."),
+    switch("certificate-storage", "Whether C programs keep certificates in the HSM; disabled by default."),
     click.option(
         "--aes-key-wrap-mapping",
         type=key_wrap_mapping,
         metavar=f"[{'|'.join(KEY_WRAP_MAPPINGS)}]",
-        help="Which CKM_CLOUDHSM_AES_KEY_WRAP_… C programs get for CKM_AES_KEY_WRAP; none at first.",
+        help="Which CKM_CLOUDHSM_AES_KEY_WRAP_… C programs get for CKM_AES_KEY_WRAP; none by default.",
     ),
 )
 

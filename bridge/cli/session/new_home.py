@@ -66,7 +66,12 @@ new_home_options = options(
         help="Type of the HSM; cannot be changed later. It limits the number of keys and users, and which key "
         "attributes can change. By default hsm2m.medium.",
     ),
-    click.option("--hsms", type=click.IntRange(1, MAX_HSMS), metavar="N", help="Number of HSMs."),
+    click.option(
+        "--hsms",
+        type=click.IntRange(1, MAX_HSMS),
+        metavar="N",
+        help="Number of HSMs; by default 1, or 2 in strict mode and for `cluster create`.",
+    ),
     file_option(
         "--twin",
         "files",

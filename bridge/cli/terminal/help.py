@@ -45,6 +45,7 @@ _VALUES = {
     "--username": "alice",
     "--value": "2",
     "--wrapping-filter": "attr.label=kek",
+    "ISSUER": "https://kubernetes.default.svc.cluster.local",
     "FOLDER": "/srv/hsm-2",
     "HSM": "127.0.1.2",
     "NAME": "alice",
@@ -78,6 +79,12 @@ _COMMAND_VALUES: Mapping[str, Mapping[str, str]] = {
     "unwrap rsa-aes": _RSA_KEKS,
     "unwrap rsa-oaep": _RSA_KEKS,
     "unwrap rsa-pkcs": _RSA_KEKS,
+    "mtls register-trust-anchor": {"--path": "ca.crt"},
+    "import masked-object": {"--path": "data.masked"},
+    "aws remove-role": {"NAME": "app"},
+    "aws set-policy": {"FILE": "auditor.json"},
+    "aws share-key": {"ARN": '"$KEY_ARN" 444455556666'},
+    "xks remove-key": {"KEY": '"$OLD_KEY"'},
     "user create": {"--username": "bob"},
     "user delete": {"--username": "bob"},
     "key share": {"--username": "bob"},
@@ -85,7 +92,13 @@ _COMMAND_VALUES: Mapping[str, Mapping[str, str]] = {
 }
 """Example values for one group or command, so that each example finds its key or user. An empty value is omitted."""
 
-_GROUP_EXAMPLES = {"sign": "rsa-pkcs", "verify": "rsa-pkcs", "wrap": "aes-no-pad", "unwrap": "aes-no-pad"}
+_GROUP_EXAMPLES = {
+    "user": "create",
+    "sign": "rsa-pkcs",
+    "verify": "rsa-pkcs",
+    "wrap": "aes-no-pad",
+    "unwrap": "aes-no-pad",
+}
 """The command whose example a group shows, if that is not its first command."""
 
 
@@ -149,7 +162,7 @@ class Command(click.Command):
                 continue
 
             placeholder = parameter.make_metavar(ctx)
-            value = own.get(name) or _VALUES.get(name or placeholder, placeholder)
+            value = own.get(name or placeholder) or _VALUES.get(name or placeholder, placeholder)
             if isinstance(parameter.type, click.Choice) and value not in parameter.type.choices:
                 value = parameter.type.choices[0]
             yield f"{name} {value}".lstrip()
@@ -179,7 +192,7 @@ _MEANINGS = {
     "HSMBRIDGE_CONFIG": "the configuration file",
     "HSMBRIDGE_APPROVAL_FILE": "the file in which approvers sign, for a key that needs approvals",
     "CLOUDHSM_ROLE": "admin or crypto-user: the role to log in with",
-    "CLOUDHSM_PIN": "user:password to log in with; overrides all other passwords",
+    "CLOUDHSM_PIN": "user:password for cloudhsm-cli's commands and xks; takes precedence",
     "HSM_USER": "the crypto user",
     "HSM_PASSWORD": "the crypto user's password",
     "HSMBRIDGE_ADMIN_PASSWORD": "the password of the user admin",
@@ -190,6 +203,17 @@ _MEANINGS = {
     "JAVA_HOME": "the JDK; by default the one on the PATH",
     "TMPDIR": "the folder of temporary HSMs",
 }
+
+AS_CRYPTO_USER = (
+    "HSMBRIDGE_HOME",
+    "HSMBRIDGE_PASSPHRASE",
+    "HSMBRIDGE_ENDPOINT",
+    "HSMBRIDGE_TLS_CA_DATA",
+    "HSMBRIDGE_AS_AWS",
+    "HSM_USER",
+    "HSM_PASSWORD",
+)
+"""The variables of a command that logs in as the crypto user, in a home or at a daemon."""
 
 
 def environment(*names: str) -> str:

@@ -20,10 +20,10 @@ class Verb(NamedTuple):
 
 
 COMMANDS = {
-    "login": Verb("cloudhsm_cli.login:login", "Log in to the HSM."),
-    "logout": Verb("cloudhsm_cli.login:logout", "Log out of the HSM."),
+    "login": Verb("cloudhsm_cli.login:login", "Log in to interactive mode, or check a password."),
+    "logout": Verb("cloudhsm_cli.login:logout", "Log out of interactive mode."),
     "interactive": Verb("cloudhsm_cli.interactive:interactive", "Run several commands in one session."),
-    "cluster": Verb("cloudhsm_cli.cluster:cluster", "Make clusters, add and remove HSMs, set mutual TLS."),
+    "cluster": Verb("cloudhsm_cli.cluster:cluster", "Manage the cluster, its HSMs and mutual TLS."),
     "user": Verb("cloudhsm_cli.user:user", "Manage users."),
     "quorum": Verb("cloudhsm_cli.quorum:quorum", "Require several users to approve an operation."),
     "key": Verb("cloudhsm_cli.key:key", "Make, use and manage keys."),
@@ -34,12 +34,12 @@ COMMANDS = {
 VERBS = {
     "init": Verb("commands.init:init", "Create an HSM: its admin and its first crypto user."),
     "configure": Verb("commands.configure:configure", "Show or change the settings of an HSM."),
-    "keys": Verb("commands.keys:keys", "List the keys that you can use."),
+    "keys": Verb("commands.keys:keys", "List your keys in a table; `key list` prints JSON."),
     **COMMANDS,
     "import": Verb("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
     "certificate": Verb("commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."),
     "serve": Verb("commands.serve:serve", "Serve the HSM to programs that plain java runs."),
-    "status": Verb("commands.status:status", "Show whether the daemon runs, and what it has done."),
+    "status": Verb("commands.status:status", "Show which HSM is used, and whether its daemon runs."),
     "report": Verb("commands.report:report", "Show whether your tests would pass in production."),
     "aws": Verb("commands.aws.command:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
     "xks": Verb("commands.xks:xks", "Let AWS KMS use the HSM as an external key store."),

@@ -65,6 +65,10 @@ def test_the_strict_mode_needs_a_login_for_the_destination(cli):
     assert cli.ok(USER, DESTINATION_CLOUDHSM_ROLE="admin", DESTINATION_CLOUDHSM_PIN=admin, **strict)
 
 
+def test_a_variable_of_another_program_is_no_login_for_the_destination(cli):
+    assert "one-login-for-two" in cli.refused(USER, HSMBRIDGE_AS_AWS="true", DESTINATION_BUCKET="releases")
+
+
 def test_user_is_copied_to_the_destination(cli):
     assert cli.ok(USER) == {"user": user("carol"), "message": "Successfully replicated user"}
     assert cli.ok("key list --cluster-id two", CLOUDHSM_PIN="carol:carols-password")

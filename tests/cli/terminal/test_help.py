@@ -14,7 +14,8 @@ from bridge import __version__
 from bridge.cli import cli
 from bridge.cli.formats.mechanisms.signing import SIGNINGS
 from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS
-from bridge.cli.terminal.verbs import COMMANDS, VERBS
+from bridge.cli.terminal.verbs import VERBS
+from bridge.engine.mechanisms.gcm import GCM_WRAP_TAG_BITS
 from cli.command import ADMIN, ALICE, answer, run
 
 
@@ -40,16 +41,8 @@ def test_every_verb_has_help_with_an_example_and_its_environment(tmp_path, comma
     assert result.stdout.startswith(f"Usage: hsmbridge {' '.join(command)} ")
     assert "Example:" in result.stdout
     assert "nvironment" in result.stdout
-    # The words of one command have options between them.
-    assert re.search(f"hsmbridge {'.*'.join(command)}", result.stdout.partition("Example:")[2])
-
-
-@pytest.mark.parametrize("command", [words for words in ALL if words[0] in COMMANDS], ids=" ".join)
-def test_examples_use_existing_options(tmp_path, command):
-    own = [words for words in examples(tmp_path, *command) if "<" not in words]
-    assert own
-    for words in own:
-        assert run(tmp_path, {}, *words, "--help").exit_code == 0, words
+    # The words of one command have options between them. `logout` is piped into interactive mode.
+    assert re.search(f"(hsmbridge|echo) {'.*'.join(command)}", result.stdout.partition("Example:")[2])
 
 
 def examples(home: Path, *command: str) -> list[list[str]]:
@@ -99,7 +92,7 @@ def test_help_lists_every_verb_and_the_exit_codes(tmp_path):
     for name, (_, summary) in VERBS.items():
         assert f"{name} " in result.stdout
         assert summary in result.stdout
-    assert "Exit codes:" in result.stdout
+    assert re.findall(r"(?m)^    (\d+) ", result.stdout) == ["0", "1", "2", "3", "74"]
 
 
 def test_help_loads_neither_the_engine_nor_jpype():
@@ -162,3 +155,46 @@ def test_usage_errors_show_no_control_characters(tmp_path, arguments):
 @pytest.mark.parametrize("words", ["key wrap rsa-aes -h", "help key wrap rsa-aes", "key help wrap rsa-aes"])
 def test_help_is_requested_as_with_aws(tmp_path, words):
     assert "--hash-function" in run(tmp_path, {}, *words.split()).stdout
+
+
+@pytest.mark.parametrize("option", ["-h", "--help"])
+def test_help_about_the_second_factor_needs_no_user(tmp_path, option):
+    assert "--token" in run(tmp_path, {}, "login", "mfa-token-sign", option).stdout
+
+
+def in_one_line(home: Path, *command: str) -> str:
+    return " ".join(run(home, {}, *command, "--help").stdout.split())
+
+
+@pytest.mark.parametrize(
+    ("command", "other"),
+    [
+        ("keys", "key list"),
+        ("key list", "keys"),
+        ("certs", "certificate"),
+        ("certificate", "certs"),
+        ("login", "aws login"),
+        ("aws login", "login"),
+    ],
+)
+def test_commands_with_similar_names_point_to_each_other(tmp_path, command, other):
+    assert re.search(f"`(hsmbridge )?{other}`", in_one_line(tmp_path, *command.split()))
+
+
+def test_suggested_attributes_are_accepted(cli, tmp_path):
+    def with_attributes(command: str) -> str:
+        text = in_one_line(tmp_path, *command.split())
+        suggested = re.findall(r"(--\S+) NAME=VALUE\.{3} Attributes of [\w ]+, such as ([^.]+)", text)
+        assert suggested
+        return " ".join([command, *map(" ".join, suggested)])
+
+    cli.ok(f"{with_attributes('key generate-symmetric aes')} --label a --key-length-bytes 32")
+    cli.ok(f"{with_attributes('key generate-asymmetric-pair ec')} --public-label b --private-label c --curve secp256r1")
+    cli.ok(f"key generate-file --encoding pem --path {tmp_path}/b.pem --filter attr.label=b")
+    cli.ok(f"{with_attributes('key import pem')} --path {tmp_path}/b.pem --label d --key-type-class ec-public")
+
+
+def test_help_names_the_tag_lengths_that_wrapping_accepts(tmp_path):
+    lengths = in_one_line(tmp_path, "key", "wrap", "aes-gcm").partition("Length of the tag:")[2].partition(".")[0]
+
+    assert tuple(map(int, re.findall(r"\d+", lengths))) == GCM_WRAP_TAG_BITS

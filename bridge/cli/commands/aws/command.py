@@ -112,7 +112,7 @@ def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
 @click.option(
     "--ready",
     is_flag=True,
-    help="Create an active cluster with a crypto user, unless the home has had one; see `login`.",
+    help="Create an active cluster with a crypto user, if the home never had an HSM; see `aws login`.",
 )
 @_shape_option("--hsm-type", "TYPE", "hsm2m.medium or hsm1.medium")
 @_shape_option("--mode", "MODE", "NON_FIPS or FIPS")
@@ -367,9 +367,10 @@ def console(timeout: float) -> None:
 @click.option("--hsm-port", type=click.IntRange(1, 65535), metavar="PORT", help="The cluster's published port.")
 @_timeout_option
 def login(form: str, services: Sequence[str], hsm_port: int | None, timeout: float) -> None:
-    """Print the settings for programs on other machines.
+    """Print the variables for programs outside the container.
 
-    These are the variables for AWS's clients and, for the cluster of --ready, its address, CA and passwords.
+    These are the variables for AWS's clients and, for the cluster of --ready, its address, CA and passwords. They
+    work on other machines too. To log in to an HSM in interactive mode, use `hsmbridge login` instead.
 
     Example:
       eval "$(docker exec hsm hsmbridge aws login)"

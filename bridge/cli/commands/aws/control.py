@@ -37,7 +37,9 @@ def control() -> None:
     with exit_on_signals(), open_database() as records:
         first = load_first_cluster(records)
         if first is None or not first["ready"]:
-            raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, "There is no first cluster: run `hsmbridge aws --ready`.")
+            raise HsmError(
+                ReturnCode.TOKEN_NOT_PRESENT, "There is no first cluster: run `hsmbridge aws --ready` in a new home."
+            )
 
         homes = Homes(default_home())
         requests = lines(sys.stdin.buffer)

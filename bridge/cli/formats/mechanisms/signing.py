@@ -38,7 +38,8 @@ class Signing(NamedTuple):
 
 
 def _type_option(*kinds: str) -> Decorator:
-    text = "raw: the message; digest: its hash; external-mu: mu of FIPS 204."
+    meanings = {RAW: "the message", "digest": "its hash", "external-mu": "mu of FIPS 204"}
+    text = "; ".join(f"{kind}: {meanings[kind]}" for kind in kinds) + "."
     return click.option("--data-type", type=click.Choice(kinds), default=RAW, show_default=True, help=text)
 
 

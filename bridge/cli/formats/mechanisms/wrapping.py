@@ -47,7 +47,13 @@ class Wrapping(NamedTuple):
 
 
 _GCM = options(
-    click.option("--tag-length-bits", type=int, metavar="N", required=True, help="Length of the tag: 64 to 128."),
+    click.option(
+        "--tag-length-bits",
+        type=int,
+        metavar="N",
+        required=True,
+        help="Length of the tag: 64, 96, 104, 112, 120 or 128.",
+    ),
     click.option("--aad", metavar="HEX", help="Additional authenticated data."),
 )
 _OAEP = options(hash_option(), mgf_option)
