@@ -40,7 +40,7 @@ key = group(
 def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose: bool) -> dict[str, object]:
     """List your own keys, keys shared with you, and all public keys.
 
-    It prints JSON, a page at a time, as AWS's tool does. hsmbridge's own command `keys` prints a table of all keys.
+    It prints JSON, a page at a time. For a table of all keys, use `keys`, which cloudhsm-cli lacks.
 
     Example:
       hsmbridge key list --filter attr.class=private-key attr.sign=true --verbose
