@@ -102,8 +102,9 @@ repository: .venv/.tools
 packages:
 	@PYTHON="$(PYTHON)" .ci/packages
 
+# Podman keeps the health check only in the format of Docker.
 image:
-	@$(ENGINE) build --file Containerfile --tag hsmbridge .
+	@BUILDAH_FORMAT=docker $(ENGINE) build --file Containerfile --tag hsmbridge .
 
 lint: .venv/.tools
 	@$(if $(CHANGED_PYTHON),$(BIN)/ruff format --quiet --check $(CHANGED_PYTHON),:) \
