@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
@@ -23,6 +22,7 @@ from bridge.aws.console.one_time_links import PATH
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import InvalidInput
 from bridge.aws.http.app import read_body
+from bridge.aws.http.server_files import container_prefix
 from bridge.engine import HsmError, limits
 from bridge.quoting import printable
 
@@ -76,22 +76,13 @@ Fields = Mapping[str, list[str]]
 
 def render(template: str, status: int = 200, **content: Any) -> Response:
     """Render a page. In a container, commands on it are prefixed with the way to run them there."""
-    prefix = _container_prefix()
+    prefix = container_prefix()
     if content.get("refusal"):
         content["refusal"] = content["refusal"].replace("`hsmbridge ", f"`{prefix}hsmbridge ")
     content |= {"container": bool(prefix), "hsmbridge": f"{prefix}hsmbridge"}
 
     html = _templates().get_template(template).render(content)
     return HTMLResponse(html, status, _HEADERS)
-
-
-def _container_prefix() -> str:
-    """Return the prefix that runs a command in this container; empty outside a container."""
-    if not os.environ.get("HSMBRIDGE_CONTAINER"):
-        return ""
-    if "KUBERNETES_SERVICE_HOST" in os.environ:
-        return "kubectl exec deploy/hsm -- "
-    return "docker exec hsm "
 
 
 def redirect(path: str) -> Response:

@@ -116,6 +116,15 @@ def container_hint() -> str:
     return " If yours is in a container, run this there, with `docker exec CONTAINER` in front."
 
 
+def container_prefix() -> str:
+    """Return the prefix that runs a command in this container; empty outside a container."""
+    if not os.environ.get("HSMBRIDGE_CONTAINER"):
+        return ""
+    if "KUBERNETES_SERVICE_HOST" in os.environ:
+        return "kubectl exec deploy/hsm -- "
+    return "docker exec hsm "
+
+
 @cache  # once for each command
 def _warn_of_version(command: str, folder: Path, version: str) -> None:
     if version != __version__:

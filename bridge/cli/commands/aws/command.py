@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 import re
 import sys
@@ -17,7 +18,7 @@ from bridge.aws.core.additions import ANY_PRINCIPAL, allows_any_principal
 from bridge.aws.core.clock import Clock
 from bridge.aws.core.names import SERVICES
 from bridge.aws.http.published_address import published_address, published_url
-from bridge.aws.http.server_files import ServerInfo, aws_folder, container_hint, read_server_info
+from bridge.aws.http.server_files import ServerInfo, aws_folder, container_hint, container_prefix, read_server_info
 from bridge.aws.iam.identities import region_variable, twin_place
 from bridge.cli.commands.aws.control import control
 from bridge.cli.commands.aws.identities import identities, open_database
@@ -40,6 +41,8 @@ from bridge.store.disk.private_files import tentative_folders
 from bridge.store.home.unseen_changes import let_time_pass
 from bridge.store.home.use_counts import Uses
 from bridge.text import absolute_path, strip_bom_and_newline
+
+_log = logging.getLogger(__name__)
 
 NOT_RUNNING = 3  # systemctl's exit code
 _SILENT_SECONDS = 8  # longer than a container takes to start
@@ -195,6 +198,14 @@ def _announce(info: ServerInfo, services: Sequence[str], *, ready: bool) -> None
     """Print the variables of a server in the foreground. With --ready the clients are elsewhere, and use `login`."""
     if not ready:
         _print_variables(info, services, logged=True)
+        return
+
+    # The log must not have the one-time link, because whoever reads it could log in.
+    _log.info(
+        "hsmbridge is ready. The console is at %s/console. For a link that logs you in, run: %shsmbridge aws console",
+        _url_for_browser(info),
+        container_prefix(),
+    )
 
 
 def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:
@@ -277,10 +288,14 @@ def _new_link(info: ServerInfo) -> str:
     from bridge.aws.console.one_time_links import new_link
 
     with open_database() as records:
-        url = info["url"]
-        if published_address().port:
-            url = published_url(url)
-        return new_link(records, url)
+        return new_link(records, _url_for_browser(info))
+
+
+def _url_for_browser(info: ServerInfo) -> str:
+    """Return the server's URL. A published host without a port may be a name that only other containers know."""
+    if published_address().port:
+        return published_url(info["url"])
+    return info["url"]
 
 
 def _show_status(context: click.Context, folder: Path) -> None:
