@@ -1,6 +1,7 @@
 """The entrypoint and the jar of production-image, with a tree at /opt/cloudhsm in a mount namespace."""
 
 import os
+import shlex
 import shutil
 import subprocess
 import zipfile
@@ -13,6 +14,7 @@ import pytest
 import yaml
 from aws.container.server import Container
 from cli.command import run
+from docs.pages import block
 from mounting import mount_namespace
 from needs import needs
 from short_lived import QUICK_START
@@ -71,20 +73,25 @@ class Deployment:
 
 
 @contextmanager
-def deployment(folder: Path, strict: str) -> Iterator[Deployment]:
+def deployment(folder: Path, strict: str, services: dict = SERVICES) -> Iterator[Deployment]:
     tree = folder / "opt/cloudhsm"
     here = {"HSMBRIDGE_HOST": "127.0.0.1", "HSMBRIDGE_CLIENT": str(tree), "HSMBRIDGE_AS_AWS": strict}
-    hsm = SERVICES["hsm"]
+    hsm, application = services.values()
     with Container(
         folder / "home", *hsm["command"], **hsm["environment"] | here | {"HSM_PASSWORD": PASSWORD}
     ) as server:
-        variables = SERVICES["signer"]["environment"] | {
+        variables = application["environment"] | {
             "AWS_ENDPOINT_URL": server.url,
             "HSM_PASSWORD": PASSWORD,
             "PATH": f"{find_jdk()}/bin:/usr/bin:/bin",
             "JDK_JAVA_OPTIONS": " ".join(QUICK_START),
         }
         yield Deployment(server, tree.parent, variables)
+
+
+def arguments_in(commands: str) -> list[str]:
+    """Return the arguments of the command that a block runs in the container."""
+    return shlex.split(commands.partition("exec hsm hsmbridge")[2].replace("\\\n", ""))
 
 
 @pytest.mark.parametrize("name", ["Dockerfile", "entrypoint.sh", "signer/pom.xml"])
@@ -110,6 +117,20 @@ def test_the_entrypoint_signs_and_the_report_shows_it(application, folder, stric
     assert report.exit_code == 0, report.output
     assert SIGNATURE_IN_REPORT.search(report.stdout), report.stdout
     assert objections(deployed.server.home) == {}
+
+
+@needs("mount", "mvn")
+def test_the_compose_file_of_the_manual_signs_with_the_key_of_the_reader(application, folder):
+    services = yaml.safe_load(block("own-compose-file").text)["services"]
+
+    with deployment(folder, "false", services) as deployed:
+        deployed.server.run_here(*arguments_in(block("own-compose-keys").text))
+        ran = deployed.start(application)
+        report = deployed.server.run_here(*arguments_in(block("own-compose-report").text))
+
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    block("own-compose-run-output").assert_shows(ran.stdout)
+    block("own-compose-report-output").assert_shows(report)
 
 
 @needs("mount", "mvn")

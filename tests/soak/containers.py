@@ -1,29 +1,53 @@
 """Containers with a network of their own, on a machine without a registry, a Docker engine, or published ports."""
 
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from docs.pages import block
 from server.daemon import until
 
 ROOT = Path(__file__).parents[2]
 BASE = "docker.io/library/debian:trixie-slim"
-IMAGE = "localhost/hsmbridge-test"
+NAME = "hsmbridge-test"
+IMAGE = f"localhost/{NAME}"
+APPLICATION = f"{IMAGE}-signer"
 HOST = "10.9.9.1"
 CONTAINER = "10.9.9.2"
 FOR_THE_IMAGE = ("root", "mount", "debootstrap", "ip", "podman", "runc")
 """What a test needs that builds and runs the image."""
 _CONFIGURATION = Path(__file__).with_name("containers.conf")
 _PODMAN = ("podman", "--runtime", "runc", "--cgroup-manager", "cgroupfs", "--storage-driver", "vfs")
+_BUILD_OPTIONS = ("--format=docker", "--layers=false", "--isolation=chroot", "--network=host", "--pull=never")
+_DOCKER = """#!/bin/sh
+case $1 in
+    compose) shift; exec docker-compose "$@" ;;
+    build) shift; set -- build {build_options} "$@" ;;
+esac
+CONTAINERS_CONF={configuration} exec podman --storage-driver vfs "$@"
+"""
+
+
+def with_test_images(text: str) -> str:
+    """Replace the images that a block names with those of the tests, so that a developer's own stay untouched."""
+    text = re.sub(r'(docker run (?:\\\n|.)*? |--tag |--from=|image: |\(")hsmbridge(?=[\s"])', rf"\1{IMAGE}", text)
+    return re.sub(r"my-app|(?<=--tag )signer", APPLICATION, text)
+
+
+def with_test_names(commands: str) -> str:
+    """Replace the names of containers, networks and volumes too."""
+    return re.sub(r"(?<=[ =])hsm\b(?!\.)", NAME, with_test_images(commands))
 
 
 def podman(*arguments: str | Path, check: bool = True) -> str:
     """Run podman, and return its output."""
     environment = {**os.environ, "CONTAINERS_CONF": str(_CONFIGURATION)}
-    ran = subprocess.run([*_PODMAN, *arguments], env=environment, capture_output=True, text=True, check=False)
+    command = [*_PODMAN, *arguments]
+    ran = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
     assert not check or ran.returncode == 0, ran.stderr[-3000:]
     return ran.stdout
 
@@ -44,13 +68,15 @@ def build_image(folder: Path) -> str:
             shutil.copy("/etc/pip.conf", base / "etc")
         subprocess.run(["tar", "-C", base, "-cf", folder / "base.tar", "."], check=True)
         podman("import", folder / "base.tar", BASE)
-    return build(IMAGE, ROOT)
+
+    arguments = with_test_images(block("container-build").text).removeprefix("docker build").split()
+    podman("build", *_BUILD_OPTIONS, *arguments)
+    return IMAGE
 
 
 def build(name: str, folder: Path) -> str:
     """Build an image from images that are here, and return its name. Docker's format keeps a health check."""
-    options = ("--format=docker", "--layers=false", "--isolation=chroot", "--network=host", "--pull=never")
-    podman("build", *options, "--tag", name, folder)
+    podman("build", *_BUILD_OPTIONS, "--tag", name, folder)
     return name
 
 
@@ -68,7 +94,7 @@ def docker(
     configuration.write_text(f"{_CONFIGURATION.read_text()}{settings}{engine}")
     command = folder / "bin/docker"
     command.parent.mkdir()
-    command.write_text(f'#!/bin/sh\nCONTAINERS_CONF={configuration} exec podman --storage-driver vfs "$@"\n')
+    command.write_text(_DOCKER.format(configuration=configuration, build_options=" ".join(_BUILD_OPTIONS)))
     command.chmod(0o755)
     path = f"{command.parent}:{os.environ['PATH']}"
     address = f"unix://{folder}/docker.sock"

@@ -36,6 +36,10 @@ class DockerHost:
         assert ran.returncode == 0, ran.stdout[-3000:] + ran.stderr[-3000:]
         return ran.stdout
 
+    def types(self, folder: Path, commands: str, **variables: str) -> str:
+        """Run shell commands in a folder. All must succeed; return their output."""
+        return self.run("env", f"--chdir={folder}", "sh", "-euc", commands, **variables)
+
     @contextmanager
     def checking_health(self, container: str) -> Iterator[None]:
         """Run a container's health check again and again, as Podman does only with systemd."""

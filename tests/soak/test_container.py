@@ -10,11 +10,18 @@ from needs import needs
 from server.daemon import until
 
 from bridge import __version__
-from soak.containers import BASE, CONTAINER, FOR_THE_IMAGE, Network, network, podman
+from soak.containers import (
+    BASE,
+    CONTAINER,
+    FOR_THE_IMAGE,
+    NAME,
+    Network,
+    network,
+    podman,
+)
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "curl")]
 
-NAME = "hsmbridge-test"
 KEYTOOL = """
 keytool -providerclass com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider -providerpath "$JAR" -storetype CloudHSM \\
     -keystore "$KEYS" -storepass:env HSM_PASSWORD"""
@@ -114,5 +121,10 @@ def test_the_image_has_one_python_which_is_that_of_the_tree(image):
 def test_the_container_is_healthy_and_serves_the_jars(cable, image):
     start(cable, image)
     podman("healthcheck", "run", NAME)
-    for path in ("hsmbridge.jar", f"maven/io/hsmbridge/hsmbridge/{__version__}/hsmbridge-{__version__}.jar"):
+    artifacts = [
+        f"maven/io/hsmbridge/{name}/{__version__}/{name}-{__version__}{classifier}.jar"
+        for name in ("hsmbridge", "hsmbridge-testcontainers")
+        for classifier in ("", "-sources", "-javadoc")
+    ]
+    for path in ("hsmbridge.jar", *artifacts):
         assert cable.outside(f"curl -fs --noproxy '*' http://{CONTAINER}:4566/{path} | head -c 2") == "PK"

@@ -1,26 +1,59 @@
-"""The four ways to put the client's tree into the image of examples/production-image."""
+"""The four ways to put the client's tree into the image of examples/production-image.
 
+The manual's commands need a ``docker-compose`` of version 2 or newer.
+"""
+
+import json
 import os
 import re
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 import yaml
-from examples.projects import EXAMPLES, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
+from docs.pages import block
+from examples.projects import EXAMPLES, REPOSITORY, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
 from needs import needs
 
 from bridge.jvm import find_jdk
-from soak.containers import BASE, FOR_THE_IMAGE, ROOT, build, has_image, podman
+from soak.containers import (
+    APPLICATION,
+    BASE,
+    FOR_THE_IMAGE,
+    NAME,
+    build,
+    has_image,
+    podman,
+    with_test_images,
+    with_test_names,
+)
 from soak.docker_host import FOR_BRIDGES, DockerHost, docker_host
 from soak.image_jars import PROGRAMS, class_path
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, *FOR_BRIDGES, "mvn")]
 
 TEMURIN = "docker.io/library/eclipse-temurin:21-jre"
-NAME = "hsmbridge-test"
-CLUSTER = "cluster-abcdefghijk"
 PASSWORD = "password-of-signer"
+PROJECT = {"COMPOSE_PROJECT_NAME": NAME}
+AROUND_THE_FIELDS = """
+import io.hsmbridge.testcontainers.HsmBridgeContainer;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
+
+class Fields {
+  @interface Container {}
+
+  %s
+
+  public static void main(String[] args) {
+    try (HSM; APP) {
+      APP.waitingFor(Wait.forLogMessage("Signed.*", 1).withStartupTimeout(java.time.Duration.ofMinutes(5))).start();
+      System.out.println(APP.getLogs());
+    }
+  }
+}
+"""
 
 
 @pytest.fixture(scope="module")
@@ -34,7 +67,7 @@ def signer(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str
 
     project = copy_of("production-image", folder)
     maven(project, os.environ | {"JAVA_HOME": str(find_jdk())}, "package")
-    name = build(f"localhost/{NAME}-signer", project)
+    name = build(APPLICATION, project)
     yield name
     podman("rmi", name)
 
@@ -47,12 +80,21 @@ def host(tmp_path: Path) -> Iterator[DockerHost]:
 
 @pytest.fixture
 def network(host: DockerHost) -> Iterator[str]:
-    """The option for a network. The container and the volume with the tests' name are removed with it."""
+    """The option for a network. The container with the tests' name is removed with it."""
     host.run("docker", "network", "create", NAME)
     yield f"--network={NAME}"
     host.attempt("docker", "rm", "--force", "--volumes", NAME)
-    host.attempt("docker", "volume", "rm", "--force", NAME)
     host.run("docker", "network", "rm", NAME)
+
+
+@contextmanager
+def compose_project(host: DockerHost, folder: Path) -> Iterator[None]:
+    """Check the health of the service hsm during a block, and remove what a failure leaves behind."""
+    try:
+        with host.checking_health(f"{NAME}-hsm-1"):
+            yield
+    finally:
+        host.types(folder, "docker compose down --volumes --remove-orphans", HSM_PASSWORD=PASSWORD, **PROJECT)
 
 
 def test_the_image_has_no_python_and_no_root(signer):
@@ -84,6 +126,65 @@ def test_compose_mounts_the_tree(host, image, signer, strict):
     assert SIGNED.search(printed.stdout)
     assert SIGNATURE_IN_REPORT.search(report), report
     assert ("The HSM is strict" in mode) == (strict == "true"), mode
+
+
+@needs("docker-compose")
+def test_the_steps_for_compose_sign_with_the_key_of_the_reader(host, signer, tmp_path):
+    (tmp_path / "compose.yaml").write_text(with_test_images(block("own-compose-file").text))
+
+    with compose_project(host, tmp_path):
+        host.types(tmp_path, block("own-compose-keys").text, **PROJECT)
+        host.types(tmp_path, block("own-compose-ca").text, **PROJECT)
+        printed = host.types(tmp_path, block("own-compose-run").text, **PROJECT)
+        report = host.types(tmp_path, block("own-compose-report").text, **PROJECT)
+        host.types(tmp_path, block("own-compose-down").text, **PROJECT)
+
+    block("own-compose-run-output").assert_shows(printed)
+    block("own-compose-report-output").assert_shows(report)
+    assert "1 generate" in report
+    assert (tmp_path / "customerCA.crt").read_text().startswith("-----BEGIN CERTIFICATE-----")
+
+
+@needs("docker-compose")
+def test_compose_works_with_a_twin_and_an_address_in_place_of_the_cluster_id(host, signer, tmp_path):
+    content = yaml.safe_load(with_test_images(block("own-compose-file").text))
+    hsm, application = content["services"].values()
+    hsm["volumes"].append("./production:/twin:ro")
+    hsm["environment"]["HSMBRIDGE_TWIN"] = "/twin"
+    application["entrypoint"] = ["sh", "-ec", "/opt/cloudhsm/bin/configure-jce -a hsm; java -jar signer.jar"]
+    (tmp_path / "compose.yaml").write_text(yaml.safe_dump(content))
+
+    attributes = {"label": "orders", "class": "private-key", "key-type": "ec", "curve": "secp256r1", "sign": True}
+    key = {"key-info": {"key-owners": [{"username": "app_user"}]}, "attributes": attributes}
+    (tmp_path / "production").mkdir()
+    (tmp_path / "production/keys.json").write_text(json.dumps({"matched_keys": [key]}))
+
+    with compose_project(host, tmp_path):
+        printed = host.types(tmp_path, block("own-compose-run").text, **PROJECT)
+
+    assert SIGNED.search(printed)
+
+
+@needs("docker-compose")
+def test_the_example_runs_as_its_readme_says(host, image, signer, tmp_path):
+    project = copy_of("production-image", tmp_path)
+    commands = with_test_images(block("production-image-run").text + block("production-image-report").text)
+    # The machine has no network, and building `signer` has filled this repository.
+    (project / ".mvn").mkdir()
+    (project / ".mvn/maven.config").write_text(f"--offline\n-Dmaven.repo.local={REPOSITORY}\n")
+
+    with compose_project(host, project):
+        printed = host.types(project, commands, IMAGE=image, SIGNER_IMAGE=signer, JAVA_HOME=str(find_jdk()), **PROJECT)
+
+    block("production-image-output").assert_shows(printed)
+    assert SIGNATURE_IN_REPORT.search(printed), printed
+
+
+def test_the_fields_for_testcontainers_run_the_image(host, image, signer, tmp_path):
+    program = tmp_path / "Fields.java"
+    program.write_text(AROUND_THE_FIELDS % with_test_images(block("testcontainers-own-image").text))
+
+    assert SIGNED.search(host.run(find_jdk() / "bin/java", "-cp", class_path(image, tmp_path), program))
 
 
 @pytest.mark.parametrize("kind", ["default", "own"])
@@ -129,27 +230,22 @@ def test_an_init_container_writes_the_tree(host, network, image, signer, tmp_pat
     assert SIGNED.search(host.run(*run, *options(application), signer))
 
 
-def test_a_dockerfile_copies_the_tree(host, network, image, signer, tmp_path):
-    page = (ROOT / "docs/containers.md").read_text()
-    (dockerfile,) = re.findall(r"(?s)```dockerfile\n(.*?)```", page)
-    dockerfile = dockerfile.replace("FROM signer", f"FROM {signer}").replace("--from=hsmbridge", f"--from={image}")
-    (tmp_path / "copy").mkdir()
-    (tmp_path / "copy/Containerfile").write_text(dockerfile)
-    copied = build(f"localhost/{NAME}-copied", tmp_path / "copy")
+def test_a_dockerfile_copies_the_tree(host, signer, tmp_path):
+    """Without HSMBRIDGE_HOST, the tree gets the container's address, and DescribeClusters the name that was called."""
+    folder = tmp_path / "copy"
+    folder.mkdir()
+    (folder / "Dockerfile").write_text(with_test_images(block("own-dockerfile").text))
+    *prepare, application = re.split(r"(?m)^(?=docker)", with_test_names(block("own-dockerfile-run").text))
+    cli = application.replace("--rm", "--rm --entrypoint=/opt/cloudhsm/bin/cloudhsm-cli").strip()
 
-    # Without HSMBRIDGE_HOST: the tree gets the container's address, and DescribeClusters the name that was called.
-    both = (network, f"--volume={NAME}:/opt/cloudhsm/etc", "--env=HSM_USER=signer", f"--env=HSM_PASSWORD={PASSWORD}")
-    aws = ("--env=AWS_ACCESS_KEY_ID=test", "--env=AWS_SECRET_ACCESS_KEY=test", "--env=AWS_REGION=us-east-1")
-    endpoint = (f"--env=AWS_ENDPOINT_URL=http://{NAME}:4566", f"--env=CLUSTER_ID={CLUSTER}")
     try:
-        host.run("docker", "run", "-d", "--name", NAME, *both, image, "--test-credentials", "--cluster-id", CLUSTER)
-        host.run("docker", "exec", NAME, "hsmbridge", "aws", "login")
-        # Before any configure tool has run.
-        cli = ("--entrypoint=/opt/cloudhsm/bin/cloudhsm-cli", copied, "user", "list")
-        users = host.run("docker", "run", "--rm", *both, *cli)
-        printed = host.run("docker", "run", "--rm", *both, *aws, *endpoint, copied)
+        host.types(folder, "".join(prepare))
+        users = host.types(folder, f"{cli} user list")  # before any configure tool has run
+        printed = host.types(folder, application)
     finally:
-        podman("rmi", copied)
+        host.attempt("docker", "rm", "--force", "--volumes", NAME)
+        host.attempt("docker", "volume", "rm", f"{NAME}-etc")
+        host.attempt("docker", "rmi", f"{signer}-test")
 
-    assert '"username": "signer"' in users
+    assert '"username": "crypto_user"' in users
     assert SIGNED.search(printed)

@@ -11,13 +11,12 @@ from examples.projects import EXAMPLES
 from needs import needs
 
 from bridge.jvm import find_jdk
-from soak.containers import FOR_THE_IMAGE, ROOT, build, has_image
+from soak.containers import FOR_THE_IMAGE, NAME, ROOT, build, has_image
 from soak.docker_host import FOR_BRIDGES, DockerHost, docker_host
 from soak.image_jars import PROGRAMS, class_path
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, *FOR_BRIDGES, "mvn")]
 
-NAME = "hsmbridge-test"
 RELEASE = "c1049834"  # the commit of version 0.4.0
 KEY_IN_REPORT = re.compile(r"\b1 +generate.* RSA")
 

@@ -10,17 +10,17 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from docs.container_steps import LOGIN, LOOKING_AROUND, SIGNING, START
 from docs.pages import block
 from examples.projects import EXAMPLES, copy_of
 from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk
-from soak.containers import FOR_THE_IMAGE, ROOT, docker, podman
+from soak.containers import FOR_THE_IMAGE, NAME, ROOT, docker, podman, with_test_names
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "slirp4netns")]
 
-NAME = "hsmbridge-test"
 GRADLE_PROJECT = """
 plugins { id 'java' }
 dependencies {
@@ -64,18 +64,63 @@ def run_script(command: list[str], text: str, machine: dict[str, str], folder: P
     return ran.stdout
 
 
+def paste(commands: list[str], machine: dict[str, str], folder: Path, shell: str = "bash --norc -eu") -> str:
+    """Paste commands of the manual into a shell with a network of its own, where the ports are free."""
+    terminal = ["unshare", "-n", "sh", "-c", f"ip link set lo up && exec {shell}"]
+    return run_script(terminal, with_test_names("\n".join(commands)), machine, folder)
+
+
 @pytest.mark.parametrize("shell", ["bash --norc -i", pytest.param("zsh -f -i", marks=needs("zsh"))])
-def test_the_container_block_of_the_readme_signs_a_jar(machine, tmp_path, shell):
-    pasted = re.sub(r"\bhsm\b", NAME, block("container").text)
-    pasted = pasted.replace(" hsmbridge --test", ' "$IMAGE" --test')
+def test_the_first_steps_with_the_container_sign_a_jar(machine, tmp_path, shell):
     begun = time.monotonic()
-    # In a network of its own, where the ports are free.
-    printed = run_script(["unshare", "-n", "sh", "-c", f"ip link set lo up && exec {shell}"], pasted, machine, tmp_path)
+    printed = paste([step.script for step in SIGNING], machine, tmp_path, shell)
     seconds = time.monotonic() - begun
     print(f"{seconds:.1f} s")
-    assert re.search(r"(?s)\tACTIVE\n.*jar signed\..*jar verified\..*\n[0-9a-f]{512}\n$", printed), printed
-    assert seconds < 30
+
+    for shown in (step.output for step in SIGNING if step.output):
+        shown.assert_part_of(printed)
+    assert re.search(r"\n[0-9a-f]{512}\n$", printed), printed
     assert {json.loads(line)["level"] for line in podman("logs", NAME).splitlines()} == {"INFO"}
+    assert seconds < 30
+
+
+@needs("curl")
+def test_the_log_and_the_link_lead_to_the_console(machine, tmp_path):
+    commands = [step.script for step in (START, LOGIN, *LOOKING_AROUND)]
+    browser = f'curl -fsL --cookie-jar cookies --output page.html "$({block("container-console").text})"'
+
+    printed = paste([*commands, browser], machine, tmp_path)
+
+    for shown in (step.output for step in LOOKING_AROUND if step.output):
+        shown.assert_part_of(printed)
+    assert printed.split("\tACTIVE")[0].split()[-1] in (tmp_path / "page.html").read_text()
+    assert "\nHSM_PASSWORD=" in (tmp_path / "hsm.env").read_text()
+
+
+def test_the_container_is_replaced_with_other_options(machine, tmp_path):
+    shutil.copytree(EXAMPLES / "testcontainers/src/test/production", tmp_path / "production")
+    describe = "aws cloudhsmv2 describe-clusters --query 'Clusters[].[Mode,length(Hsms)]' --output text"
+    fips = [block("container-fips").text, LOGIN.script, describe]
+    twin = [block("container-twin").text, LOGIN.script, "echo $HSM_USER"]
+    other_port = [block("container-other-port").text, "echo $AWS_ENDPOINT_URL_CLOUDHSM_V2", describe]
+
+    lines = paste([START.script, *fips, *twin, *other_port], machine, tmp_path).splitlines()
+
+    assert "FIPS\t2" in lines
+    assert "payments" in lines
+    assert lines[-2:] == ["http://localhost:4567", "NON_FIPS\t1"]
+
+
+@needs("iptables", "mvn")
+def test_the_example_builds_as_its_readme_says(machine, tmp_path):
+    service = with_test_names(block("container-for-jars").text)
+    build = block("testcontainers-verify").text.strip()
+
+    output = run_script(
+        ["sh", "-eu"], f'{service}{build} -Dimage="$IMAGE"', machine, copy_of("testcontainers", tmp_path)
+    )
+
+    block("testcontainers-verify-output").assert_part_of(output)
 
 
 @needs("iptables", "mvn")
@@ -101,12 +146,10 @@ def test_a_project_builds_on_an_empty_runner(machine, tmp_path, example, ci, tes
 
 
 @needs("iptables")
-def test_the_gradle_lines_for_windows_build_the_example(machine, tmp_path):
-    (lines,) = re.findall(r"(?s)```groovy\n(.*?)```", (ROOT / "docs/containers.md").read_text())
+def test_the_lines_for_gradle_build_the_example(machine, tmp_path):
     project = copy_of("testcontainers", tmp_path)
-    (project / "build.gradle").write_text(GRADLE_PROJECT + lines)
-    service = f'docker run -d --name {NAME} -p 127.0.0.1:4566:4566 "$IMAGE"; docker exec {NAME} hsmbridge aws login'
-    run_script(["sh", "-eu"], service, machine, tmp_path)
+    (project / "build.gradle").write_text(GRADLE_PROJECT + block("testcontainers-gradle").text)
+    run_script(["sh", "-eu"], with_test_names(block("container-for-jars").text), machine, tmp_path)
 
     gradle = [sys.executable, str(ROOT / "java/gradle.py"), "--no-daemon", "test"]
     caches = {"GRADLE_USER_HOME": str(tmp_path / "empty"), "XDG_CACHE_HOME": str(Path.home() / ".cache")}
