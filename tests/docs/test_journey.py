@@ -18,8 +18,8 @@ def test_nothing_is_lost_from_page_to_page_or_overnight():
         )
 
         report = newcomer.types("hsmbridge report --json")
-        for row in ("cluster-at-once", "hsm-at-once", "connect-at-once", "users-while-hsm-starts", "any-subnet"):
-            assert row not in report
+        for finding in ("cluster-at-once", "hsm-at-once", "connect-at-once", "users-while-hsm-starts", "any-subnet"):
+            assert finding not in report
 
         create_again = f"{create.rstrip()} 2>&1 || true"
         (go_on,) = re.findall(r"To go on with that, type `([^`]+)`", newcomer.types(create_again))

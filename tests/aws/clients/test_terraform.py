@@ -3,12 +3,14 @@
 import os
 import shutil
 import subprocess
+import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 from cli.command import ALICE
+from docs.pages import block
 from needs import needs
 
 from aws.container.server import Container
@@ -38,12 +40,23 @@ class Terraform:
         self.run("init")
 
     def run(self, command: str, *arguments: str) -> str:
+        return self._run(["terraform", command, "-no-color", *arguments])
+
+    def type(self, commands: str) -> str:
+        """Run a page's commands for this folder, and agree to Terraform's question."""
+        return self._run(["sh", "-ec", commands.replace("examples/terraform", ".")], "yes\n")
+
+    def _run(self, words: list[str], answer: str = "") -> str:
         with self.served.environment():
             # Services that we do not serve go to a dead local address, never to AWS.
             environment = {**os.environ, "AWS_ENDPOINT_URL": "http://127.0.0.1:9", "CHECKPOINT_DISABLE": "1"}
         environment |= {f"TF_VAR_{name}": value for name, value in self.variables.items()}
-        words = ["terraform", command, "-no-color", *arguments]
-        ran = subprocess.run(words, cwd=self.folder, env=environment, capture_output=True, text=True, check=False)
+        environment["HSMBRIDGE_HOME"] = str(self.served.home)
+        environment["PATH"] = f"{Path(sys.executable).parent}:{environment['PATH']}"
+
+        ran = subprocess.run(
+            words, cwd=self.folder, env=environment, input=answer, capture_output=True, text=True, check=False
+        )
         assert ran.returncode == 0, ran.stdout + ran.stderr
         return ran.stdout
 
@@ -58,7 +71,12 @@ class Terraform:
 def test_the_example_makes_a_cluster(tmp_path):
     with Served(tmp_path / "home") as served:
         terraform = Terraform(served, EXAMPLE, tmp_path)
-        assert "5 added, 0 changed" in terraform.apply()
+
+        said = terraform.type(block("terraform-apply").text + 'echo "CLUSTER=$CLUSTER"')
+
+        assert "5 added, 0 changed" in said
+        assert "CLUSTER=cluster-" in said
+        assert "No changes" in terraform.run("plan", "-detailed-exitcode")
         assert "5 destroyed" in terraform.run("destroy", "-auto-approve")
     # The provider waits for each change.
     assert [use for use in collect(served.home) if use.name in ADDITIONS] == []

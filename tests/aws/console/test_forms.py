@@ -1,13 +1,12 @@
 """Every form and page of the console checks the user's policies, each time."""
 
 import json
-import re
 from collections.abc import Iterator
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 import pytest
+from docs.pages import block
 from starlette.routing import Mount, Route
 
 from aws.account import REGION
@@ -26,11 +25,8 @@ OWN = {"/login", "/logout", "/region"}
 
 
 def auditor_policy() -> Any:
-    """Return the read-only policy of docs/aws.md."""
-    page = (Path(__file__).parents[3] / "docs" / "aws.md").read_text()
-    found = re.search(r"auditor\.json <<'END'\n(.*?)\nEND\n", page, re.DOTALL)
-    assert found
-    return json.loads(found[1])
+    """Return the read-only policy of docs/iam.md."""
+    return json.loads(block("iam-auditor").text)
 
 
 class Desk:
