@@ -94,7 +94,8 @@ bench: .venv/.tools ready
 	@cd tests && ../$(BIN)/python -m runtime.speed
 
 # A Maven repository in dist/maven, with the runtime of this machine alone.
-repository: .venv/.tools
+repository: .venv/.gradle
+	@echo "Building the jars and the runtime; the first time, this downloads and compiles for some minutes"
 	@$(GRADLE) publish -Pplatforms=this
 	@echo "The Maven repository is file://$(CURDIR)/dist/maven"
 
@@ -141,6 +142,11 @@ clean:
 	@$(PIP_INSTALL) -e .
 	@touch $@
 
+# Enough to fetch Gradle, so that a Java team needs neither the developers' tools nor a C compiler.
+.venv/.gradle: .venv/.ready
+	@$(PIP_INSTALL) --quiet -e '.[gradle]'
+	@touch $@
+
 # The tests need more than users do. A target's variables are its prerequisites' too, so that all is installed at once.
 .venv/.tools: PURPOSE := tests
 .venv/.tools: .venv/.ready
@@ -148,4 +154,4 @@ clean:
 	@echo "Adding the developers' tools to .venv"
 	@rm -f $< $@
 	@$(PIP_INSTALL) -e '.[dev]'
-	@touch $< $@
+	@touch $< $@ .venv/.gradle
