@@ -10,7 +10,7 @@ from docs.pages import PAGES
 from docs.reader import GO_ON, Reader, reader
 from docs.steps import FIRST_STEPS, GETTING_STARTED, JOURNEY, needed_by, steps
 
-FINDINGS_SHOWN = {GETTING_STARTED: set(), "examples/README.md": {"approvals-in-java"}}
+FINDINGS_SHOWN = {GETTING_STARTED: set(), "examples/README.md": set(), "docs/quorum.md": {"approvals-in-java"}}
 """Pages whose commands would pass in production, except for the findings that the page names."""
 
 IN_THE_JOURNEY = [page for page in JOURNEY if not needed_by(steps(page))]

@@ -88,14 +88,6 @@ def install_stand_in(factory: pytest.TempPathFactory) -> Path:
     return jar
 
 
-def package(example: str, factory: pytest.TempPathFactory) -> Path:
-    """Build a copy of an example that has no tests, as its README describes, and return its folder ``target``."""
-    install_stand_in(factory)
-    project = copy_of(example, factory.mktemp(example))
-    maven(project, os.environ, "package")
-    return project / "target"
-
-
 def libraries(project: Path, environment: Mapping[str, str]) -> list[Path]:
     """Return the jars that a project needs. They are kept between runs."""
     folder = ROOT / "build" / f"libraries-{crc32((project / 'pom.xml').read_bytes()):x}"
