@@ -12,7 +12,7 @@ import pytest
 import yaml
 from examples.builds import Project
 from examples.debian import Debian, install
-from examples.projects import REPOSITORY, _lock, copy_of, output_of
+from examples.projects import REPOSITORY, copy_of, exclusive, output_of
 from needs import needs
 from publishing import published
 from short_lived import QUICK_START
@@ -73,7 +73,7 @@ def runner(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator
         "MAVEN_OPTS": f"-Dmaven.repo.local={REPOSITORY}",
         "HSMBRIDGE_COMMAND": str(Path(sys.executable).with_name("hsmbridge")),
     }
-    with _lock(REPOSITORY):
+    with exclusive(REPOSITORY):
         # Only the job may bring the artifacts.
         shutil.rmtree(REPOSITORY / "io/hsmbridge", ignore_errors=True)
         yield Runner(project, variables)

@@ -50,7 +50,7 @@ def run_maven(project: Path, environment: Mapping[str, str], *arguments: str) ->
     """Run Maven with a local repository that the tests share."""
     command = ["mvn", "--batch-mode", "--no-transfer-progress", f"-Dmaven.repo.local={REPOSITORY}", *arguments]
     quick = {**environment, "MAVEN_OPTS": " ".join(QUICK_START)}
-    with _lock(REPOSITORY):
+    with exclusive(REPOSITORY):
         # Maven would keep those of an earlier run, which have the same version.
         for artifact in REPOSITORY.glob("io/hsmbridge/hsmbridge*"):
             shutil.rmtree(artifact)
@@ -68,7 +68,7 @@ def run_gradle(
     """Run Gradle without a daemon, with caches that are kept between runs."""
     home = ROOT / "build" / "gradle-home"
     quick = {**environment, "JAVA_HOME": str(find_jdk()), "JAVA_TOOL_OPTIONS": " ".join(QUICK_START)}
-    with _lock(home):
+    with exclusive(home):
         return _run([str(program), "--no-daemon", f"--gradle-user-home={home}", *arguments], project, quick)
 
 
@@ -122,7 +122,7 @@ def output_of(ran: subprocess.CompletedProcess[str]) -> str:
 
 
 @contextmanager
-def _lock(cache: Path) -> Iterator[None]:
+def exclusive(cache: Path) -> Iterator[None]:
     """Let only one build use a cache at a time."""
     cache.mkdir(parents=True, exist_ok=True)
     with (cache / ".lock").open("w") as lock:
