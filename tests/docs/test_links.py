@@ -1,16 +1,13 @@
 """Links between pages."""
 
 import re
-from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parents[2]
+from docs.pages import PAGES, ROOT, text_of
 
 
-@pytest.mark.parametrize(
-    "page", sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("examples/**/*.md")]), ids=str
-)
+@pytest.mark.parametrize("page", [ROOT / page for page in PAGES], ids=PAGES)
 def test_links_lead_somewhere(page):
     for target in re.findall(r"\]\(([^)]+)\)", page.read_text()):
         path, _, anchor = target.partition("#")
@@ -23,6 +20,12 @@ def test_links_lead_somewhere(page):
             anchors = {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles}
             anchors |= set(re.findall(r'<a id="([^"]+)">', linked.read_text()))
             assert anchor in anchors, target
+
+
+def test_the_readme_lists_every_page():
+    contents = text_of("README.md").partition("## Documentation")[2]
+
+    assert [page for page in PAGES if page.startswith("docs/") and f"]({page})" not in contents] == []
 
 
 @pytest.mark.parametrize("page", ["docs/architecture.md", "CONTRIBUTING.md"])

@@ -1,0 +1,47 @@
+"""The README's examples, each the way that it shows them."""
+
+import re
+
+import yaml
+from examples.builds import project_of
+from needs import needs
+
+from bridge import __version__
+from docs.pages import PAGES, block, text_of
+from docs.reader import reader
+from docs.steps import FIRST_STEPS, Step
+
+
+def test_ci_runs_the_first_commands_and_the_linters():
+    """`make test` cannot run itself."""
+    commands = [*block("demo-and-test").text.splitlines(), "make lint"]
+    workflow = yaml.safe_load(text_of(".github/workflows/test.yml"))
+    on_github = [step.get("run") for step in workflow["jobs"]["test"]["steps"]]
+    on_a_new_machine = re.findall(r"(?m)^(?:  as_user )?(make \w+)", text_of(".ci/demo") + text_of(".ci/first-steps"))
+
+    assert set(commands) <= set(on_github)
+    assert set(commands) <= set(on_a_new_machine)
+
+
+@needs("mvn")
+def test_the_junit_test_fails_with_its_finding(tmp_path_factory):
+    project = project_of("first-test", tmp_path_factory)
+    source = project.folder / "src/test/java/SigningTest.java"
+    imports = source.read_text().partition("@CloudHsmTest")[0]
+    source.write_text(imports + block("readme-test").text)
+
+    ran = project.maven("test")
+
+    assert project.outcomes() == ["failure"]
+    block("readme-finding").assert_part_of(ran.stdout)
+
+
+def test_keytool_and_jarsigner_need_only_a_new_hsm():
+    with reader() as newcomer:
+        newcomer.types(FIRST_STEPS[0], Step(block("readme-signing"), block("readme-report")))
+
+
+def test_all_pages_name_this_version():
+    named = {version for page in PAGES for version in re.findall(r"io\.hsmbridge:[\w-]+:([\d.]+)", text_of(page))}
+
+    assert named == {__version__}
