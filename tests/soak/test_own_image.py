@@ -68,8 +68,9 @@ def signer(image: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str
     project = copy_of("production-image", folder)
     maven(project, os.environ | {"JAVA_HOME": str(find_jdk())}, "package")
     name = build(APPLICATION, project)
+    identifier = podman("inspect", "--format={{.Id}}", name).strip()  # a test builds another image of that name
     yield name
-    podman("rmi", name)
+    podman("rmi", "--ignore", name, identifier)
 
 
 @pytest.fixture
