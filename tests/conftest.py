@@ -85,6 +85,13 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         deselect(set(tests_for_other_jdks(items)))
     if not config.option.markexpr and os.environ.get("HSMBRIDGE_SOAK") != "1":
         deselect({item for item in items if item.get_closest_marker("soak")})
+
+    # Builds share Maven's local repository, so a test may wait for those of all other workers.
+    for item in items:
+        uses_maven = any("mvn" in mark.args for mark in item.iter_markers("needs"))
+        if uses_maven and not item.get_closest_marker("timeout"):
+            item.add_marker(pytest.mark.timeout(900))
+
     # A long file that begins late would run alone at the end.
     items.sort(key=lambda item: item.nodeid.startswith(_SHORT))
 

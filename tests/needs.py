@@ -62,6 +62,16 @@ def _has_go() -> bool:
     return subprocess.run([go, "list", "-m"], cwd=example, capture_output=True, check=False).returncode == 0
 
 
+def _has_compose() -> bool:
+    """Return whether Compose 2 or newer is there. Debian 12 has version 1, which lacks ``--wait``."""
+    compose = shutil.which("docker-compose", path=SEARCH_PATH)
+    if compose is None:
+        return False
+
+    asked = subprocess.run([compose, "version", "--short"], capture_output=True, text=True, check=False)
+    return asked.returncode == 0 and not asked.stdout.startswith("1.")
+
+
 def _has_sanitizers() -> bool:
     """Return whether the C compiler links their libraries. Debian's gcc brings them along; other compilers do not."""
     with tempfile.TemporaryDirectory() as folder:
@@ -133,7 +143,7 @@ PROGRAMS = {
     "curl": Program("curl"),
     "dash": Program("dash"),
     "debootstrap": Program("debootstrap"),
-    "docker-compose": Program("docker-compose"),
+    "docker-compose": Program("docker-compose", _has_compose),
     "go": Program("golang-go", _has_go),
     "gradle": Program("gradle"),
     "ip": Program("iproute2"),

@@ -4,6 +4,7 @@ import re
 
 import yaml
 from examples.builds import project_of
+from examples.projects import output_of
 from needs import needs
 
 from bridge import __version__
@@ -30,10 +31,10 @@ def test_the_junit_test_fails_with_its_finding(tmp_path_factory):
     imports = source.read_text().partition("@CloudHsmTest")[0]
     source.write_text(imports + block("readme-test").text)
 
-    ran = project.maven("test")
+    log = output_of(project.maven("test"), exit_code=1)
 
     assert project.outcomes() == ["failure"]
-    block("readme-finding").assert_part_of(ran.stdout)
+    block("readme-finding").assert_part_of(log)
 
 
 def test_keytool_and_jarsigner_need_only_a_new_hsm():

@@ -112,12 +112,15 @@ def tomcat(version: str, folder: Path, environment: Mapping[str, str]) -> Path:
     return folder / f"apache-tomcat-{version}"
 
 
-def output_of(ran: subprocess.CompletedProcess[str]) -> str:
-    """Return a build's output. Outside CI, skip the test if a download failed: no mark can tell that beforehand."""
+def output_of(ran: subprocess.CompletedProcess[str], exit_code: int = 0) -> str:
+    """Return the output of a build that must end with this code.
+
+    Outside CI, skip the test if a download failed: no mark can tell that beforehand.
+    """
     output = ran.stdout + ran.stderr
     if ran.returncode != 0 and _UNREACHABLE.search(output) and "CI" not in os.environ:
         pytest.skip("needs a download, and the repository does not answer")  # noqa: TID251
-    assert ran.returncode == 0, output
+    assert ran.returncode == exit_code, output
     return output
 
 

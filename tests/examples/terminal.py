@@ -10,12 +10,13 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+import pytest
 from cli.command import ALICE, clean_environment, process
 from server.daemon import short_home
 from short_lived import QUICK_KEYSTORES, QUICK_START
 
 from bridge.jvm import find_jdk
-from examples.projects import copy_of, maven, output_of, running
+from examples.projects import copy_of, install_stand_in, maven, output_of, running
 
 KEYSTORE_PASSWORD = "keystore-password"
 
@@ -44,12 +45,16 @@ class Terminal:
         self.folder = Path(self.environment["PWD"])
         return output
 
-    def builds(self, commands: str) -> None:
+    def builds(self, commands: str, factory: pytest.TempPathFactory) -> None:
         """Run lines of ``mvn`` with the tests' own local repository."""
         for line in commands.splitlines():
             program, *arguments = shlex.split(line)
             assert program == "mvn"
-            maven(self.folder, os.environ, *arguments)
+            if line == "mvn -f ../aws-stand-in install":
+                # Only once in a run, because the Gradle builds of other tests read the installed jar.
+                install_stand_in(factory)
+            else:
+                maven(self.folder, os.environ, *arguments)
 
     def serves(self, commands: str, ready: str, **variables: str) -> AbstractContextManager[re.Match[str]]:
         """Run commands whose last line is a server, as :func:`running` does."""

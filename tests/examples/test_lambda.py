@@ -32,11 +32,11 @@ test ! -w /
 def terminal(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Terminal]:
     """The terminal of somebody who has built the function. As in a container, its user has no folder."""
     folder = tmp_path_factory.mktemp("lambda")
-    with terminal_for(pristine_home, folder, "lambda", "aws-stand-in") as opened:
+    with terminal_for(pristine_home, folder, "lambda") as opened:
         opened.types(f"export HOME=/nonexistent TMPDIR={folder}; unset JAVA_TOOL_OPTIONS")
 
         opened.types(block("lambda-key").text)
-        opened.builds(block("lambda-build").text)
+        opened.builds(block("lambda-build").text, tmp_path_factory)
         opened.types(RUN)  # starts the daemon, which a function could not do in a read-only container
         yield opened
 

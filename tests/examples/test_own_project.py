@@ -33,8 +33,7 @@ def test_maven_fails_as_the_page_shows(tmp_path_factory):
 
     ran = project.build_as(block("first-test-run"))
 
-    assert ran.returncode == 1
-    block("first-test-failure").assert_part_of(ran.stdout)
+    block("first-test-failure").assert_part_of(output_of(ran, exit_code=1))
 
 
 @needs("mvn")
@@ -43,8 +42,7 @@ def test_gradle_fails_as_the_page_shows(tmp_path_factory):
 
     ran = project.gradle("test")
 
-    assert ran.returncode == 1
-    block("first-test-failure").assert_part_of(ran.stdout + ran.stderr)
+    block("first-test-failure").assert_part_of(output_of(ran, exit_code=1))
 
 
 def test_the_remedy_gives_the_example_that_passes():

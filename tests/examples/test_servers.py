@@ -28,9 +28,9 @@ def at_port(curl: Block, port: str, options: str = "") -> str:
 @pytest.fixture(scope="module")
 def spring(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Terminal]:
     """The terminal of somebody who has created the key, and built the Spring Boot service."""
-    with terminal_for(pristine_home, tmp_path_factory.mktemp("spring"), "tls-server", "aws-stand-in") as terminal:
+    with terminal_for(pristine_home, tmp_path_factory.mktemp("spring"), "tls-server") as terminal:
         terminal.types(block("tls-server-key").text)
-        terminal.builds(block("tls-server-build").text)
+        terminal.builds(block("tls-server-build").text, tmp_path_factory)
         yield terminal
 
 
@@ -53,7 +53,7 @@ def test_spring_boot_can_require_a_client_certificate(spring):
         without = spring.run(at_port(block("tls-server-call"), ready[1]))
 
     block("mutual-tls-answer").assert_shows(with_certificate)
-    assert without.returncode != 0
+    assert without.returncode in (35, 52, 55, 56)  # curl's errors of TLS, and of a connection that the server ends
 
 
 @pytest.mark.parametrize(

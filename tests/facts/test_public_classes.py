@@ -78,7 +78,7 @@ def test_classes_alone_need_no_login(small_jar: Path, tmp_path: Path) -> None:
 
     report = run(tmp_path, "--jar", small_jar, "--classes-only", code=1)
     assert "5 only in AWS's jar" in report
-    assert "| door |" not in report
+    assert "| interface |" not in report
 
 
 def test_file_that_is_no_jar_is_reported(tmp_path: Path) -> None:
