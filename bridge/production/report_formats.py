@@ -126,7 +126,7 @@ def needed_cluster(report: Report) -> str:
     advised = report["advised-hsms"]
     if advised is None or advised > MAX_HSMS:
         return text
-    return f"{text}, and {advised} HSMs to go on while AWS replaces one"
+    return f"{text}, and {advised} HSMs to keep running while AWS replaces one"
 
 
 def _findings(report: Report, shown: Sections) -> Iterator[str]:

@@ -133,7 +133,7 @@ def test_one_more_hsm_is_advised_than_the_program_needs(uses, rate, advised):
 
 def test_token_keys_bring_the_advice_of_three_hsms(home):
     generate_and_sign(home)
-    assert "3 HSMs to go on while AWS replaces one" in run(home, {}, "report").stdout
+    assert "3 HSMs to keep running while AWS replaces one" in run(home, {}, "report").stdout
 
 
 @pytest.mark.parametrize(
