@@ -12,6 +12,7 @@ services:
       HSM_PASSWORD: ${HSM_PASSWORD:?choose a password of 8 to 32 characters}
     volumes:
       - client:/client
+      - data:/data
 
   signer:
     image: ${SIGNER_IMAGE:-signer}
@@ -36,3 +37,4 @@ services:
 
 volumes:
   client:
+  data:

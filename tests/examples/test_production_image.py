@@ -125,6 +125,7 @@ def test_the_compose_file_of_the_manual_signs_with_the_key_of_the_reader(applica
 
     with deployment(folder, "false", services) as deployed:
         deployed.server.run_here(*arguments_in(block("own-compose-keys").text))
+        deployed.server.run_here(*arguments_in(block("own-compose-run").text.splitlines()[0]))
         ran = deployed.start(application)
         report = deployed.server.run_here(*arguments_in(block("own-compose-report").text))
 

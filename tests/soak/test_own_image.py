@@ -142,7 +142,7 @@ def test_the_steps_for_compose_sign_with_the_key_of_the_reader(host, signer, tmp
 
     block("own-compose-run-output").assert_shows(printed)
     block("own-compose-report-output").assert_shows(report)
-    assert "1 generate" in report
+    assert "generate" not in report  # the application would replace a key that is gone
     assert (tmp_path / "customerCA.crt").read_text().startswith("-----BEGIN CERTIFICATE-----")
 
 
@@ -156,11 +156,12 @@ def test_compose_works_with_a_twin_and_an_address_in_place_of_the_cluster_id(hos
     (tmp_path / "compose.yaml").write_text(yaml.safe_dump(content))
 
     attributes = {"label": "orders", "class": "private-key", "key-type": "ec", "curve": "secp256r1", "sign": True}
-    key = {"key-info": {"key-owners": [{"username": "app_user"}]}, "attributes": attributes}
+    key = {"key-info": {"key-owners": [{"username": "signer"}]}, "attributes": attributes}
     (tmp_path / "production").mkdir()
     (tmp_path / "production/keys.json").write_text(json.dumps({"matched_keys": [key]}))
 
     with compose_project(host, tmp_path):
+        host.types(tmp_path, block("own-compose-keys").text.splitlines()[0], **PROJECT)
         printed = host.types(tmp_path, block("own-compose-run").text, **PROJECT)
 
     assert SIGNED.search(printed)
