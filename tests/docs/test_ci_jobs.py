@@ -25,7 +25,7 @@ GITLAB = yaml.safe_load(block("ci-gitlab").text)["test"]
 
 SOURCE = "src/test/java/ReceiptKeyTest.java"
 PASSES = "### hsmbridge: Nothing was used that AWS is known to refuse."
-FAILS = "### hsmbridge: This would fail in production."
+MAY_FAIL = "### hsmbridge: This may fail in production."
 
 
 def new_project(parent: Path) -> Project:
@@ -93,11 +93,11 @@ def test_the_job_for_gitlab_signs_with_a_fips_twin(runner):
 
 
 @needs("mvn")
-def test_the_job_for_github_fails_for_an_algorithm_that_aws_lacks(runner, tmp_path):
+def test_the_job_for_github_fails_for_what_fips_mode_forbids(runner, tmp_path):
     summary = tmp_path / "summary.md"
     report = GITHUB["env"]["HSMBRIDGE_REPORT"].replace("${{ github.workspace }}", str(runner.project.folder))
     runner.variables.update(HSMBRIDGE_REPORT=report, GITHUB_RUN_ID="1", GITHUB_STEP_SUMMARY=str(summary))
-    runner.project.edit(SOURCE, "SHA256withECDSA", "SHA256withECDSAinP1363Format")
+    runner.project.edit(SOURCE, "signature.sign();", block("ci-forbidden").text)
     *build, check = (step["run"] for step in GITHUB["steps"] if "run" in step)
 
     built = runner.run(*build)
@@ -107,7 +107,7 @@ def test_the_job_for_github_fails_for_an_algorithm_that_aws_lacks(runner, tmp_pa
 
     assert built.returncode == 1
     assert checked.returncode == 3, checked.stderr
-    assert summary.read_text().startswith(FAILS)
+    assert summary.read_text().startswith(MAY_FAIL)
 
 
 @pytest.fixture
