@@ -92,7 +92,7 @@ def test_both_mistakes_with_es256_are_found(follower):
     program = block("jwt-program").text.replace("signer.getJCAContext().setProvider(hsm);", "")
     end_of_main = "\n  }"
     program = program.replace(end_of_main, block("jwt-trap").text + end_of_main, 1)
-    (follower.folder / "Tokens.java").write_text(program)
+    (follower.folder / "Jwts.java").write_text(program)
 
     output = follower.types(GO_ON, block("jwt-keys").text, f"! ({block('jwt-run').text}) 2>&1")
 

@@ -17,7 +17,7 @@ PROVIDER = "com/amazonaws/cloudhsm/jce/provider/CloudHsmProvider.class"
 def test_every_folder_is_listed():
     readme = (EXAMPLES / "README.md").read_text()
     folders = [folder.name for folder in EXAMPLES.iterdir() if folder.is_dir()]
-    assert [name for name in folders if f"| [{name}/](" not in readme] == []
+    assert [name for name in folders if f"| [{name}](" not in readme] == []
 
 
 @pytest.mark.parametrize(
