@@ -3,7 +3,6 @@
 import ctypes
 import json
 import os
-import shutil
 import signal
 import subprocess
 import sys
@@ -79,9 +78,14 @@ def test_child_programs_still_get_the_hidden_variables():
 
 
 @pytest.fixture
-def home() -> Iterator[Path]:
+def folder() -> Iterator[Path]:
+    with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as name:  # the sockets' paths must be short
+        yield Path(name)
+
+
+@pytest.fixture
+def home(folder: Path) -> Path:
     """An HSM, and a cluster that AWS's interfaces made, both sealed under a passphrase; a relay is configured."""
-    folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))  # the sockets' paths must be short
     passwords = {"admin_password": PASSWORDS["admin"], "password": PASSWORDS["alice"]}
     create_home(folder, user="alice", passphrase=SECRETS[PASSPHRASE], **passwords)
     with (
@@ -91,8 +95,7 @@ def home() -> Iterator[Path]:
         ca = customer.home(customer.active_cluster()) / "identity" / "customerCA.crt"
     cluster = {"hsm_ca_file": str(ca), "servers": [{"hostname": "localhost"}]}
     (folder / "cloudhsm-pkcs11.cfg").write_text(json.dumps({"clusters": [{"cluster": cluster}]}))
-    yield folder
-    shutil.rmtree(folder)
+    return folder
 
 
 @contextmanager

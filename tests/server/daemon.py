@@ -7,6 +7,7 @@ import shutil
 import signal
 import tempfile
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
@@ -175,12 +176,18 @@ def with_constants(pristine: Path, *options: str, constants: str) -> Iterator[Da
 
 
 def descendants(pid: int) -> list[int]:
-    """Return the ids of a process's living children, their children, and so on."""
-    children = []
-    with suppress(FileNotFoundError, ProcessLookupError):
-        files = Path(f"/proc/{pid}/task").glob("*/children")
-        children = [int(each) for file in files for each in file.read_text().split()]
-    return [each for child in children for each in (child, *descendants(child))]
+    """Return the ids of a process's children, their children, and so on, zombies included."""
+    # Ask each process for its parent. /proc lists children by thread, and those lists go when their threads end.
+    children = defaultdict(list)
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        with suppress(FileNotFoundError, ProcessLookupError, PermissionError):  # it has ended, or is hidden
+            _state, parent, *_ = Path(f"/proc/{name}/stat").read_bytes().rpartition(b") ")[2].split()
+            children[int(parent)].append(int(name))
+
+    def below(parent: int) -> list[int]:
+        return [each for child in children[parent] for each in (child, *below(child))]
+
+    return below(pid)
 
 
 def is_alive(pid: int) -> bool:
