@@ -1,6 +1,7 @@
 """A new project that has nothing but the blocks of testing.md or pytest.md."""
 
 import os
+import re
 import subprocess
 import sys
 
@@ -15,6 +16,8 @@ from examples.projects import EXAMPLES, ROOT, output_of
 
 CLONE = "/path/to/hsmbridge"
 SOURCE = "src/test/java/SigningTest.java"
+TASK_HEADING = re.compile(r"(?m)^> Task :.*$")
+"""Gradle prints a task's output in batches, so a heading can come between any two lines of a message."""
 
 
 def new_project(build_file: str, shown: Block, factory: pytest.TempPathFactory) -> Project:
@@ -40,9 +43,9 @@ def test_maven_fails_as_the_page_shows(tmp_path_factory):
 def test_gradle_fails_as_the_page_shows(tmp_path_factory):
     project = new_project("build.gradle", block("first-gradle-build"), tmp_path_factory)
 
-    ran = project.gradle("test")
+    log = output_of(project.gradle("test"), exit_code=1)
 
-    block("first-test-failure").assert_part_of(output_of(ran, exit_code=1))
+    block("first-test-failure").assert_part_of(TASK_HEADING.sub("", log))
 
 
 def test_the_remedy_gives_the_example_that_passes():
