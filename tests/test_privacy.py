@@ -6,7 +6,6 @@ import os
 import signal
 import subprocess
 import sys
-import tempfile
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
@@ -18,6 +17,7 @@ from cli.command import ADMIN, ALICE, clean_environment
 from conftest import PASSWORDS
 from needs import needs
 from server.daemon import descendants, is_alive, until
+from short_folder import short_folder
 
 from bridge.process_privacy import forget_secrets
 from bridge.store import create_home, passphrase_from_environment
@@ -79,8 +79,8 @@ def test_child_programs_still_get_the_hidden_variables():
 
 @pytest.fixture
 def folder() -> Iterator[Path]:
-    with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as name:  # the sockets' paths must be short
-        yield Path(name)
+    with short_folder() as folder:
+        yield folder
 
 
 @pytest.fixture

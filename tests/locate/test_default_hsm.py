@@ -5,13 +5,13 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 
 import pytest
 from cli.command import ALICE, clean_environment, run
 from conftest import log_in
+from short_folder import short_folder
 
 from bridge.engine import Attribute, MechanismType
 from bridge.pkcs11 import build
@@ -54,8 +54,7 @@ with pkcs11.lib(sys.argv[1]).get_token().open(user_pin=f"alice:{os.environ['HSM_
 
 @pytest.mark.parametrize(("first", "existing", "used"), ROWS, ids=str)
 def test_all_doors_use_the_same_hsm(hsms, probe, first, existing, used):
-    with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder, ExitStack() as daemons:
-        home = Path(folder)
+    with short_folder() as home, ExitStack() as daemons:
         for name in existing:
             shutil.copytree(hsms[name], home if name == "own" else home / "clusters" / name, dirs_exist_ok=True)
         if first != "none":
@@ -72,6 +71,6 @@ def test_all_doors_use_the_same_hsm(hsms, probe, first, existing, used):
         with suppress(Refused):
             outputs["java"] = probe("labels")
         for name, text in json.loads(run(home, {}, "status", "--json").stdout)["data"]["uses"].items():
-            outputs[name] = text.partition(", because")[0].replace(f"{home}/clusters/", "").replace(folder, "own")
+            outputs[name] = text.partition(", because")[0].replace(f"{home}/clusters/", "").replace(str(home), "own")
     expected = [] if used == "none" else [used]
     assert {door: LABELS.findall(text) for door, text in outputs.items()} == dict.fromkeys(outputs, expected)
