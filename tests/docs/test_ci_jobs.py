@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
@@ -18,7 +18,7 @@ from publishing import published
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk
-from docs.pages import ROOT, block
+from docs.pages import ANY_TEXT, ROOT, block
 
 GITHUB = yaml.safe_load(block("ci-github").text)["jobs"]["test"]
 GITLAB = yaml.safe_load(block("ci-gitlab").text)["test"]
@@ -36,6 +36,13 @@ def new_project(parent: Path) -> Project:
     shutil.copytree(ROOT / "docs/example-cluster", folder / "src/test/production")
     (folder / SOURCE).write_text(block("ci-test").text)
     return Project(folder)
+
+
+def assert_has_the_shown_lines(log: str) -> None:
+    """Maven reads the two lines from different streams, so their order is not certain."""
+    shown = block("ci-log")
+    for line in shown.text.split(ANY_TEXT):
+        replace(shown, text=line).assert_part_of(log)
 
 
 @dataclass(frozen=True)
@@ -87,7 +94,7 @@ def test_the_job_for_gitlab_signs_with_a_fips_twin(runner):
 
     log = output_of(runner.run("exec 2>&1", *GITLAB["script"], *GITLAB["after_script"]))
 
-    block("ci-log").assert_part_of(log.partition("BUILD SUCCESS")[0])
+    assert_has_the_shown_lines(log.partition("BUILD SUCCESS")[0])
     assert (folder / GITLAB["artifacts"]["paths"][0]).read_text().startswith(PASSES)
     assert len(list(folder.glob(GITLAB["artifacts"]["reports"]["junit"]))) == 1
 
@@ -139,5 +146,5 @@ def test_the_whole_job_for_gitlab_passes_in_a_new_debian(debian):
     job = [*start, *GITLAB["before_script"], *GITLAB["script"], *GITLAB["after_script"]]
     log = output_of(debian.as_root("\n".join(job)))
 
-    block("ci-log").assert_part_of(log)
+    assert_has_the_shown_lines(log)
     assert (project.folder / "hsm.md").read_text().startswith(PASSES)
