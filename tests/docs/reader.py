@@ -1,6 +1,7 @@
 """Somebody who reads the documentation, and types the commands of its pages."""
 
 import contextlib
+import functools
 import itertools
 import json
 import os
@@ -49,14 +50,24 @@ def _as_for_a_user(output: str, ports: dict[str, str]) -> str:
     return _replace_ports(output, {free: shown for shown, free in ports.items()})
 
 
-_PORTS = itertools.cycle(range(0, 200, 5))
-"""Of this process; clusters take the ports that follow the first one."""
+_PORTS = itertools.cycle(range(5, 200, 5))
+"""Within the range of this process; clusters take the ports that follow the first one."""
+
+
+@functools.cache
+def _own_range() -> int:
+    """Return the first of 200 ports. This process keeps it open, which tells other workers that all are taken."""
+    for first in range(10_000, 30_000, 200):
+        with contextlib.suppress(OSError):
+            socket.create_server(("127.0.0.1", first)).detach()
+            return first
+    raise AssertionError("no range of ports is free")
 
 
 def _free_port() -> str:
     """Return one below the range from which the system serves other tests, which could get it before its server."""
-    for _ in range(40):
-        port = 10_000 + os.getpid() % 100 * 200 + next(_PORTS)
+    for _ in range(39):
+        port = _own_range() + next(_PORTS)
         with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
             return str(port)
     raise AssertionError("no port is free")
