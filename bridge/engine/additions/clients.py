@@ -5,7 +5,7 @@ from bridge.engine.additions.rows import Addition, Effect, Evidence
 from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
 
-_NON_FIPS = "Run the cluster in NON_FIPS mode"
+_NON_FIPS = "a cluster that was created in NON_FIPS mode"
 
 _MEASURED_IN_FIPS = (
     "https://github.com/Princemachiavelli/cakeys/blob/6d4beab9b02335f3f88e026e462f37a9a113251c"
@@ -121,7 +121,7 @@ ROWS = (
         evidence=Evidence.SEEN,
         use="generates triple DES keys, or encrypts with them",
         at_aws="refused in FIPS mode",
-        remedy=f"{_NON_FIPS}, or use AES",
+        remedy=f"Use AES, or {_NON_FIPS}",
         source=_MEASURED_IN_FIPS,
         fact="pkcs11/triple_des_key.c",
     ),
@@ -131,7 +131,7 @@ ROWS = (
         evidence=Evidence.DOCUMENTED,
         use="encrypts, decrypts, wraps or unwraps with RSA PKCS#1 v1.5",
         at_aws="refused in FIPS mode",
-        remedy=f"{_NON_FIPS}, or use OAEP",
+        remedy=f"Use OAEP, or {_NON_FIPS}",
         source=guide("compliance-dep-notif"),
         fact="pkcs11/decrypt_pkcs1.c",
     ),
@@ -141,7 +141,7 @@ ROWS = (
         evidence=Evidence.SEEN,
         use="uses Ed25519",
         at_aws="refused in FIPS mode",
-        remedy=_NON_FIPS,
+        remedy=f"Use {_NON_FIPS}",
         source=_MEASURED_IN_FIPS,
         fact="pkcs11/ed25519_key.c",
     ),
@@ -151,7 +151,7 @@ ROWS = (
         evidence=Evidence.SEEN,
         use=f"generates secrets below {8 * limits.MIN_GENERIC_SECRET_BYTES_FIPS} bits",
         at_aws="refused in FIPS mode",
-        remedy=f"{_NON_FIPS}, or use longer ones",
+        remedy=f"Use longer ones, or {_NON_FIPS}",
         source=_MEASURED_IN_FIPS,
         fact="pkcs11/generic_secret_of_1_byte.c",
     ),
@@ -161,7 +161,7 @@ ROWS = (
         evidence=Evidence.SEEN,
         use=f"uses RSA keys below {limits.MIN_RSA_BITS} bits",
         at_aws="refused in FIPS mode",
-        remedy=f"{_NON_FIPS}, or use longer ones",
+        remedy=f"Use longer ones, or {_NON_FIPS}",
         source=_MEASURED_IN_FIPS,
         fact="java/ImportOfRsa1024.java",
     ),
