@@ -34,6 +34,7 @@ class Load:
     ready: bool = False
     report: dict[str, Any] = field(default_factory=dict)  # at its end: problems, and chapters
     killed: bool = False
+    _heap_at_rest: int = 0  # without the buffers of running operations
     _done: threading.Semaphore = field(default_factory=lambda: threading.Semaphore(0))
 
     def listen(self) -> None:
@@ -45,6 +46,8 @@ class Load:
                     self.labels[word].add(rest)
                 case "heap":
                     self.heap.append((time.monotonic(), int(rest)))
+                case "heap-at-rest":
+                    self._heap_at_rest = int(rest)
                 case "ready":
                     self.ready = True
                 case "done":
@@ -59,7 +62,7 @@ class Load:
     def work(self, operations: int) -> int:
         """Wait for more successful operations in this chapter; return the bytes of the heap in use."""
         self._ask(str(operations))
-        return self.heap[-1][1]
+        return self._heap_at_rest
 
     def _ask(self, command: str) -> None:
         self.process.stdin.write(f"{command}\n")
@@ -92,7 +95,8 @@ def loading(
     ``name`` separates loads that share a home. A ``hosted`` JVM runs in Python's process, without a daemon.
     """
     java = [sys.executable, "-m", "bridge.cli", "java"] if hosted else [str(jdk / "bin" / "java")]
-    options = ["-Xms96m", "-Xmx96m", "-XX:+UseSerialGC", "-cp", f"{jar_path()}:{classes}"]
+    # By default, even a full collection leaves some dead objects, which would look like a leak.
+    options = ["-Xms96m", "-Xmx96m", "-XX:+UseSerialGC", "-XX:MarkSweepDeadRatio=0", "-cp", f"{jar_path()}:{classes}"]
     errors = home / f"load-{name}.txt"
     with errors.open("wb") as sink:
         process = subprocess.Popen(

@@ -80,7 +80,7 @@ public final class Load {
         long end = chapter.actions() + Long.parseLong(line);
         await(() -> chapter.actions() >= end);
         resting.writeLock().lock();
-        printHeap();
+        System.out.println("heap-at-rest " + heapInUse());
         resting.writeLock().unlock();
       }
       System.out.println("done");
@@ -107,20 +107,18 @@ public final class Load {
     }
   }
 
-  private void printHeap() {
+  private static long heapInUse() {
     System.gc();
     // As it was right after the collection: what threads have reserved since would count as used.
-    long used =
-        ManagementFactory.getMemoryPoolMXBeans().stream()
-            .filter(pool -> pool.getType() == MemoryType.HEAP)
-            .mapToLong(pool -> pool.getCollectionUsage().getUsed())
-            .sum();
-    System.out.println("heap " + used);
+    return ManagementFactory.getMemoryPoolMXBeans().stream()
+        .filter(pool -> pool.getType() == MemoryType.HEAP)
+        .mapToLong(pool -> pool.getCollectionUsage().getUsed())
+        .sum();
   }
 
   private void observe(List<Worker> workers, List<Thread> threads) {
     while (!stopped) {
-      printHeap();
+      System.out.println("heap " + heapInUse());
       for (int i = 0; i < workers.size(); i++) {
         long since = workers.get(i).since;
         if (since != 0 && System.nanoTime() - since > STUCK_NANOS) {
