@@ -14,6 +14,6 @@ def short_folder() -> Iterator[Path]:
     thus open this one's database, and SQLite would add and delete files while the folder is being removed.
     """
     with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as parent:
-        folder = Path(parent, "h")
+        folder = Path(parent, "home")
         folder.mkdir(mode=0o700)
         yield folder

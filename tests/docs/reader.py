@@ -50,8 +50,10 @@ def _as_for_a_user(output: str, ports: dict[str, str]) -> str:
     return _replace_ports(output, {free: shown for shown, free in ports.items()})
 
 
-_PORTS = itertools.cycle(range(5, 200, 5))
+_OFFSETS = range(5, 200, 5)
 """Within the range of this process; clusters take the ports that follow the first one."""
+
+_NEXT_OFFSETS = itertools.cycle(_OFFSETS)
 
 
 @functools.cache
@@ -66,8 +68,8 @@ def _own_range() -> int:
 
 def _free_port() -> str:
     """Return one below the range from which the system serves other tests, which could get it before its server."""
-    for _ in range(39):
-        port = _own_range() + next(_PORTS)
+    for _ in _OFFSETS:
+        port = _own_range() + next(_NEXT_OFFSETS)
         with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
             return str(port)
     raise AssertionError("no port is free")

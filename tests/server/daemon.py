@@ -5,7 +5,6 @@ import os
 import re
 import shutil
 import signal
-import tempfile
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator
@@ -16,6 +15,7 @@ from typing import Any
 import forking
 from cli.command import clean_environment
 from conftest import PASSWORDS, log_in
+from short_folder import short_folder
 
 from bridge.engine import Session
 from bridge.store import open_home
@@ -123,8 +123,9 @@ class Daemon:
 @contextmanager
 def short_home(pristine: Path) -> Iterator[Path]:
     """Copy a home to where its path is short enough for a Unix socket, and remove the copy at the end."""
-    with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder:  # pytest's paths are too long
-        yield Path(shutil.copytree(pristine, Path(folder, "home")))
+    with short_folder() as home:
+        shutil.copytree(pristine, home, dirs_exist_ok=True)
+        yield home
 
 
 @contextmanager
