@@ -10,16 +10,16 @@ from pathlib import Path
 
 import pytest
 from hypothesis import settings
-from jdk_choice import tests_for_other_jdks
-from shortcuts import take_shortcuts
-from transport import Transport, choose, over_socket
 
 from bridge.engine import Hsm, Role, Session, SessionRules
 from bridge.engine.model import passwords, users
 from bridge.store import create_home, open_home
 from bridge.store.disk import sqlite
+from support.jdk_choice import tests_for_other_jdks
+from support.shortcuts import take_shortcuts
+from support.transport import Transport, choose, over_socket
 
-pytest_plugins = ["needs_plugin"]
+pytest_plugins = ["support.needs_plugin"]
 
 PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
 _SHORT = (

@@ -18,12 +18,11 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).parent))
 
-from aws.served import Served
-
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.speed.measured_hsm import COMMAND, MeasuredHsm, measured_hsm
 from bridge.store import open_home
+from support.aws.served import Served
 
 TURNS = 5
 CALLS = 50

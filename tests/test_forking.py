@@ -6,10 +6,12 @@ import sys
 from pathlib import Path
 
 import pytest
-from server.daemon import is_alive, until
+
+from support.server.daemon import is_alive, until
 
 _PROGRAM = """
-import os, signal, time, forking
+import os, signal, time
+from support import forking
 signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell has its background jobs ignore it
 sleep = ['sleep', '1000']
 leave = f"import os, subprocess; os.write(1, b'%d\\\\n' % subprocess.Popen({sleep}, start_new_session=True).pid)"

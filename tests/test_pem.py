@@ -13,13 +13,13 @@ import pytest
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from engine.keys.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
-from engine.samples import openssl, public_info, software_rsa
-from needs import needs
 
 from bridge import pem
 from bridge.ca.certificates import Issuer
 from bridge.der import items, octets
+from support.engine.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
+from support.engine.samples import openssl, public_info, software_rsa
+from support.needs import needs
 
 CONTENT = b"\xff" + bytes(range(100))
 BLOCK = pem.Block("PRIVATE KEY", "", base64.b64encode(CONTENT).decode()).text

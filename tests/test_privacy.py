@@ -12,15 +12,15 @@ from pathlib import Path
 from unittest.mock import patch
 
 import pytest
-from aws.customer import Customer
-from cli.command import ADMIN, ALICE, clean_environment
 from conftest import PASSWORDS
-from needs import needs
-from server.daemon import descendants, is_alive, until
-from short_folder import short_folder
 
 from bridge.process_privacy import forget_secrets
 from bridge.store import create_home, passphrase_from_environment
+from support.aws.customer import Customer
+from support.cli.command import ADMIN, ALICE, clean_environment
+from support.needs import needs
+from support.server.daemon import descendants, is_alive, until
+from support.short_folder import short_folder
 
 PASSPHRASE = "HSMBRIDGE_PASSPHRASE"
 SECRETS = {

@@ -7,17 +7,17 @@ from typing import Any
 from unittest.mock import patch
 
 import pytest
-from cli.command import run
-from engine.samples import software_rsa
 
-from aws.account import Account
 from aws.console.visitor import Visitor, logged_in
-from aws.container.server import Container
-from aws.customer import Customer
 from aws.kms.calls import encrypt, new_key
-from aws.served import Served
-from aws.xks.proxy import Running
 from bridge.ca.certificates import private_pem
+from support.aws.account import Account
+from support.aws.container import Container
+from support.aws.customer import Customer
+from support.aws.served import Served
+from support.aws.xks_proxy import Running
+from support.cli.command import run
+from support.engine.samples import software_rsa
 
 
 @pytest.fixture(scope="session")

@@ -3,12 +3,12 @@
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
 
-from aws.customer import Customer
 from aws.kms.calls import refused
 from bridge.aws.core.additions import Additions
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home.use_counts import Uses, clear_uses, read_uses
+from support.aws.customer import Customer
 
 
 @contextmanager

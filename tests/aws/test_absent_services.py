@@ -10,7 +10,7 @@ from botocore import UNSIGNED
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-from aws.served import Served
+from support.aws.served import Served
 
 
 def client(served: Served, service: str, **config: Any) -> Any:

@@ -6,18 +6,18 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from engine.samples import refused
-from server.daemon import until
-from server.door import make_certificate
 
 from aws.console.visitor import logged_in, text
-from aws.customer import ADMIN_PASSWORD, Authority, session_in
-from aws.place import Place, served_cluster
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.settings import MtlsEnforcement
 from bridge.engine.operations.doors import Door
 from bridge.server.client import connect
+from support.aws.customer import ADMIN_PASSWORD, Authority, session_in
+from support.aws.place import Place, served_cluster
+from support.engine.samples import refused
+from support.server.daemon import until
+from support.server.door import make_certificate
 
 DISCONNECTED = "its mutual TLS enforcement is `cluster`"
 CAROL = "carols-password"

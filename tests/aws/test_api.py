@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-from aws.account import error_of
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import pattern, service_model
 from bridge.aws.core.names import SERVICES
 from bridge.aws.http.wire_formats import Cbor, Json, Query
+from support.aws.account import error_of
 
 
 def test_every_pattern_of_the_models_compiles():

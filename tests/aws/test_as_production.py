@@ -10,14 +10,10 @@ from unittest.mock import patch
 
 import boto3
 import pytest
-from cli.command import process, run
 from facts import doors
 from facts.fact import Door, facts_of
 
 from aws.container.remote import TEST_KEY, login_variables, sign
-from aws.container.server import Container
-from aws.customer import services_of_server
-from aws.served import Served
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.core.records import Records
@@ -32,6 +28,10 @@ from bridge.production.report import collect, report_of
 from bridge.store.disk.layout import home_strictness
 from bridge.store.home.use_counts import Use, read_uses
 from bridge.twin.plan import plan_of
+from support.aws.container import Container
+from support.aws.customer import services_of_server
+from support.aws.served import Served
+from support.cli.command import process, run
 
 USERS = {"users": [{"username": "payments", "role": "crypto-user"}]}
 KEYS = {

@@ -6,12 +6,12 @@ from unittest.mock import patch
 
 import pytest
 
-from aws.account import error_of
 from bridge.aws import cloudtrail
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Place
 from bridge.aws.iam.identities import ADMINISTRATOR
+from support.aws.account import error_of
 
 
 def test_change_is_refused_if_the_disk_is_too_full_to_log_it(tmp_path, monkeypatch):

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from aws.account import REGION, code_of
-from aws.customer import Customer
 from bridge.aws.core.errors import AwsError
+from support.aws.account import REGION, code_of
+from support.aws.customer import Customer
 
 
 @pytest.fixture(scope="module")

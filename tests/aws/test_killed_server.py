@@ -5,11 +5,11 @@ import signal
 from contextlib import closing
 from pathlib import Path
 
-import forking
 import pytest
 
-from aws.customer import Customer
 from bridge.cluster import Cluster
+from support import forking
+from support.aws.customer import Customer
 
 _PROGRAM = """
 import os, signal, sys

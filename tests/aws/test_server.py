@@ -15,17 +15,12 @@ from unittest.mock import patch
 from urllib.parse import urlsplit
 
 import boto3
-import forking
 import pytest
 from botocore.exceptions import ClientError
 from botocore.session import Session
-from cli.command import clean_environment, process, run
 from httpx2 import Client
-from server.daemon import until
 
-from aws.customer import services_of_server
 from aws.kms.calls import policy
-from aws.served import Served
 from bridge.aws import server
 from bridge.aws.console.sessions import Sessions
 from bridge.aws.core import service as service_interface
@@ -38,6 +33,11 @@ from bridge.aws.iam.credentials_file import Profiles
 from bridge.aws.iam.identities import ADMINISTRATOR, Identities
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
+from support import forking
+from support.aws.customer import services_of_server
+from support.aws.served import Served
+from support.cli.command import clean_environment, process, run
+from support.server.daemon import until
 
 AUDITOR = policy({"Action": "logs:Describe*"})
 

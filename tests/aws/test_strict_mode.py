@@ -6,8 +6,6 @@ from typing import Any
 
 import pytest
 
-from aws.account import REGION
-from aws.customer import NEW, Customer
 from aws.kms.calls import NOTHING, new_key, refused
 from aws.kms.key_store import KeyStore
 from aws.strict import recording, refused_if
@@ -21,6 +19,8 @@ from bridge.aws.kms import quotas
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import report_of
 from bridge.store.home.use_counts import Use, Uses, clear_uses, read_uses
+from support.aws.account import REGION
+from support.aws.customer import NEW, Customer
 
 OFF, ON, LIMITS = Strictness
 TOO_QUICK = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls."

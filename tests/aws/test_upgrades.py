@@ -10,10 +10,10 @@ from urllib.error import HTTPError
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
-from cli.command import clean_environment, process, run
 
 import bridge
 from bridge.upgrades import explain_failure
+from support.cli.command import clean_environment, process, run
 
 
 class Upgradable:

@@ -7,9 +7,9 @@ from xml.etree import ElementTree
 
 import build_jar
 import pytest
-from publishing import PROJECT_URL, copy_build, published, run_gradle
 
 from bridge import __version__
+from support.examples.publishing import PROJECT_URL, copy_build, published, run_gradle
 
 PUBLISHED = ("hsmbridge", "hsmbridge-junit", "hsmbridge-testcontainers")
 """The artifacts but the runtime, which takes minutes to build."""

@@ -5,11 +5,11 @@ import re
 from collections.abc import Iterator
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
-from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parents[2]
+from support.paths import ROOT
+
 SOURCES = ROOT / "java/src/main/java"
 JAVA_PACKAGE = re.compile(r"\b((?:com\.amazonaws|io\.hsmbridge)(?:\.[a-z]\w*)+)\.[A-Z]")
 JAVA_COMMENT = re.compile(r"/\*.*?\*/|//[^\n]*", re.DOTALL)

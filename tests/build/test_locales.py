@@ -1,9 +1,8 @@
 """Java writes numbers with the digits of the user's locale, such as Persian ones, unless the code avoids that."""
 
 import re
-from pathlib import Path
 
-ROOT = Path(__file__).parents[2]
+from support.paths import ROOT
 
 _BY_LOCALE = re.compile(
     r"%[-+#0-9$,.(]*[deftg]"  # java.util.Formatter; %s and %x are the same everywhere

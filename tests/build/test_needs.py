@@ -6,10 +6,10 @@ from pathlib import Path
 from textwrap import dedent
 
 import pytest
-from needs import needs
-from needs_plugin import advice
 
-TESTS = Path(__file__).parents[1]
+from support.needs import needs
+from support.needs_plugin import advice
+from support.paths import TESTS
 
 CALLS_CMAKE = """
     @needs("cmake")
@@ -35,7 +35,9 @@ def install_cmake(programs: Path) -> None:
 def run_pytest(programs: Path, *tests: str, options: tuple[str, ...] = ()) -> subprocess.CompletedProcess[str]:
     folder = programs.parent
     source = "".join(map(dedent, tests))
-    (folder / "test_inner.py").write_text(f"import subprocess\nimport pytest\nfrom needs import needs\n{source}")
+    (folder / "test_inner.py").write_text(
+        f"import subprocess\nimport pytest\nfrom support.needs import needs\n{source}"
+    )
     (folder / "pytest.ini").touch()
 
     environment = {
@@ -44,7 +46,7 @@ def run_pytest(programs: Path, *tests: str, options: tuple[str, ...] = ()) -> su
         "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
         "TMPDIR": str(folder),
     }
-    command = [sys.executable, "-m", "pytest", "-p", "needs_plugin", "-rs", *options]
+    command = [sys.executable, "-m", "pytest", "-p", "support.needs_plugin", "-rs", *options]
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 
 
@@ -112,7 +114,7 @@ def test_an_installed_program_fails_in_a_test_that_does_not_name_it(programs):
 
 
 def test_an_unknown_name_is_refused():
-    with pytest.raises(LookupError, match=r"'cmak': add it to PROGRAMS or RIGHTS in tests/needs\.py"):
+    with pytest.raises(LookupError, match=r"'cmak': add it to PROGRAMS or RIGHTS in tests/support/needs\.py"):
         needs("cmake", "cmak")
 
 

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
-from engine.samples import in_threads, refused
 
 from bridge.ca.authority import Authority
 from bridge.engine.errors import ReturnCode
+from support.engine.samples import in_threads, refused
 
 NOW = datetime.now(UTC)
 

@@ -7,19 +7,19 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
-from once import make_once
 
 from bridge.engine import Session
 from cli.cloudhsm_cli.shapes import Tutorial
-from cli.command import ADMIN, ALICE, Cli
-from cli.commands.importer import Importer
 from cli.dialogue import dialogue
-from cli.stock import make_stock
+from support.cli.command import ADMIN, ALICE, Cli
+from support.cli.importer import Importer
+from support.cli.stock import make_stock
+from support.once import make_once
 
 
 @pytest.fixture(scope="session")
 def stock(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The files of :func:`cli.stock.make_stock`; copy them before you change them."""
+    """The files of :func:`support.cli.stock.make_stock`; copy them before you change them."""
     return make_once(tmp_path_factory, "stock", make_stock)
 
 

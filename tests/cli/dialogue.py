@@ -7,9 +7,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TextIO
 
-from forking import start
-
-from cli.command import clean_environment
+from support.cli.command import clean_environment
+from support.forking import start
 
 
 class Dialogue:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from cli.command import ADMIN, ALICE, run
+from support.cli.command import ADMIN, ALICE, run
 
 HUGE = "9" * 23
 LONG = "x" * 5000

@@ -4,12 +4,12 @@ import re
 import shlex
 
 import pytest
-from aws.served import Served
 
 from bridge.cli.terminal.verbs import _OTHER_WORDS
 from bridge.engine.model.profiles import Mode
 from bridge.store import open_home
-from cli.command import ADMIN, ALICE, answer, run
+from support.aws.served import Served
+from support.cli.command import ADMIN, ALICE, answer, run
 
 
 @pytest.mark.parametrize("verb", ["init", "cluster create"])

@@ -5,12 +5,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from once import make_once
-from short_lived import QUICK_START, for_tool
 
 from bridge.jvm import find_jdk, jar_path
 from bridge.pkcs11 import build
-from client.trees import Cluster, Tree, running_cluster
+from support.client_trees import Cluster, Tree, running_cluster
+from support.once import make_once
+from support.short_lived import QUICK_START, for_tool
 
 _HERE = Path(__file__).parent
 

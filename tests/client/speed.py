@@ -12,7 +12,7 @@ from pkcs11.speed import Program, compile_signer, softhsm2_signer
 
 from bridge.pkcs11 import build
 from bridge.speed.measured_hsm import run_program
-from client.trees import PIN, Cluster, Tree, running_cluster
+from support.client_trees import PIN, Cluster, Tree, running_cluster
 
 _ROUNDS = 25
 _LEAST_SHARES = {"ec": 0.3, "rsa": 1.0}  # of SoftHSM2's rate, with one thread

@@ -4,9 +4,9 @@ import json
 import re
 
 import pytest
-from cli.command import ADMIN
 
-from client.trees import LOGIN
+from support.cli.command import ADMIN
+from support.client_trees import LOGIN
 
 _AS_ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{ADMIN['HSMBRIDGE_ADMIN_PASSWORD']}"}
 _AES = "key generate-symmetric aes --label k --key-length-bytes 32"

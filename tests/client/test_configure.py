@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from client.trees import COMPONENTS
+from support.client_trees import COMPONENTS
 
 
 def server(host: str, port: int = 2223) -> dict[str, object]:

@@ -3,9 +3,9 @@
 import shlex
 import sys
 
-from docs.pages import ROOT, Block, block
-
-from client.trees import Tree
+from support.client_trees import Tree
+from support.docs.pages import Block, block
+from support.paths import ROOT
 
 ONE_OF_EACH_INTERFACE = "AesKeySizeInBits aes_key_of_64_bits aes_key_of_8_bytes"
 

@@ -13,11 +13,11 @@ from pathlib import Path
 
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_public_key
-from locate.tls_server import free_port
-from needs import needs
-from server.daemon import until
 
-from client.trees import PIN, Ran, Tree
+from support.client_trees import PIN, Ran, Tree
+from support.needs import needs
+from support.server.daemon import until
+from support.server.tls_server import free_port
 
 _KINDS = {
     "rsa": "rsa --modulus-size-bits 2048 --public-exponent 65537 --private-attributes sign=true decrypt=true",

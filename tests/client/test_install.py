@@ -7,11 +7,11 @@ import socket
 from pathlib import Path
 
 import pytest
-from aws.container.server import Container
-from aws.served import Served
-from cli.command import process, run
 
-from client.trees import COMPONENTS, Tree
+from support.aws.container import Container
+from support.aws.served import Served
+from support.cli.command import process, run
+from support.client_trees import COMPONENTS, Tree
 
 
 def install(prefix: Path, *options: object, **variables: str):

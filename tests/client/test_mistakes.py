@@ -4,9 +4,9 @@ import shutil
 from collections.abc import Callable
 
 import pytest
-from locate.tls_server import free_port
 
-from client.trees import COMPONENTS, PIN, Ran, Tree
+from support.client_trees import COMPONENTS, PIN, Ran, Tree
+from support.server.tls_server import free_port
 
 
 @pytest.fixture(params=COMPONENTS)

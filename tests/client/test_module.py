@@ -12,12 +12,12 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from locate.tls_server import Server, free_port
-from mounting import mount_namespace
-from needs import needs
-from server.daemon import is_alive, short_home, until
 
-from client.trees import PIN, Tree, running_cluster
+from support.client_trees import PIN, Tree, running_cluster
+from support.mounting import mount_namespace
+from support.needs import needs
+from support.server.daemon import is_alive, short_home, until
+from support.server.tls_server import Server, free_port
 
 FUNCTION_FAILED = "0x6"
 DEVICE_REMOVED = "0x32"

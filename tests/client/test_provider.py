@@ -7,15 +7,15 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from cli.command import ADMIN, answer, run
-from docs.pages import block
-from jdk_choice import jdks
-from mounting import mount_namespace
-from needs import needs
-from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk, jar_path
-from client.trees import Tree, running_cluster
+from support.cli.command import ADMIN, answer, run
+from support.client_trees import Tree, running_cluster
+from support.docs.pages import block
+from support.jdk_choice import jdks
+from support.mounting import mount_namespace
+from support.needs import needs
+from support.short_lived import QUICK_START
 
 _AWS_PROVIDER = """
 package com.amazonaws.cloudhsm.jce.provider;

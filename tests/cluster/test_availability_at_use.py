@@ -5,14 +5,14 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from cli.command import Cli
 from conftest import log_in
-from engine.samples import new_pair, refused
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType, ReturnCode, Session, SessionRules
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home.use_counts import read_uses
+from support.cli.command import Cli
+from support.engine.samples import new_pair, refused
 
 STRICT = SessionRules(as_aws=Strictness.ON)
 

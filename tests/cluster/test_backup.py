@@ -15,12 +15,9 @@ from itertools import starmap
 from pathlib import Path
 from uuid import uuid4
 
-import forking
 import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from engine.samples import new_aes, new_pair, refused
-from store.tampering import DIGEST, execute
 
 from bridge.ca.authority import Authority
 from bridge.cluster import Cluster, backups, hsm_lifecycle
@@ -32,6 +29,9 @@ from bridge.store.backup import Backup, seal, unseal
 from bridge.store.disk.layout import CERTIFICATES
 from bridge.store.formats.records import decode
 from bridge.store.home.master_key import needs_passphrase
+from support import forking
+from support.engine.samples import new_aes, new_pair, refused
+from support.tampering import DIGEST, execute
 
 PASSPHRASE = "correct horse"
 FILE = Path("monday.backup")

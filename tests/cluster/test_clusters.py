@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.samples import code_of, new_aes, refused
-from server.daemon import until
 
 from bridge.cluster import Cluster, Clusters, home_of
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import ReturnCode
+from support.engine.samples import code_of, new_aes, refused
+from support.server.daemon import until
 
 
 @pytest.fixture

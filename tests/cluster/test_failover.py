@@ -5,14 +5,14 @@ from unittest.mock import Mock
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.samples import new_aes, refused
-from store.tampering import guess_password
 
 from bridge.cluster import fault_settings, hsm_lifecycle
 from bridge.cluster.session import ClusterSession
 from bridge.engine import ReturnCode, Role, Session
 from bridge.engine.model import passwords
 from bridge.engine.state.session import SessionState
+from support.engine.samples import new_aes, refused
+from support.tampering import guess_password
 
 
 def test_session_works_again_when_the_only_hsm_comes_back(cluster, other):

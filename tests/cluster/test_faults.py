@@ -7,14 +7,14 @@ from typing import Any
 
 import pytest
 from conftest import PASSWORDS
-from engine.samples import code_of, new_aes, new_pair, refused
-from store.tampering import new_home
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import KINDS, Order, current_faults, order
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.model.profiles import HsmType
+from support.engine.samples import code_of, new_aes, new_pair, refused
+from support.tampering import new_home
 
 BUSY = ReturnCode.DEVICE_BUSY
 

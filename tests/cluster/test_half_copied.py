@@ -10,7 +10,6 @@ from unittest.mock import Mock
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.samples import new_aes, new_pair, refused
 
 from bridge.cluster import Cluster, fault_settings, hsm_group, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
@@ -18,6 +17,7 @@ from bridge.cluster.key_sync import apply_changes, synchronise
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.model.objects import Certificate
 from bridge.engine.state.storage import Record
+from support.engine.samples import new_aes, new_pair, refused
 
 
 class Killed(BaseException):

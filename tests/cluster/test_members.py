@@ -10,9 +10,6 @@ from unittest.mock import Mock
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.approvers import approval, approvers
-from engine.samples import new_aes, refused
-from store.tampering import guess_password
 
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
@@ -23,6 +20,9 @@ from bridge.store import HomePresence
 from bridge.store.database.database import _DATABASES
 from bridge.store.database.storage import SqlStorage
 from bridge.store.home.hsms import hsm_folders
+from support.engine.approvers import approval, approvers
+from support.engine.samples import new_aes, refused
+from support.tampering import guess_password
 
 CAROL = Role.CRYPTO_USER, "carol", b"carols-password"
 Switch = Callable[[Cluster, str], object]

@@ -4,14 +4,14 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 
 import pytest
-from aws.customer import Authority
 from conftest import PASSWORDS
-from engine.samples import new_aes
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session, SessionRules
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import collect
+from support.aws.customer import Authority
+from support.engine.samples import new_aes
 
 CAROL = b"carols-password"
 

@@ -5,15 +5,15 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from cli.command import Cli
 from conftest import log_in
-from engine.samples import new_pair, refused
 
 from bridge.cluster import Cluster
 from bridge.cluster.rates import RATES
 from bridge.engine import KeyType, MechanismType, ReturnCode, Session, SessionRules
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import Strictness
+from support.cli.command import Cli
+from support.engine.samples import new_pair, refused
 
 RATE = 10
 

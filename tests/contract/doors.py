@@ -8,11 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.command import clean_environment
 from conftest import PASSWORDS
-from pkcs11.cryptoki import Program
-from server.door import listening
-from server.java_client.shell import Refused, Shell, shell
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role, Session
@@ -20,12 +16,16 @@ from bridge.engine.mechanisms.parameters import encode
 from bridge.engine.model.quorum import Approval, Service
 from bridge.jvm import find_jdk
 from bridge.pkcs11 import build
+from support.cli.command import clean_environment
+from support.pkcs11.cryptoki import Program
+from support.server.door import listening
+from support.server.java_shell import Refused, Shell, shell
 
 C_DOORS = ("C, buffer at once", "C, length first")
 OVER_SOCKET = ("Java", *C_DOORS)
 _COMMAND = (
     f"import runpy, sys; sys.path.append({str(Path(__file__).parents[1])!r}); "
-    "import shortcuts; shortcuts.take_shortcuts(); runpy.run_module('bridge.cli', run_name='__main__')"
+    "from support import shortcuts; shortcuts.take_shortcuts(); runpy.run_module('bridge.cli', run_name='__main__')"
 )
 """The command hsmbridge, with the shortcuts of the tests."""
 

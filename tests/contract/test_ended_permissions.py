@@ -8,10 +8,6 @@ from typing import Any, NamedTuple
 
 import pytest
 from conftest import PASSWORDS
-from engine.approvers import approval, register
-from engine.samples import P256, new_aes, new_pair, refused
-from server.java_client.shell import SOURCES
-from short_lived import compile_java_once
 
 from bridge.cli.commands.fault import fault, parse_fault_options
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
@@ -24,6 +20,10 @@ from bridge.engine.model.settings import MtlsEnforcement
 from bridge.store import create_home
 from bridge.store.home.audit_reader import AuditReader
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors
+from support.engine.approvers import approval, register
+from support.engine.samples import P256, new_aes, new_pair, refused
+from support.server.java_shell import SOURCES
+from support.short_lived import compile_java_once
 
 M = MechanismType
 R = ReturnCode

@@ -8,7 +8,6 @@ from typing import Any
 
 import msgpack
 import pytest
-from engine.samples import new_aes, refused
 
 from bridge.cluster.session import ClusterSession
 from bridge.contract.operation_table import codec_of, operations_of
@@ -19,6 +18,7 @@ from bridge.engine.keys.attributes import Attributes
 from bridge.engine.model.quorum import KeyQuorum
 from bridge.engine.operations.marks import marks_of, operation
 from bridge.server import client
+from support.engine.samples import new_aes, refused
 
 
 class Extended(Session):

@@ -6,12 +6,13 @@ import subprocess
 import sys
 
 from aws.iam.test_web_identities import key_set, token
-from aws.xks.proxy import Running
-from cli.command import run
 
-from docs.pages import ROOT, block
-from docs.reader import reader
-from docs.steps import Step
+from support.aws.xks_proxy import Running
+from support.cli.command import run
+from support.docs.pages import block
+from support.docs.reader import reader
+from support.docs.steps import Step
+from support.paths import ROOT
 
 
 def test_the_install_command_takes_hsmbridge_from_the_clone():

@@ -5,8 +5,9 @@ from functools import cache
 
 import pytest
 
-from docs.pages import PAGES, ROOT, block, blocks, text_of
-from docs.steps import steps
+from support.docs.pages import PAGES, block, blocks, text_of
+from support.docs.steps import steps
+from support.paths import ROOT
 
 MARKS = {"drawing", "exit", "file", "from", "id", "needs", "output"}
 ALL = [each for page in PAGES for each in blocks(page)]

@@ -10,15 +10,16 @@ from pathlib import Path
 
 import pytest
 import yaml
-from examples.builds import Project
-from examples.debian import Debian, install
-from examples.projects import REPOSITORY, copy_of, exclusive, output_of
-from needs import needs
-from publishing import published
-from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk
-from docs.pages import ANY_TEXT, ROOT, block
+from support.docs.pages import ANY_TEXT, block
+from support.examples.builds import Project
+from support.examples.debian import Debian, install
+from support.examples.projects import REPOSITORY, copy_of, exclusive, output_of
+from support.examples.publishing import published
+from support.needs import needs
+from support.paths import ROOT
+from support.short_lived import QUICK_START
 
 GITHUB = yaml.safe_load(block("ci-github").text)["jobs"]["test"]
 GITLAB = yaml.safe_load(block("ci-gitlab").text)["test"]

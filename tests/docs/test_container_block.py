@@ -8,9 +8,10 @@ from pathlib import Path
 
 from bridge import __version__
 from bridge.jvm import jar_path
-from docs.container_steps import LOGIN, LOOKING_AROUND, SIGNING, START
-from docs.pages import ROOT, block
-from docs.reader import reader
+from support.docs.container_steps import LOGIN, LOOKING_AROUND, SIGNING, START
+from support.docs.pages import block
+from support.docs.reader import reader
+from support.paths import ROOT
 
 (_ENTRYPOINT,) = re.findall(r"^ENTRYPOINT (.*)", (ROOT / "Containerfile").read_text(), re.MULTILINE)
 _DOCKER = f"""

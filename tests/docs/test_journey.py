@@ -2,8 +2,8 @@
 
 import re
 
-from docs.reader import reader
-from docs.steps import FIRST_STEPS, JOURNEY, needed_by, steps
+from support.docs.reader import reader
+from support.docs.steps import FIRST_STEPS, JOURNEY, needed_by, steps
 
 
 def test_nothing_is_lost_from_page_to_page_or_overnight():

@@ -4,7 +4,8 @@ import re
 
 import pytest
 
-from docs.pages import PAGES, ROOT, text_of
+from support.docs.pages import PAGES, text_of
+from support.paths import ROOT
 
 
 @pytest.mark.parametrize("page", [ROOT / page for page in PAGES], ids=PAGES)

@@ -3,12 +3,12 @@
 from collections.abc import Iterator
 
 import pytest
-from examples.findings import objections
-from needs import needs
 
-from docs.pages import PAGES
-from docs.reader import GO_ON, Reader, reader
-from docs.steps import FIRST_STEPS, GETTING_STARTED, JOURNEY, needed_by, steps
+from support.docs.pages import PAGES
+from support.docs.reader import GO_ON, Reader, reader
+from support.docs.steps import FIRST_STEPS, GETTING_STARTED, JOURNEY, needed_by, steps
+from support.examples.findings import objections
+from support.needs import needs
 
 FINDINGS_SHOWN = {GETTING_STARTED: set(), "examples/README.md": set(), "docs/quorum.md": {"approvals-in-java"}}
 """Pages whose commands would pass in production, except for the findings that the page names."""

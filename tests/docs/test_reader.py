@@ -2,9 +2,9 @@
 
 import pytest
 
-from docs.pages import matches, parse
-from docs.reader import reader
-from docs.steps import steps_in
+from support.docs.pages import matches, parse
+from support.docs.reader import reader
+from support.docs.steps import steps_in
 
 
 def follow(text: str) -> str:

@@ -3,14 +3,14 @@
 import re
 
 import yaml
-from examples.builds import project_of
-from examples.projects import output_of
-from needs import needs
 
 from bridge import __version__
-from docs.pages import PAGES, block, text_of
-from docs.reader import reader
-from docs.steps import FIRST_STEPS, Step
+from support.docs.pages import PAGES, block, text_of
+from support.docs.reader import reader
+from support.docs.steps import FIRST_STEPS, Step
+from support.examples.builds import project_of
+from support.examples.projects import output_of
+from support.needs import needs
 
 
 def test_ci_runs_the_first_commands_and_the_linters():

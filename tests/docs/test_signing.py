@@ -8,13 +8,13 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, padding, utils
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
-from examples.findings import objections
-from examples.projects import COPY_DEPENDENCIES, EXAMPLES, maven
-from needs import needs
 
-from docs.pages import Block, block
-from docs.reader import GO_ON, Reader, reader
-from docs.steps import FIRST_STEPS, Step
+from support.docs.pages import Block, block
+from support.docs.reader import GO_ON, Reader, reader
+from support.docs.steps import FIRST_STEPS, Step
+from support.examples.findings import objections
+from support.examples.projects import COPY_DEPENDENCIES, EXAMPLES, maven
+from support.needs import needs
 
 pytestmark = needs("mvn")
 

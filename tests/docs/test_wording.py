@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from docs.pages import PAGES, prose_of
+from support.docs.pages import PAGES, prose_of
 
 LONGEST_CELL = 25
 OWN_WORDS = r"(?i)\badditions\b|\brows?\b|\bfacts\b|\bdoors?\b|check yourself|HSM's\s+folder"

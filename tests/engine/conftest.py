@@ -10,7 +10,7 @@ from conftest import PASSWORDS, log_in
 from bridge.engine import Hsm, Role, Session
 from bridge.engine.model.users import new_user
 from bridge.store import create_home, open_home
-from engine.memory import Memory, in_memory
+from support.engine.memory import Memory, in_memory
 
 
 @pytest.fixture(scope="session")

@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.engine.fork_safety import processor_count, semaphore
-from engine.samples import new_pair
+from support.engine.samples import new_pair
 
 
 def rsa(session: Session, bits: int) -> tuple[int, int]:

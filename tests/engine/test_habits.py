@@ -12,7 +12,7 @@ from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
 from bridge.engine.habits import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
 from bridge.production.report import collect
 from bridge.store.home.use_counts import Use, clear_uses, read_uses
-from engine.samples import ZERO_PAD, new_aes, refused
+from support.engine.samples import ZERO_PAD, new_aes, refused
 
 PATH = 7
 SEARCHES = Use("search-for-each-operation", "", "here")

@@ -11,8 +11,8 @@ from hypothesis.stateful import Bundle, RuleBasedStateMachine, invariant, multip
 
 from bridge.engine import Attribute, ReturnCode, Role
 from bridge.store import open_home
-from engine.samples import ZERO_PAD, code_of, new_aes, new_pair
-from engine.state_machines import examples, run
+from support.engine.samples import ZERO_PAD, code_of, new_aes, new_pair
+from support.engine.state_machines import examples, run
 
 USERS = ("alice", "bob", "bob", "alice")
 """The user of each session. Even sessions use one HSM and odd ones another, on the same home, like two processes."""

@@ -9,7 +9,7 @@ from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, 
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.operations import changes, login, search
 from bridge.engine.operations.search import describe_keys
-from engine.samples import P256, code_of, new_aes, new_pair, refused, run_after
+from support.engine.samples import P256, code_of, new_aes, new_pair, refused, run_after
 
 ECDSA = MechanismType.ECDSA
 

@@ -16,8 +16,8 @@ from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, R
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.model.quorum import Approval, KeyQuorum, Service
 from bridge.store import open_home
-from engine.approvers import approval, register
-from engine.state_machines import examples, run
+from support.engine.approvers import approval, register
+from support.engine.state_machines import examples, run
 
 ADMIN = Role.ADMIN
 CRYPTO_USER = Role.CRYPTO_USER

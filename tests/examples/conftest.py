@@ -3,8 +3,9 @@
 from pathlib import Path
 
 import pytest
-from once import make_once
-from short_lived import compile_java
+
+from support.once import make_once
+from support.short_lived import compile_java
 
 
 @pytest.fixture(scope="session")

@@ -5,13 +5,13 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from conftest import PASSWORDS, log_in
-from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
-from short_lived import QUICK_START
 
 from bridge.engine import Attribute, Hsm, MechanismType
 from bridge.jvm import find_jdk
-from examples.findings import objections
+from support.examples.findings import objections
+from support.jdk_choice import jdks
+from support.short_lived import QUICK_START
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 PROGRAMS = EXAMPLES / "jce"

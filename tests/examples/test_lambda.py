@@ -7,16 +7,16 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE, answer, run
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
-from docs.pages import block
-from mounting import mount_namespace
-from needs import needs
 
-from examples.findings import objections
-from examples.terminal import Terminal, terminal_for
+from support.cli.command import ALICE, answer, run
+from support.docs.pages import block
+from support.examples.findings import objections
+from support.examples.terminal import Terminal, terminal_for
+from support.mounting import mount_namespace
+from support.needs import needs
 
 pytestmark = [needs("mvn"), pytest.mark.soak]  # it downloads for half a minute
 RUN = block("lambda-run").text

@@ -10,14 +10,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from docs.pages import block
 from gradle import find_gradle
-from needs import needs
 
 from bridge import __version__
-from examples.builds import Project
-from examples.debian import Debian, install
-from examples.projects import EXAMPLES, ROOT, commands_in, copy_of, output_of
+from support.docs.pages import block
+from support.examples.builds import Project
+from support.examples.debian import Debian, install
+from support.examples.projects import EXAMPLES, commands_in, copy_of, output_of
+from support.needs import needs
+from support.paths import ROOT
 
 pytestmark = [needs("root", "mount", "debootstrap"), pytest.mark.timeout(1500)]
 

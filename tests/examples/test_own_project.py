@@ -6,13 +6,14 @@ import subprocess
 import sys
 
 import pytest
-from docs.pages import Block, block
-from docs.steps import steps
-from needs import needs
-from publishing import published
 
-from examples.builds import Project
-from examples.projects import EXAMPLES, ROOT, output_of
+from support.docs.pages import Block, block
+from support.docs.steps import steps
+from support.examples.builds import Project
+from support.examples.projects import EXAMPLES, output_of
+from support.examples.publishing import published
+from support.needs import needs
+from support.paths import ROOT
 
 CLONE = "/path/to/hsmbridge"
 SOURCE = "src/test/java/SigningTest.java"

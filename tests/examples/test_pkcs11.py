@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from docs.pages import block
-from needs import needs
 
 from bridge.pkcs11 import build
-from examples.findings import objections
-from examples.terminal import Terminal, terminal_for
+from support.docs.pages import block
+from support.examples.findings import objections
+from support.examples.terminal import Terminal, terminal_for
+from support.needs import needs
 
 NGINX = "nginx -p . -c \"$PWD/nginx.conf\" -g 'daemon off; worker_processes 2; pid pid; error_log stderr notice;'"
 WITHOUT_SYSTEM_FOLDERS = """

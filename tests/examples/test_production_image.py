@@ -12,16 +12,16 @@ from pathlib import Path
 
 import pytest
 import yaml
-from aws.container.server import Container
-from cli.command import run
-from docs.pages import block
-from mounting import mount_namespace
-from needs import needs
-from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk
-from examples.findings import objections
-from examples.projects import EXAMPLES, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
+from support.aws.container import Container
+from support.cli.command import run
+from support.docs.pages import block
+from support.examples.findings import objections
+from support.examples.projects import EXAMPLES, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
+from support.mounting import mount_namespace
+from support.needs import needs
+from support.short_lived import QUICK_START
 
 EXAMPLE = EXAMPLES / "production-image"
 SERVICES = yaml.safe_load((EXAMPLE / "compose.yaml").read_text())["services"]

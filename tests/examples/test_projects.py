@@ -3,12 +3,13 @@
 import re
 
 import pytest
-from docs.pages import block
-from needs import needs
 
 from bridge import __version__
-from examples.builds import entries_of, project_of
-from examples.projects import EXAMPLES, ROOT, output_of
+from support.docs.pages import block
+from support.examples.builds import entries_of, project_of
+from support.examples.projects import EXAMPLES, output_of
+from support.needs import needs
+from support.paths import ROOT
 
 PASSES = "Nothing was used that AWS is known to refuse."
 PROVIDER = "com/amazonaws/cloudhsm/jce/provider/CloudHsmProvider.class"

@@ -6,13 +6,13 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from docs.pages import block
-from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk
-from examples.builds import ALARM, Project, project_of
-from examples.projects import EXAMPLES, REPOSITORY, commands_in, install_stand_in, maven, output_of
+from support.docs.pages import block
+from support.examples.builds import ALARM, Project, project_of
+from support.examples.projects import EXAMPLES, REPOSITORY, commands_in, install_stand_in, maven, output_of
+from support.needs import needs
 
 pytestmark = needs("mvn")
 

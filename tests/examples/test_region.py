@@ -8,15 +8,15 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-import forking
 import pytest
-from cli.command import ALICE, answer, clean_environment, run
 from jvm.conftest import Runner, environment_of
-from server.daemon import Daemon, short_home
-from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk, jar_path
-from examples.findings import objections
+from support import forking
+from support.cli.command import ALICE, answer, clean_environment, run
+from support.examples.findings import objections
+from support.server.daemon import Daemon, short_home
+from support.short_lived import QUICK_START
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "clones" / "keys_to_clone.py"
 SEALED = {"HSMBRIDGE_BACKUP_PASSPHRASE": "correct horse"}

@@ -4,14 +4,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from docs.pages import Block, block
-from jdk_choice import jdks
-from needs import needs
 
 from bridge.jvm.jdk import release
-from examples.findings import objections
-from examples.projects import tomcat
-from examples.terminal import KEYSTORE_PASSWORD, Terminal, terminal_for
+from support.docs.pages import Block, block
+from support.examples.findings import objections
+from support.examples.projects import tomcat
+from support.examples.terminal import KEYSTORE_PASSWORD, Terminal, terminal_for
+from support.jdk_choice import jdks
+from support.needs import needs
 
 pytestmark = needs("curl", "mvn")
 TLS12 = "--tls-max 1.2"

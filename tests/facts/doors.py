@@ -8,12 +8,11 @@ import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from short_lived import QUICK_START, for_tool
-
 from bridge.jvm import find_jdk
 from bridge.pkcs11 import build
 from facts.fact import HERE, Door, Fact
 from facts.worker import NotStarted, Worker
+from support.short_lived import QUICK_START, for_tool
 
 _WORKERS = HERE / "workers"
 _LIBRARIES = "/opt/cloudhsm/lib"  # the native part of AWS's jar

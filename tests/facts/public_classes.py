@@ -7,10 +7,9 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass
 
-from short_lived import QUICK_START
-
 from bridge.jvm import find_jdk, jar_path
 from facts.fact import HERE
+from support.short_lived import QUICK_START
 
 _UNREADABLE = "?"
 """The only member of a class that ``ListClasses`` cannot load."""

@@ -4,11 +4,11 @@ import os
 import re
 from pathlib import Path
 
-import forking
 import pytest
 
 from facts.fact import HERE, read
 from facts.worker import NotStarted, Worker
+from support import forking
 
 RUN = Path(__file__).parent / "run.py"
 

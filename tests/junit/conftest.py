@@ -4,11 +4,12 @@ import os
 import shutil
 
 import pytest
-from examples.projects import ROOT, libraries
-from once import make_once
-from short_lived import compile_java
 
 from junit.runs import HERE, JUnit
+from support.examples.projects import libraries
+from support.once import make_once
+from support.paths import ROOT
+from support.short_lived import compile_java
 
 EXTENSION = ROOT / "java" / "junit" / "src" / "main"
 

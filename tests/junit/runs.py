@@ -11,11 +11,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from server.daemon import until
-from short_lived import QUICK_START
 from testing.conftest import TWIN
 
 from bridge.jvm import find_jdk, jar_path
+from support.server.daemon import until
+from support.short_lived import QUICK_START
 
 HERE = Path(__file__).parent
 

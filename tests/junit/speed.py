@@ -12,11 +12,12 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from examples.projects import ROOT, libraries
-from short_lived import compile_java
 from testing import speed
 
 from bridge.jvm import jar_path
+from support.examples.projects import libraries
+from support.paths import ROOT
+from support.short_lived import compile_java
 
 HERE = Path(__file__).parent
 TWIN_SIZES = (300, 3000)

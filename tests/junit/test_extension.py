@@ -3,9 +3,9 @@
 import re
 
 import pytest
-from needs import needs
 
 from junit.runs import HERE
+from support.needs import needs
 
 pytestmark = needs("mvn")
 

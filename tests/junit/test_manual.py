@@ -3,8 +3,9 @@
 import json
 
 import pytest
-from docs.pages import block
-from needs import needs
+
+from support.docs.pages import block
+from support.needs import needs
 
 pytestmark = [needs("mvn"), pytest.mark.parametrize("junit", ["compiled"], indirect=True)]
 

@@ -1,7 +1,8 @@
 """``@CloudHsmTest`` with ``@SpringBootTest``. The classes that run are in ``spring/``."""
 
 import pytest
-from needs import needs
+
+from support.needs import needs
 
 pytestmark = needs("mvn")
 

@@ -12,14 +12,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TextIO
 
-import forking
 import pytest
 from conftest import PASSWORDS
-from jdk_choice import jdks
-from short_lived import QUICK_START, compile_java_once, for_tool
-from transport import java_command
 
 from bridge.jvm.jdk import release
+from support import forking
+from support.jdk_choice import jdks
+from support.short_lived import QUICK_START, compile_java_once, for_tool
+from support.transport import java_command
 
 SOURCES = Path(__file__).parent / "java"
 

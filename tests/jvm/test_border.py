@@ -4,11 +4,11 @@ import shutil
 from pathlib import Path
 from subprocess import CompletedProcess
 
-import forking
 import pytest
 
 from bridge.jvm import find_jdk
 from jvm.conftest import environment_of
+from support import forking
 
 SETUP = """
 import ctypes, gc, threading, jpype, bridge.jvm

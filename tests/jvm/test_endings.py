@@ -5,11 +5,11 @@ import signal
 import time
 
 import pytest
-from forking import run
-from short_lived import QUICK_START
 
 from bridge.jvm import jar_path
 from bridge.jvm.jdk import release
+from support.forking import run
+from support.short_lived import QUICK_START
 
 
 @pytest.mark.parametrize("ending", ["exit", "late-failure", "handler", "self input deep open hook thread-throws"])

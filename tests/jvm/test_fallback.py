@@ -1,9 +1,9 @@
 """A request for an algorithm that AWS lacks stays in the report unless the program goes on with another."""
 
 import pytest
-from short_lived import QUICK_START
 
 from bridge.store.home.use_counts import read_uses
+from support.short_lived import QUICK_START
 
 
 @pytest.mark.parametrize(

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import jpype
 import pytest
-from short_lived import QUICK_START
 
 import bridge
 from jvm.conftest import jar_in
+from support.short_lived import QUICK_START
 
 
 def test_jar_gets_its_arguments_and_its_location(runner, classes, tmp_path):

@@ -4,10 +4,11 @@ import base64
 import subprocess
 from collections.abc import Iterator
 
-from cli.command import ALICE, run
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from short_lived import QUICK_START, for_tool
+
+from support.cli.command import ALICE, run
+from support.short_lived import QUICK_START, for_tool
 
 PrivateKey = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
 

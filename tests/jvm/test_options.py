@@ -3,11 +3,11 @@
 import shutil
 
 import pytest
-from jdk_choice import jdks
-from short_lived import QUICK_START
 
 from bridge.jvm.java_options import parse
 from bridge.jvm.jdk import release
+from support.jdk_choice import jdks
+from support.short_lived import QUICK_START
 
 
 @pytest.mark.parametrize(

@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
-from short_lived import QUICK_START
 
 from jvm.conftest import Runner
+from support.short_lived import QUICK_START
 
 
 def run_program(runner: Runner, classes: Path, *arguments: str) -> str:

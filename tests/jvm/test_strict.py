@@ -4,13 +4,13 @@ import platform
 from pathlib import Path
 
 import pytest
-from server.daemon import running
-from short_lived import QUICK_START
 
 from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk, jar_path
 from bridge.store.home.use_counts import Use, read_uses
 from jvm.conftest import Runner, environment_of
+from support.server.daemon import running
+from support.short_lived import QUICK_START
 
 NAME = "NONEwithECDSAinP1363Format"
 REFUSAL = f"java.security.NoSuchAlgorithmException: no such algorithm: {NAME} for provider CloudHSM."

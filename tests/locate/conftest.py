@@ -9,14 +9,14 @@ from pathlib import Path
 from subprocess import PIPE
 
 import pytest
-from aws.place import Place, served_cluster
-from cli.command import ALICE, clean_environment, run
-from jdk_choice import jdks
-from server import daemon
-from short_lived import QUICK_START, compile_java_once
 
 from bridge.jvm import jar_path
-from locate.tls_server import Server
+from support.aws.place import Place, served_cluster
+from support.cli.command import ALICE, clean_environment, run
+from support.jdk_choice import jdks
+from support.server import daemon
+from support.server.tls_server import Server
+from support.short_lived import QUICK_START, compile_java_once
 
 IO_EXCEPTION = "java.io.IOException"
 UNREACHABLE = "com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException"

@@ -3,10 +3,9 @@
 from contextlib import closing
 from dataclasses import replace
 
-from cli.command import answer, run
-
 from bridge.cluster import Cluster
 from bridge.engine.model.settings import MtlsEnforcement
+from support.cli.command import answer, run
 
 LOGIN_EXCEPTION = "javax.security.auth.login.LoginException"
 

@@ -6,12 +6,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.command import run
 
 from bridge.engine import HsmError
 from bridge.locate.config_check import CLIENT_FILES
 from bridge.locate.config_file import ConfigFile
 from locate.conftest import IO_EXCEPTION, Refused
+from support.cli.command import run
 
 HSM_TLS = ("client-cert-hsm-tls-file", "client-key-hsm-tls-file")
 

@@ -5,12 +5,12 @@ from collections.abc import Sequence
 from contextlib import closing
 from typing import Any
 
-from cli.command import clean_environment
 from jvm.conftest import Runner
-from server.java_client.shell import Fake, frame
-from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk, jar_path
+from support.cli.command import clean_environment
+from support.server.java_shell import Fake, frame
+from support.short_lived import QUICK_START
 
 ANSWERS = {"attributes": {"CLASS": 4, "KEY_TYPE": 31, "VALUE_LEN": 32}, "export": bytes(32), "random": bytes(9)}
 ANSWERS |= {"generateKey": 1, "importForUse": 1, "importKey": 1, "find": [], "revision": "1"}

@@ -4,9 +4,9 @@ import json
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE
 
 from locate.conftest import HSMBRIDGE, IO_EXCEPTION, NewProbe, Probe
+from support.cli.command import ALICE
 
 MORNING = "2026-11-24T08:00:00Z"
 EVENING = "2026-11-24T23:59:59.999Z"

@@ -7,13 +7,13 @@ import time
 from pathlib import Path
 
 import pytest
-from cli.command import ADMIN, ALICE, answer, run
-from jdk_choice import jdks
-from needs import needs
-from server.daemon import Daemon, serving
 
 from bridge.jvm import jar_path
 from locate.conftest import HSMBRIDGE, IO_EXCEPTION, Probe
+from support.cli.command import ADMIN, ALICE, answer, run
+from support.jdk_choice import jdks
+from support.needs import needs
+from support.server.daemon import Daemon, serving
 
 
 def autostart(probe: Probe, home: Path, command: Path) -> None:

@@ -3,14 +3,14 @@
 import subprocess
 
 import pytest
-from cli.command import run
-from jdk_choice import jdks
 from jvm.conftest import environment_of
-from server.daemon import running
-from short_lived import QUICK_START
 
 from bridge.jvm import jar_path
 from bridge.server import metrics
+from support.cli.command import run
+from support.jdk_choice import jdks
+from support.server.daemon import running
+from support.short_lived import QUICK_START
 
 LEFT = {
     "application": ["log handlers: 1", "class loaders: 0", "threads: false"],

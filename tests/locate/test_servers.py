@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from locate.conftest import IO_EXCEPTION, short_copy
-from locate.tls_server import Server, free_port
+from support.server.tls_server import Server, free_port
 
 
 def test_server_of_the_configuration_file_is_used(server, tmp_path, probe):

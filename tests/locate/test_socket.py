@@ -12,21 +12,21 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-import forking
 import pytest
-from cli.command import ADMIN, ALICE, answer, clean_environment, run
-from jdk_choice import jdks
-from needs import needs
-from server.daemon import Daemon, running, serving
-from server.java_client.shell import Fake, frame
-from short_lived import QUICK_START, for_tool
 from tools.conftest import NO_FILE, Tools
-from transport import security_properties
 
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import ReturnCode
 from bridge.jvm import jar_path
 from locate.conftest import HSMBRIDGE, IO_EXCEPTION, UNREACHABLE, short_copy
+from support import forking
+from support.cli.command import ADMIN, ALICE, answer, clean_environment, run
+from support.jdk_choice import jdks
+from support.needs import needs
+from support.server.daemon import Daemon, running, serving
+from support.server.java_shell import Fake, frame
+from support.short_lived import QUICK_START, for_tool
+from support.transport import security_properties
 
 INTERNAL = "com.amazonaws.cloudhsm.jce.jni.exception.InternalException"
 RULE = "must be available on at least 2 HSMs"

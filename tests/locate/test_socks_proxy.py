@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from server.daemon import until
 
 from locate.conftest import Probe
+from support.server.daemon import until
 
 
 def is_kept_alive(port: int, peer: int) -> bool:

@@ -5,13 +5,13 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE
-from engine.keys import odd_encodings
-from jdk_choice import jdks
 
 from bridge.engine.keys.private_keys import load_key_file
 from locate.conftest import IO_EXCEPTION
-from locate.tls_server import Server
+from support.cli.command import ALICE
+from support.engine import odd_encodings
+from support.jdk_choice import jdks
+from support.server.tls_server import Server
 
 
 @pytest.fixture

@@ -7,11 +7,11 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from aws.customer import Authority
-from aws.place import Place
-from cli.command import ALICE, answer, refusal, run
 
 from locate.conftest import IO_EXCEPTION, Probe
+from support.aws.customer import Authority
+from support.aws.place import Place
+from support.cli.command import ALICE, answer, refusal, run
 
 NOWHERE = Path("/nonexistent")
 DATA = "HSMBRIDGE_TLS_CA_DATA"

@@ -2,12 +2,12 @@
 
 import pytest
 from conftest import log_in
-from engine.approvers import log_in_as
 from engine.conftest import hsm, pristine_memory
 
 from bridge.engine import Hsm, Role, Session
 from matrix.operations import OTHER_USER
 from matrix.table import Who
+from support.engine.approvers import log_in_as
 
 __all__ = ["hsm", "pristine_memory"]
 

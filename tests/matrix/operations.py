@@ -2,11 +2,10 @@
 
 from collections.abc import Callable
 
-from engine.calls import USAGE, Use, may_have, new_key, parameter_of, perform
-from engine.samples import ZERO_PAD
-
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Session
 from matrix.table import ALL_USES, Case, Kind, Operation, State
+from support.engine.calls import USAGE, Use, may_have, new_key, parameter_of, perform
+from support.engine.samples import ZERO_PAD
 
 M = MechanismType
 

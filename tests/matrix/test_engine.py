@@ -3,11 +3,11 @@
 from functools import partial
 
 import pytest
-from engine.calls import valid_input
-from engine.samples import code_of, new_aes
 
 from matrix.operations import make_key, perform_case, undo_change, use_of
 from matrix.table import ALL_USES, CHANGES, STATES, Kind, Operation, State, Who, cases, expected
+from support.engine.calls import valid_input
+from support.engine.samples import code_of, new_aes
 
 
 def test_matrix_is_complete():

@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from cli import command
-from cli.command import clean_environment
 from conftest import PASSWORDS
-from server.daemon import Daemon, changed_settings, running
 
 from bridge.pkcs11 import build
-from pkcs11.cryptoki import Program
+from support.cli import command
+from support.cli.command import clean_environment
+from support.pkcs11.cryptoki import Program
+from support.server.daemon import Daemon, changed_settings, running
 
 PIN = f"alice:{PASSWORDS['alice'].decode()}"
 PROGRAMS = Path(__file__).parent / "programs"

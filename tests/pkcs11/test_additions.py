@@ -7,12 +7,8 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from cli import command
-from cli.command import answer, run
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap, aes_key_wrap_with_padding
-from engine.samples import P256, refused
 from facts.fact import HERE
-from server.daemon import changed_settings, running
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.additions.table import ADDITIONS, DOORS
@@ -24,7 +20,11 @@ from bridge.production.report import report_of
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import clear_uses, read_uses
 from pkcs11.conftest import PIN, Module, Run
-from pkcs11.cryptoki import Program
+from support.cli import command
+from support.cli.command import answer, run
+from support.engine.samples import P256, refused
+from support.pkcs11.cryptoki import Program
+from support.server.daemon import changed_settings, running
 
 R = ReturnCode
 

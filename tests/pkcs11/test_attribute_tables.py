@@ -10,13 +10,13 @@ from typing import NamedTuple
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from engine.samples import P256, refused
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Ecdh
 from bridge.store.home.use_counts import clear_uses, read_uses
 from pkcs11.conftest import Module
-from pkcs11.cryptoki import Program, Template
+from support.engine.samples import P256, refused
+from support.pkcs11.cryptoki import Program, Template
 
 A = Attribute
 M = MechanismType

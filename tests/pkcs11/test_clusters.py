@@ -9,12 +9,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from aws.place import served_cluster
-from cli.command import answer, run
-from locate.tls_server import Server
-from server.daemon import short_home
 
 from pkcs11.conftest import PIN
+from support.aws.place import served_cluster
+from support.cli.command import answer, run
+from support.server.daemon import short_home
+from support.server.tls_server import Server
 
 
 @pytest.fixture(scope="module")

@@ -2,11 +2,10 @@
 
 from pathlib import Path
 
-from cli import command
-from server.daemon import short_home
-
 from bridge.pkcs11 import build
 from bridge.server import control
+from support.cli import command
+from support.server.daemon import short_home
 
 
 def test_the_command_prints_the_paths_of_module_and_headers(module, home):

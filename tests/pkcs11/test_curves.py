@@ -5,10 +5,10 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed, decode_dss_signature
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from engine.samples import P256, refused
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.pkcs11.key_components import parse_point
+from support.engine.samples import P256, refused
 
 
 def test_numbers_of_an_ecdsa_signature_may_be_shorter(program):

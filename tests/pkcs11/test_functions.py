@@ -8,12 +8,12 @@ from ctypes import c_size_t
 import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
-from engine.samples import refused, software_rsa
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.pkcs11 import build
 from bridge.pkcs11.constants import Ckm, KdfData
 from bridge.pkcs11.mechanisms import MECHANISMS
+from support.engine.samples import refused, software_rsa
 
 HEADER = (build.HEADERS / "pkcs11.h").read_text().replace("\\\n", " ")
 # The types of each function's arguments.

@@ -1,8 +1,6 @@
 """The habits of C programs, and programs that look like them."""
 
 import pytest
-from engine.samples import refused
-from server.daemon import running
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.additions.table import DOORS
@@ -11,6 +9,8 @@ from bridge.pkcs11 import build
 from bridge.production.report import collect
 from bridge.store.home.use_counts import Use, clear_uses, read_uses
 from pkcs11.conftest import PIN, Module
+from support.engine.samples import refused
+from support.server.daemon import running
 
 HABITS = {row.name for row in DOORS["habits"]}
 AES = {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True}

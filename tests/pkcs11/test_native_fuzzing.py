@@ -5,9 +5,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from needs import needs
 
 from bridge.pkcs11 import build
+from support.needs import needs
 
 _SANITIZED = ("-std=c11", "-D_DEFAULT_SOURCE", "-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
 

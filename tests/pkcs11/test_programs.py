@@ -7,15 +7,15 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from cli.command import answer, run
 from conftest import log_in
-from engine.samples import new_pair, refused
-from server.daemon import admin_session, changed_settings, sockets
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import open_home
 from bridge.store.home.use_counts import read_uses
-from pkcs11.cryptoki import Program
+from support.cli.command import answer, run
+from support.engine.samples import new_pair, refused
+from support.pkcs11.cryptoki import Program
+from support.server.daemon import admin_session, changed_settings, sockets
 
 TOPICS = (
     "arguments",

@@ -10,14 +10,14 @@ from typing import NamedTuple
 import pytest
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from engine.samples import P256, refused
-from server.daemon import Daemon, changed_settings, serving, short_home
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Gcm, Iv, Parameter
 from bridge.store.home.audit_reader import AuditReader
 from pkcs11.conftest import Module
-from pkcs11.cryptoki import Program
+from support.engine.samples import P256, refused
+from support.pkcs11.cryptoki import Program
+from support.server.daemon import Daemon, changed_settings, serving, short_home
 
 A = Attribute
 M = MechanismType

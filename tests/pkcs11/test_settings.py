@@ -6,12 +6,12 @@ import shutil
 from pathlib import Path
 
 import pytest
-from cli import command
-from engine.samples import refused
-from needs import needs, other_group
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.locate.config_file import enabled_servers
+from support.cli import command
+from support.engine.samples import refused
+from support.needs import needs, other_group
 
 
 @pytest.mark.parametrize("variables", [["HSMBRIDGE_HOME={}\r\n"], ["HSMBRIDGE_HOME=~/{0.name}", "HOME={0.parent}"]])

@@ -1,11 +1,11 @@
 """The sizes of data and keys that AWS publishes (user guide, "pkcs11-mechanisms" and "pkcs11-key-types")."""
 
 import pytest
-from engine.samples import refused
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.mechanisms.parameters import Gcm, Iv
+from support.engine.samples import refused
 
 A = Attribute
 M = MechanismType

@@ -9,18 +9,18 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from cli import command
 from conftest import PASSWORDS, log_in
-from docs.pages import block
-from engine.samples import new_pair
-from needs import needs
-from server.daemon import admin_session
 
 from bridge.engine import Role
 from bridge.jvm import find_jdk
 from bridge.store import open_home
 from pkcs11 import debian13
 from pkcs11.conftest import PIN, Module
+from support.cli import command
+from support.docs.pages import block
+from support.engine.samples import new_pair
+from support.needs import needs
+from support.server.daemon import admin_session
 
 STANDARD = ("env", "HSMBRIDGE_PKCS11=standard")
 KEY = "pkcs11:object=tools;type=private"

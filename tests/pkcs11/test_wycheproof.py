@@ -13,13 +13,13 @@ from typing import Any
 
 import pytest
 from conftest import log_in
-from engine.samples import P256
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, Session
 from bridge.engine.mechanisms.parameters import Ecdh, Gcm, Iv, Oaep, Pss
 from bridge.store import open_home
 from pkcs11.conftest import Module
-from pkcs11.cryptoki import Program
+from support.engine.samples import P256
+from support.pkcs11.cryptoki import Program
 
 A = Attribute
 M = MechanismType

@@ -9,12 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 
-import forking
 import pytest
-from cli.command import answer, refusal, run
 from conftest import log_in
-from engine.samples import new_aes, new_pair
-from store.tampering import new_home
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
@@ -25,8 +21,12 @@ from bridge.production.report import Use, collect, report_of
 from bridge.production.report_formats import VERDICTS, lines
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import Uses, clear_uses, read_uses
+from support import forking
+from support.cli.command import answer, refusal, run
+from support.engine.samples import new_aes, new_pair
+from support.paths import ROOT
+from support.tampering import new_home
 
-ROOT = Path(__file__).parents[2]
 P256 = Use("sign", "EC secp256r1")
 RSA = Use("sign", "RSA 2048")
 

@@ -6,12 +6,12 @@ import subprocess
 import sys
 
 import pytest
-from cli.command import answer, refusal, run
 
 from bridge.engine.additions.table import FORBIDDEN
 from bridge.production.runs import RUN_VARIABLES
 from bridge.testing.run_report import RunReport, publish
 from bridge.text import MAX_FILE_BYTES
+from support.cli.command import answer, refusal, run
 
 SIGNED = ("sign", "EC secp256r1", "", 2)
 REFUSED = ("ecdsa-p1363", "", "Signer.java:7", 1)

@@ -5,11 +5,11 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from needs import needs
 
 from bridge.locate.rules import RULES
 from bridge.production.ancestors import Process, ancestors, find_process, from_ps, is_running
 from bridge.production.runs import RUN_VARIABLES, origin_of
+from support.needs import needs
 
 MAVEN = "java org.codehaus.plexus.classworlds.launcher.Launcher test"
 WORKER = "worker.org.gradle.process.internal.worker.GradleWorkerMain"

@@ -9,14 +9,9 @@ from pathlib import Path
 
 import conftest
 import pytest
-from cli.command import ALICE, answer, refusal, run
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
-from engine.samples import P256, import_both, new_aes, new_pair, private_info, public_info, refused, software_rsa
-from server.daemon import running
-from server.door import listening
-from store.tampering import new_home
 
 from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
@@ -36,11 +31,25 @@ from bridge.server.client_sessions import Sessions
 from bridge.server.metrics import Counters
 from bridge.server.peer_identity import identity_of_user
 from bridge.store.disk.layout import set_strictness
+from support.cli.command import ALICE, answer, refusal, run
+from support.engine.samples import (
+    P256,
+    import_both,
+    new_aes,
+    new_pair,
+    private_info,
+    public_info,
+    refused,
+    software_rsa,
+)
+from support.paths import ROOT
+from support.server.daemon import running
+from support.server.door import listening
+from support.tampering import new_home
 
 A = Attribute
 M = MechanismType
 OFF, ON, LIMITS = Strictness
-ROOT = Path(__file__).parents[2]
 
 
 @pytest.fixture

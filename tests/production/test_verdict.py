@@ -5,7 +5,6 @@ import re
 from contextlib import closing
 
 import pytest
-from cli.command import ADMIN, ALICE, answer, run
 
 from bridge.engine.additions.rows import Evidence
 from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, ADDITIONS
@@ -14,6 +13,7 @@ from bridge.production.report import Use, report_of
 from bridge.production.report_formats import lines
 from bridge.production.settled_uses import record_twin
 from bridge.store.home.use_counts import Uses
+from support.cli.command import ADMIN, ALICE, answer, run
 
 RSA = Use("sign", "RSA 2048")
 SEARCHES = {Use("search-for-each-operation"): 1, Use("find"): 300}

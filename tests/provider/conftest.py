@@ -9,12 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.command import run
 from conftest import PASSWORDS
-from engine.samples import software_rsa
-from server.daemon import Daemon, serving, short_home
-from short_lived import QUICK_KEYSTORES, QUICK_START, compile_java_once
-from transport import over_socket
 
 from bridge.cluster import VARIABLE
 from bridge.engine import Attribute, Hsm, Role, Session
@@ -26,6 +21,11 @@ from bridge.jvm.host import start_jvm
 from bridge.store import create_home, open_home
 from provider.counting import Counting
 from provider.jca import chars, generate, java, named_provider, pin, software_pair
+from support.cli.command import run
+from support.engine.samples import software_rsa
+from support.server.daemon import Daemon, serving, short_home
+from support.short_lived import QUICK_KEYSTORES, QUICK_START, compile_java_once
+from support.transport import over_socket
 
 PASSWORD = "password-of-one-test"
 STORE_PASSWORD = "changeit"

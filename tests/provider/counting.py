@@ -6,11 +6,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from transport import over_socket
 
 from bridge.cluster.session import ClusterSession
 from bridge.engine import Session
 from bridge.server import metrics
+from support.transport import over_socket
 
 _METHODS = {
     "encrypt": "encrypt",

@@ -5,15 +5,15 @@ import os
 from pathlib import Path
 from typing import Any
 
-from forking import run
 from jvm.conftest import environment_of
-from short_lived import QUICK_KEYSTORES, QUICK_START
-from transport import PROVIDER, VARIABLE, Transport, choose, over_socket, transport
 
 from bridge.jvm import start
 from bridge.jvm.host import start_jvm
 from bridge.server import metrics
 from provider.jca import java
+from support.forking import run
+from support.short_lived import QUICK_KEYSTORES, QUICK_START
+from support.transport import PROVIDER, VARIABLE, Transport, choose, over_socket, transport
 
 
 def run_driver(driver: Path, home: Path, jdk: Path, seconds: float, *arguments: object) -> Any:

@@ -8,7 +8,8 @@ from typing import Any
 import jpype
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
-from engine.samples import private_info, public_info
+
+from support.engine.samples import private_info, public_info
 
 HSM = "CloudHSM"
 EXCEPTIONS = "com.amazonaws.cloudhsm.jce.jni.exception"

@@ -9,7 +9,6 @@ import pytest
 from cryptography.hazmat.primitives import keywrap
 from cryptography.hazmat.primitives.asymmetric import ec, mldsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from engine.samples import private_info, public_info, software_rsa
 
 from bridge.cli.configuration.editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
@@ -50,6 +49,7 @@ from provider.maps import (
     secret_key,
 )
 from provider.strict import provider_in_mode, recording
+from support.engine.samples import private_info, public_info, software_rsa
 
 P1363 = "SHA256withECDSAinP1363Format"
 

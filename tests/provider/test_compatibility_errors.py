@@ -4,13 +4,13 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from engine.samples import software_rsa
 
 from provider.cipher.ciphers import ENCRYPT, SECRET_KEY, UNWRAP, WRAP, cipher, encrypt, secret
 from provider.conftest import FIPS, load_store, new_provider
 from provider.jca import HSM, instance, java, sign, software_pair
 from provider.maps import attributes, new_ec_pair, new_secret
 from provider.test_compatibility import rows, word
+from support.engine.samples import software_rsa
 
 ZEROS = bytes(16)
 KEY_WRAP = "AESWrap/ECB/ZeroPadding"

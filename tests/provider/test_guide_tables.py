@@ -5,13 +5,13 @@ from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
-from engine.samples import private_info, public_info, software_rsa
 
 from provider.cipher.ciphers import HASHES
 from provider.conftest import Account, Jvm
 from provider.jca import instance, java, sign, signature
 from provider.maps import attributes, choice, curve, open_store, pair_attributes
 from provider.strict import provider_in_mode, recording
+from support.engine.samples import private_info, public_info, software_rsa
 
 SHORT_HASHES = [name.replace("-", "") for name in HASHES]
 

@@ -12,11 +12,7 @@ from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
-from engine.samples import P256, Template, software_rsa
-from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
-from server.daemon import short_home
-from transport import java_command
 
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.jvm.jdk import release
@@ -24,6 +20,10 @@ from bridge.store import open_home
 from bridge.store.home.use_counts import read_uses
 from provider.certificates import authority, issue
 from provider.conftest import daemon_if_needed
+from support.engine.samples import P256, Template, software_rsa
+from support.jdk_choice import jdks
+from support.server.daemon import short_home
+from support.transport import java_command
 
 PROTOCOLS = {"TLSv1.2": "-tls1_2", "TLSv1.3": "-tls1_3"}
 

@@ -14,8 +14,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from archives import unpack
-from cli.command import clean_environment
+
+from support.archives import unpack
+from support.cli.command import clean_environment
 
 HERE = Path(__file__).parent
 

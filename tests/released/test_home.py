@@ -8,19 +8,19 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE, answer, run
 from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
-from engine.samples import refused
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
 from bridge.engine.model.quorum import Approval, Service, Signature
 from bridge.store import open_home, read_audit, verify_audit
+from support.cli.command import ALICE, answer, run
+from support.engine.samples import refused
 
 DIGEST = hashlib.sha256(b"hsmbridge").digest()
 

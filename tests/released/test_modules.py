@@ -6,14 +6,14 @@ from ctypes import addressof, create_string_buffer
 from pathlib import Path
 
 import pytest
-from archives import unpack
 from pkcs11.conftest import PROGRAMS, Module
-from pkcs11.cryptoki import Program
-from server.daemon import running
 
 from bridge.pkcs11 import build
 from bridge.store.home.use_counts import Use, read_uses
 from released.conftest import HERE
+from support.archives import unpack
+from support.pkcs11.cryptoki import Program
+from support.server.daemon import running
 
 CC = (*(build.compiler() or ["cc"]), "-std=c11", "-pthread", f"-I{build.HEADERS}")
 

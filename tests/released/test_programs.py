@@ -8,13 +8,13 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from cli.command import ADMIN, ALICE, answer, clean_environment, process, refusal, run
 from facts.test_facts import RUN
-from server.daemon import PATIENCE, Daemon, serving
-from store.tampering import execute
 
 from bridge import __version__
 from bridge.store.database.schema import VERSION
+from support.cli.command import ADMIN, ALICE, answer, clean_environment, process, refusal, run
+from support.server.daemon import PATIENCE, Daemon, serving
+from support.tampering import execute
 
 COMMAND = "import sys; from bridge.cli import main; sys.argv[0] = 'hsmbridge'; sys.exit(main())"
 CLIENT = """

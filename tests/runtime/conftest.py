@@ -2,7 +2,7 @@ from pathlib import Path
 
 import pytest
 
-from runtime.programs import compile_programs
+from support.jvm.runtime import compile_programs
 
 
 @pytest.fixture(scope="session")

@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 
 from bridge.jvm import jar_path
-from runtime.programs import JAVA, class_path, compile_programs, real_runtime
+from support.jvm.runtime import JAVA, class_path, compile_programs, real_runtime
 
 TURNS = 15
 LIMIT = 1.2

@@ -8,7 +8,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from needs import needs
 
 from bridge.pkcs11.build import compiler
 from bridge.runtime import MARKER
@@ -18,6 +17,7 @@ from bridge.runtime.libraries import check_binaries, keep_needed_libraries
 from bridge.runtime.licences import carried, write_licences
 from bridge.runtime.platforms import BY_CLASSIFIER
 from bridge.runtime.wheels import requirements_of
+from support.needs import needs
 
 HSMBRIDGE = Package("hsmbridge", "1.0", "wheel", "Apache-2.0", (), ())
 LINUX = BY_CLASSIFIER["linux-x86_64"]

@@ -11,7 +11,7 @@ from bridge.runtime.archive import write_jar
 from bridge.runtime.contents import OLDEST_GLIBC, BuildError
 from bridge.runtime.platforms import BY_CLASSIFIER, PLATFORMS, platform_of
 from bridge.runtime.wheels import check_requirements
-from runtime.programs import ROOT
+from support.paths import ROOT
 
 JAVA_SOURCES = ROOT / "java/src/main/java/io/hsmbridge/runtime"
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import jar_path
-from runtime.programs import JAVA, class_path, real_runtime
+from support.jvm.runtime import JAVA, class_path, real_runtime
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(900)]
 

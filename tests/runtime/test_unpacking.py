@@ -13,8 +13,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from mounting import USER_NAMESPACE, mount_namespace
-from needs import needs
 
 import bridge.runtime
 from bridge import __version__
@@ -22,7 +20,9 @@ from bridge.jvm import jar_path
 from bridge.runtime import MARKER
 from bridge.runtime.archive import FOLDER, write_jar
 from bridge.runtime.platforms import BY_CLASSIFIER, this_platform
-from runtime.programs import JAVA, class_path
+from support.jvm.runtime import JAVA, class_path
+from support.mounting import USER_NAMESPACE, mount_namespace
+from support.needs import needs
 
 HERE = this_platform().classifier
 QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")

@@ -3,10 +3,9 @@
 import struct
 from collections.abc import Mapping
 
-from engine.samples import P256
-
 from bridge.engine import KeyType, MechanismType, ObjectClass
-from server.peer import Peer
+from support.engine.samples import P256
+from support.server.peer import Peer
 
 M = MechanismType
 

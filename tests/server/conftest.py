@@ -5,12 +5,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from short_lived import compile_java_once
 
 from bridge.jvm import find_jdk
-from server.daemon import Daemon, running
-from server.door import Door, listening
-from server.java_client.shell import SOURCES, Fake, Handler, Shell, scripted, shell
+from support.server.daemon import Daemon, running
+from support.server.door import Door, listening
+from support.server.java_shell import SOURCES, Fake, Handler, Shell, scripted, shell
+from support.short_lived import compile_java_once
 
 
 @pytest.fixture(scope="module")

@@ -10,8 +10,8 @@ import msgpack
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from server.calls import ALL, all_calls
-from server.daemon import Daemon
-from server.peer import Ended, Peer, with_length
+from support.server.daemon import Daemon
+from support.server.peer import Ended, Peer, with_length
 
 MIB = 1 << 20
 BATCH = 32  # frames that are sent before their answers are read

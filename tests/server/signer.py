@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from server.calls import PAIR, M
-from server.daemon import Daemon
+from support.server.daemon import Daemon
 
 DIGEST = bytes(range(32))
 

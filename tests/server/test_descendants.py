@@ -5,7 +5,7 @@ import subprocess
 import threading
 import time
 
-from server.daemon import descendants
+from support.server.daemon import descendants
 
 
 def test_a_child_is_listed_while_threads_end():

@@ -12,9 +12,9 @@ import pytest
 from bridge.engine import ReturnCode
 from bridge.store.disk.sqlite import DATABASE
 from server.calls import PAIR, M
-from server.daemon import Daemon, memory, running, until
-from server.peer import Peer, frame
 from server.signer import undisturbed_signer
+from support.server.daemon import Daemon, memory, running, until
+from support.server.peer import Peer, frame
 
 
 @pytest.fixture(scope="module")

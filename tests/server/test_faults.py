@@ -3,12 +3,12 @@
 from contextlib import closing
 
 from conftest import PASSWORDS
-from engine.samples import refused
 
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import MechanismType, ReturnCode
-from server.daemon import Daemon
+from support.engine.samples import refused
+from support.server.daemon import Daemon
 
 CKU_USER = 1
 

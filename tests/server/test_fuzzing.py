@@ -6,9 +6,9 @@ import time
 import pytest
 
 from server.calls import AES, IV, PAIR, M
-from server.daemon import Daemon, memory
 from server.fuzzer import Fuzzer
 from server.signer import undisturbed_signer
+from support.server.daemon import Daemon, memory
 
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 MAX_GROWTH = 32 << 20  # bytes, after the first tenth of the frames

@@ -8,13 +8,12 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from cli.command import ALICE, process
-from engine.samples import refused
-
 from bridge.engine import ReturnCode
 from bridge.server.client import connect
 from bridge.server.supervisor import Health
-from server.daemon import is_alive, until, with_constants
+from support.cli.command import ALICE, process
+from support.engine.samples import refused
+from support.server.daemon import is_alive, until, with_constants
 
 
 def test_a_suspended_serving_process_is_replaced(pristine_home):

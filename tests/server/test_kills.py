@@ -9,11 +9,11 @@ import time
 from pathlib import Path
 
 import pytest
-from jdk_choice import jdks
-from short_lived import QUICK_START, compile_java_once
-from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading
 
-from server.daemon import Daemon, memory
+from support.jdk_choice import jdks
+from support.server.daemon import Daemon, memory
+from support.server.load import PROGRAMS, Load, assert_only_kept_keys, loading
+from support.short_lived import QUICK_START, compile_java_once
 
 THREADS = 8
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))

@@ -10,14 +10,14 @@ from contextlib import closing, contextmanager
 import msgpack
 import pytest
 from conftest import PASSWORDS
-from engine.samples import refused
-from needs import needs
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.server import endpoint
 from bridge.server.client import RemoteSession, connect
 from bridge.server.link import Link
-from server.peer import frame, with_length
+from support.engine.samples import refused
+from support.needs import needs
+from support.server.peer import frame, with_length
 
 MIB = 1 << 20
 

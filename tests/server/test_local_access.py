@@ -7,11 +7,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from cli.command import process
-from needs import needs
-
-from server.daemon import open_files, short_home
-from server.peer import frame
+from support.cli.command import process
+from support.needs import needs
+from support.server.daemon import open_files, short_home
+from support.server.peer import frame
 
 BECOME_NOBODY = """
 import os, pwd, socket, sys

@@ -12,11 +12,11 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-import forking
 import pytest
 
 from bridge.server.daemon_log import JsonLines, RateLimit
 from bridge.server.log_rotation import SharedFile
+from support import forking
 
 
 @pytest.fixture

@@ -2,22 +2,21 @@
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
 from engine.operations.test_mtls import authority
-from engine.samples import refused
 
 from bridge import __version__
 from bridge.contract.request_dispatch import METHODS
 from bridge.engine import ReturnCode
 from server.calls import AES, ALL, SIGNATURES, M, all_calls, management_calls
-from server.daemon import Daemon
-from server.peer import Peer
+from support.engine.samples import refused
+from support.paths import ROOT
+from support.server.daemon import Daemon
+from support.server.peer import Peer
 
 Valid = tuple[Peer, dict[str, tuple[object, ...]]]
-ROOT = Path(__file__).parents[2]
 SIGNATURE = {"username": "alice", "role": "crypto-user", "signature": bytes(256)}
 APPROVAL = {"approval_data": bytes(80), "signatures": [SIGNATURE]}
 FREE = {"info", "login", "close", "loginAs", "mfaToken"}  # needed to log in

@@ -9,10 +9,10 @@ from itertools import starmap
 from pathlib import Path
 
 import pytest
-from engine.samples import refused
 
 from bridge.engine.errors import ReturnCode
 from bridge.server.metrics import BOUNDS, BUCKETS, Counters, Scalar, read, write_tallies
+from support.engine.samples import refused
 
 METHODS = ["info", "sign", "find"]
 

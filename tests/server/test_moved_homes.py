@@ -5,10 +5,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from cli.command import process
 
 from bridge.server.log_rotation import SharedFile
-from server.daemon import is_alive, until, with_constants
+from support.cli.command import process
+from support.server.daemon import is_alive, until, with_constants
 
 
 def move(home: Path) -> None:

@@ -10,17 +10,17 @@ from pathlib import Path
 from subprocess import CompletedProcess
 
 import pytest
-from cli.command import process
 from click.testing import CliRunner
-from engine.samples import refused
 
 from bridge.cli import cli
 from bridge.engine import ReturnCode
 from bridge.server.daemon_startup import Service
 from bridge.server.home_lock import LOCK, LOG
 from server.calls import AES, PAIR, M
-from server.daemon import Daemon, descendants, is_alive, running, short_home, until, with_constants
-from server.peer import Peer, frame
+from support.cli.command import process
+from support.engine.samples import refused
+from support.server.daemon import Daemon, descendants, is_alive, running, short_home, until, with_constants
+from support.server.peer import Peer, frame
 
 
 def test_there_are_two_processes_whatever_workers_is(pristine_home):

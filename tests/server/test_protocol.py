@@ -8,12 +8,12 @@ from contextlib import ExitStack, suppress
 
 import msgpack
 import pytest
-from engine.samples import refused
 
 from bridge.engine import HsmError, ReturnCode
 from server.calls import AES, IV, PAIR, M
-from server.daemon import Daemon, running, short_home, until
-from server.peer import Ended, Peer, frame, with_length
+from support.engine.samples import refused
+from support.server.daemon import Daemon, running, short_home, until
+from support.server.peer import Ended, Peer, frame, with_length
 
 MIB = 1 << 20
 BEFORE_LOGIN = 16_384

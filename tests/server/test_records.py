@@ -4,7 +4,6 @@ import dataclasses
 
 import msgpack
 import pytest
-from engine.samples import refused
 
 from bridge.contract.value_encoding import InvalidValue, from_wire, to_wire
 from bridge.engine import Attribute, KeyInfo, KeyType, ReturnCode, Role
@@ -12,6 +11,7 @@ from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.quorum import Approval, KeyQuorum, Service, Signature, Timeouts, TokenInfo
 from bridge.engine.model.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
 from bridge.engine.model.users import UserInfo
+from support.engine.samples import refused
 
 TEMPLATE = ((Attribute.TOKEN, True), (Attribute.SIGN, False))
 VALUES = [

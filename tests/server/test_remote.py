@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.samples import P256
 
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, Role, Session
 from bridge.engine.habits import Request
@@ -18,7 +17,8 @@ from bridge.engine.model.quorum import Approval, KeyQuorum, Service, Signature
 from bridge.engine.model.settings import MtlsEnforcement
 from bridge.server.client import RemoteSession, connect
 from bridge.store import open_home
-from server.daemon import Daemon
+from support.engine.samples import P256
+from support.server.daemon import Daemon
 
 A = Attribute
 M = MechanismType

@@ -10,14 +10,14 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from cli.command import clean_environment
-from engine.samples import refused
 
 from bridge.engine import ReturnCode
 from bridge.server.control import stop
 from server.calls import PAIR, M
-from server.daemon import Daemon, short_home, until
-from server.peer import Ended
+from support.cli.command import clean_environment
+from support.engine.samples import refused
+from support.server.daemon import Daemon, short_home, until
+from support.server.peer import Ended
 
 MB = 1_000_000
 # The command, with thread stacks of a fixed size that glibc does not cache.

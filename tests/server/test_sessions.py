@@ -6,13 +6,13 @@ from contextlib import ExitStack, contextmanager, suppress
 
 import pytest
 from conftest import PASSWORDS
-from engine.approvers import key_of, pem, signed
-from engine.samples import refused
 
 from bridge.engine import HsmError, ReturnCode, Role
 from server.calls import AES, CLEAR, M
-from server.daemon import Daemon, admin_session, changed_settings, until
-from server.peer import Ended, Peer
+from support.engine.approvers import key_of, pem, signed
+from support.engine.samples import refused
+from support.server.daemon import Daemon, admin_session, changed_settings, until
+from support.server.peer import Ended, Peer
 
 
 @contextmanager

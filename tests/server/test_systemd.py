@@ -9,14 +9,14 @@ import sys
 from pathlib import Path
 
 import click
-import forking
 import pytest
-from cli.command import clean_environment
-from needs import needs
 
 from bridge.cli import cli
-from server.daemon import MAIN, PATIENCE, descendants, running, short_home
-from server.peer import Peer
+from support import forking
+from support.cli.command import clean_environment
+from support.needs import needs
+from support.server.daemon import MAIN, PATIENCE, descendants, running, short_home
+from support.server.peer import Peer
 
 UNITS = Path(__file__).parents[2] / "examples" / "systemd"
 KINDS = ["", "user"]

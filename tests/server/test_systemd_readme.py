@@ -11,11 +11,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from cli.command import ADMIN
-from docs.pages import Block, block
-from examples.terminal import Terminal, terminal_for
 
-from server.daemon import until
+from support.cli.command import ADMIN
+from support.docs.pages import Block, block
+from support.examples.terminal import Terminal, terminal_for
+from support.server.daemon import until
 
 STAND_INS = """
 pipx() { :; }

@@ -12,16 +12,16 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
-from engine.samples import refused
 
 from bridge.engine import ReturnCode, Role
 from bridge.engine.model.settings import MtlsEnforcement
 from bridge.server.client import connect
 from server.calls import AES, PAIR, M
-from server.daemon import admin_session
-from server.door import Door, context_in, listening, make_certificate
-from server.peer import Peer, frame
 from server.signer import undisturbed_signer
+from support.engine.samples import refused
+from support.server.daemon import admin_session
+from support.server.door import Door, context_in, listening, make_certificate
+from support.server.peer import Peer, frame
 
 
 @pytest.fixture(scope="module")

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 from cryptography.x509.oid import ExtendedKeyUsageOID
-from engine.samples import refused
 
 from bridge.ca.authority import Authority
 from bridge.contract.protocol_frames import MalformedFrame
@@ -16,7 +15,8 @@ from bridge.engine import ReturnCode
 from bridge.engine.model.settings import TrustAnchor
 from bridge.server.peer_identity import peer_name
 from bridge.server.tls import handshake, server_context, wrap_socket
-from server.door import NOW, context_in, context_of, make_certificate
+from support.engine.samples import refused
+from support.server.door import NOW, context_in, context_of, make_certificate
 
 Files = tuple[Path, Path]
 

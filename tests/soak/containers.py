@@ -8,10 +8,10 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from docs.pages import block
-from server.daemon import until
+from support.docs.pages import block
+from support.paths import ROOT
+from support.server.daemon import until
 
-ROOT = Path(__file__).parents[2]
 BASE = "docker.io/library/debian:trixie-slim"
 NAME = "hsmbridge-test"
 IMAGE = f"localhost/{NAME}"

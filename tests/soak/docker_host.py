@@ -8,9 +8,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from server.daemon import until
-
 from soak.containers import docker
+from support.server.daemon import until
 
 FOR_BRIDGES = ("aardvark-dns", "iptables", "netavark", "slirp4netns")
 """What a test needs for such a machine, beside the image."""

@@ -12,10 +12,9 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, ExitStack, suppress
 from pathlib import Path
 
-from cli.command import answer, run
-from server.door import Door
-
-from soak.load import Load, loading
+from support.cli.command import answer, run
+from support.server.door import Door
+from support.server.load import Load, loading
 
 LONGEST = 5.0  # seconds that a process is suspended, or a disk is full
 

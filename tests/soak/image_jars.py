@@ -3,11 +3,10 @@
 import os
 from pathlib import Path
 
-from examples.projects import libraries
-
 from bridge.aws.jar_downloads import MAVEN
 from bridge.jvm import find_jdk
 from soak.containers import podman
+from support.examples.projects import libraries
 
 PROGRAMS = Path(__file__).with_name("testcontainers")
 

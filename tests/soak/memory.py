@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 
-from server.daemon import memory
+from support.server.daemon import memory
 
 Samples = Sequence[tuple[float, int]]  # seconds and bytes
 MIB = 1 << 20  # less growth does not count: a few running requests need as much

@@ -6,8 +6,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from needs import needs
-from server.daemon import until
 
 from bridge import __version__
 from soak.containers import (
@@ -19,6 +17,8 @@ from soak.containers import (
     network,
     podman,
 )
+from support.needs import needs
+from support.server.daemon import until
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "curl")]
 

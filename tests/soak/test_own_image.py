@@ -12,9 +12,6 @@ from pathlib import Path
 
 import pytest
 import yaml
-from docs.pages import block
-from examples.projects import EXAMPLES, REPOSITORY, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
-from needs import needs
 
 from bridge.jvm import find_jdk
 from soak.containers import (
@@ -30,6 +27,9 @@ from soak.containers import (
 )
 from soak.docker_host import FOR_BRIDGES, DockerHost, docker_host
 from soak.image_jars import PROGRAMS, class_path
+from support.docs.pages import block
+from support.examples.projects import EXAMPLES, REPOSITORY, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
+from support.needs import needs
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, *FOR_BRIDGES, "mvn")]
 

@@ -10,14 +10,15 @@ import tarfile
 from pathlib import Path
 
 import pytest
-from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk
 from bridge.runtime import MARKER
 from bridge.runtime.contents import SITE_PACKAGES, regular_files
 from bridge.runtime.platforms import BY_CLASSIFIER
-from soak.containers import BASE, FOR_THE_IMAGE, ROOT, podman
+from soak.containers import BASE, FOR_THE_IMAGE, podman
+from support.needs import needs
+from support.paths import ROOT
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(3600), needs("objdump", "unzip")]
 

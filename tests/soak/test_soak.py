@@ -9,16 +9,16 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from jdk_choice import jdks
-from server.daemon import running
-from server.door import listening
 from server.test_kills import DISTURBANCES
-from short_lived import compile_java_once
 
 from bridge.jvm.jdk import release
 from soak.faults import Scene
-from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading, quantile
 from soak.memory import sample_memory, trend
+from support.jdk_choice import jdks
+from support.server.daemon import running
+from support.server.door import listening
+from support.server.load import PROGRAMS, Load, assert_only_kept_keys, loading, quantile
+from support.short_lived import compile_java_once
 
 THREADS = 4
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))

@@ -7,13 +7,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from examples.projects import EXAMPLES
-from needs import needs
 
 from bridge.jvm import find_jdk
-from soak.containers import FOR_THE_IMAGE, NAME, ROOT, build, has_image
+from soak.containers import FOR_THE_IMAGE, NAME, build, has_image
 from soak.docker_host import FOR_BRIDGES, DockerHost, docker_host
 from soak.image_jars import PROGRAMS, class_path
+from support.examples.projects import EXAMPLES
+from support.needs import needs
+from support.paths import ROOT
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, *FOR_BRIDGES, "mvn")]
 

@@ -10,14 +10,15 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from docs.container_steps import LOGIN, LOOKING_AROUND, SIGNING, START
-from docs.pages import block
-from examples.projects import EXAMPLES, copy_of
-from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk
-from soak.containers import FOR_THE_IMAGE, NAME, ROOT, docker, podman, with_test_names
+from soak.containers import FOR_THE_IMAGE, NAME, docker, podman, with_test_names
+from support.docs.container_steps import LOGIN, LOOKING_AROUND, SIGNING, START
+from support.docs.pages import block
+from support.examples.projects import EXAMPLES, copy_of
+from support.needs import needs
+from support.paths import ROOT
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "slirp4netns")]
 

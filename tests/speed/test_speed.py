@@ -10,12 +10,9 @@ from contextlib import closing, suppress
 from pathlib import Path
 from unittest.mock import Mock
 
-import forking
 import pytest
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ec
-from server.daemon import descendants, is_alive, until
-from short_lived import QUICK_KEYSTORES, QUICK_START
 
 from bridge.engine import HsmError
 from bridge.server.home_lock import LOCK
@@ -25,6 +22,9 @@ from bridge.speed.measured_hsm import MeasuredHsm, logged_in, measured_hsm
 from bridge.speed.measurement import Effort, measure
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case, buffer_sizes
 from bridge.speed.program_benchmarks import time_jarsigner, time_opening
+from support import forking
+from support.server.daemon import descendants, is_alive, until
+from support.short_lived import QUICK_KEYSTORES, QUICK_START
 
 SPEED = ["-m", "bridge.cli", "speed"]
 ONCE = Effort(1, 0.005)

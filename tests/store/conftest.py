@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from store.tampering import Stock, stock
+from support.tampering import Stock, stock
 
 
 @pytest.fixture(scope="session")

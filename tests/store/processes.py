@@ -7,10 +7,10 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO
 
-import forking
 from conftest import PASSWORDS
 
 from bridge.engine import HsmError, ReturnCode
+from support import forking
 
 
 def start(*arguments: str, **options: Any) -> tuple[forking.Process, BinaryIO]:

@@ -2,11 +2,10 @@
 
 from pathlib import Path
 
-import forking
-
 from bridge.store import verify_audit
 from store.processes import Process
-from store.tampering import opened
+from support import forking
+from support.tampering import opened
 
 _LOGGED_IN = """
 import json, os, signal, sys, threading

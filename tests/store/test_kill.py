@@ -6,7 +6,6 @@ import signal
 import time
 from pathlib import Path
 
-import forking
 import pytest
 from conftest import log_in
 
@@ -14,7 +13,8 @@ from bridge.engine import Attribute, MechanismType
 from bridge.engine.model.audit import Opcode
 from bridge.store import read_audit, verify_audit
 from store.processes import processes, start
-from store.tampering import DIGEST, opened
+from support import forking
+from support.tampering import DIGEST, opened
 
 
 def churn_and_kill(home: Path, seed: int, seconds: float) -> list[list]:

@@ -8,10 +8,10 @@ from types import FrameType
 
 import pytest
 from conftest import log_in
-from engine.samples import in_threads, new_aes, new_pair
 
 from bridge.engine import Attribute, MechanismType, Session
-from store.tampering import DIGEST
+from support.engine.samples import in_threads, new_aes, new_pair
+from support.tampering import DIGEST
 
 ECDSA = MechanismType.ECDSA
 

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from server.daemon import until
 
 from bridge.jvm import find_jdk
+from support.server.daemon import until
 
 TWIN = """{"matched_keys": [{"attributes": {"label": "data", "key-type": "aes", "key-length-bytes": 32},
   "key-info": {"key-owners": [{"username": "app"}]}}]}"""

@@ -5,9 +5,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import dataclass
 
-import forking
 import pytest
-from engine.samples import refused
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import current_faults
@@ -25,6 +23,8 @@ from bridge.store.home.audit_reader import read_audit, verify_audit
 from bridge.store.home.use_counts import read_uses
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.hsm import TemporaryHsm
+from support import forking
+from support.engine.samples import refused
 
 BOBS_PASSWORD = b"bobs-password"
 

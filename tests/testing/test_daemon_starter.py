@@ -11,14 +11,14 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from engine.samples import refused
-from needs import needs
-from server.daemon import open_files, until
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.server.client import RemoteSession, connect
 from bridge.server.home_lock import LOCK, is_served
 from bridge.server.listeners import SOCKET
+from support.engine.samples import refused
+from support.needs import needs
+from support.server.daemon import open_files, until
 
 PROGRAM = """
 from bridge.cli import main

@@ -4,13 +4,13 @@ from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 
 import pytest
-from engine.samples import refused
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import current_faults
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.testing.fault_drills import DRILLS
 from bridge.testing.hsm import TemporaryHsm
+from support.engine.samples import refused
 
 LOSSES = ("lose-hsm", "replace-hsm")
 

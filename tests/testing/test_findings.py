@@ -4,7 +4,6 @@ from contextlib import closing
 
 import pytest
 from conftest import log_in
-from engine.samples import new_aes
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, MechanismType, SessionRules
@@ -20,6 +19,7 @@ from bridge.store.disk.private_files import make_folder
 from bridge.store.home.use_counts import FOLDER, Uses
 from bridge.testing.findings import FailOn, Judge
 from bridge.testing.run_report import build_report
+from support.engine.samples import new_aes
 
 REFUSED = "ecdsa-p1363"
 DOUBT = "hkdf"

@@ -6,15 +6,15 @@ import subprocess
 import sys
 from pathlib import Path
 
-import forking
 import pytest
-from engine.samples import refused
 
 from bridge.cluster.identifiers import devices
 from bridge.engine import MechanismType, ReturnCode, Role
 from bridge.engine.model.users import new_user
 from bridge.store.disk.layout import home_strictness
 from bridge.testing.hsm import TemporaryHsm
+from support import forking
+from support.engine.samples import refused
 
 
 def test_only_a_random_password_is_hashed_quickly(monkeypatch):

@@ -8,16 +8,16 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-import forking
 import pytest
-from cli.command import ALICE
-from examples.projects import libraries
-from needs import needs
-from server.daemon import is_alive, sockets, until
-from short_lived import QUICK_START, compile_java
 
 from bridge.engine.additions.table import DOORS
 from bridge.jvm import find_jdk, jar_path
+from support import forking
+from support.cli.command import ALICE
+from support.examples.projects import libraries
+from support.needs import needs
+from support.server.daemon import is_alive, sockets, until
+from support.short_lived import QUICK_START, compile_java
 from testing.conftest import TWIN, Machine
 
 HERE = Path(__file__).parent

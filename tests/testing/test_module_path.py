@@ -4,9 +4,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from short_lived import QUICK_START, compile_java, for_tool
 
 from bridge.jvm import find_jdk, jar_path
+from support.short_lived import QUICK_START, compile_java, for_tool
 from testing.conftest import Machine
 
 SOURCES = Path(__file__).with_name("modular")

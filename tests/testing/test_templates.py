@@ -7,7 +7,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from engine.samples import refused
 
 from bridge.cluster import Cluster
 from bridge.cluster.identifiers import cluster_identifier, devices
@@ -16,6 +15,7 @@ from bridge.store.disk.sqlite import DATABASE, connect
 from bridge.store.home.audit_reader import verify_audit
 from bridge.testing import templates
 from bridge.testing.hsm import TemporaryHsm
+from support.engine.samples import refused
 
 
 def write_twin(file: Path, label: str = "first") -> Path:

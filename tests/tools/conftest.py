@@ -10,20 +10,20 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
-from cli import command
 from conftest import PASSWORDS, log_in
 from cryptography import x509
-from forking import run
-from jdk_choice import jdks
 from jvm.conftest import environment_of
-from short_lived import QUICK_KEYSTORES, QUICK_START, for_tool
 
 from bridge.engine import Attribute
 from bridge.engine.keys.attributes import Attributes, ObjectClass
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
 from bridge.store import open_home
-from tools.authority import Authority, new_authority, write_trust
+from support.cli import command
+from support.forking import run
+from support.jdk_choice import jdks
+from support.jvm.authority import Authority, new_authority, write_trust
+from support.short_lived import QUICK_KEYSTORES, QUICK_START, for_tool
 
 STOREPASS = "store-password"
 SECRETS = (STOREPASS, "wrong-password", "another-password", *(password.decode() for password in PASSWORDS.values()))

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from jvm.conftest import environment_of
-from server.daemon import running
-from transport import security_properties
 
 from bridge.jvm import jar_path
+from support.server.daemon import running
+from support.transport import security_properties
 from tools.conftest import STOREPASS, Tools
 
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider"

@@ -4,24 +4,24 @@ import os
 from contextlib import closing
 from pathlib import Path
 
-import forking
 import jks
 import pytest
-from cli import command
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from jvm.conftest import classes as classes
 from server.conftest import door as door
-from server.daemon import running
-from server.door import Door
-from short_lived import QUICK_START
 
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role
 from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
 from bridge.server.client import connect
 from bridge.server.link import Link
+from support import forking
+from support.cli import command
+from support.server.daemon import running
+from support.server.door import Door
+from support.short_lived import QUICK_START
 from tools.conftest import STORE, STOREPASS, Tools, tools_in
 
 PAIR = ("-genkeypair", "-dname", "CN=a", "-keypass", STOREPASS, "-keyalg", "EC", "-groupname", "secp256r1")

@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
 from cryptography.x509.oid import SignatureAlgorithmOID
 
 from bridge.engine import Attribute, KeyType
-from tools.authority import write_trust
+from support.jvm.authority import write_trust
 from tools.conftest import STORE, STOREPASS
 
 IMPORTED = 'Warning: the key "moved" was generated in software and imported into the HSM'

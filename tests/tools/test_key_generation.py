@@ -5,11 +5,11 @@ import subprocess
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ed25519
-from jdk_choice import jdks
-from needs import needs
 
 from bridge.engine import Attribute, KeyType
 from bridge.engine.keys.curves import curve_named
+from support.jdk_choice import jdks
+from support.needs import needs
 from tools.conftest import EC_PAIR, STORE, STOREPASS, Tools
 
 EXTRACTABLE = "-J-Dhsmbridge.keytool.extractable=true"

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
-from mounting import mount_namespace
-from needs import needs
 
-from tools.authority import Authority, write_trust
+from support.jvm.authority import Authority, write_trust
+from support.mounting import mount_namespace
+from support.needs import needs
 from tools.conftest import EC_PAIR, QUICK, STORE, STOREPASS
 
 PASSWORDS = ("-deststorepass", STOREPASS, "-srcstorepass", STOREPASS)

@@ -7,11 +7,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from cli.command import answer, run
-from jdk_choice import jdks
 
 from bridge.engine import Attribute
 from bridge.jvm.jdk import release
+from support.cli.command import answer, run
+from support.jdk_choice import jdks
 from tools.conftest import EC_PAIR, NO_FILE, STORE
 from tools.conftest import STOREPASS as PASSWORD
 from tools.stock import Stock, stock_tools

@@ -3,13 +3,12 @@
 import sys
 from pathlib import Path
 
-from cli import command
-
 from bridge.engine.additions.rows import Effect
 from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
 from bridge.store.home.use_counts import read_uses
+from support.cli import command
 from tools.conftest import STORE, STOREPASS
 from tools.stock import stock_tools
 

@@ -4,10 +4,9 @@ import json
 from pathlib import Path
 from typing import Any
 
-from cli.command import answer, run
-
 from bridge.twin.creation import create
 from bridge.twin.plan import Plan, plan_of
+from support.cli.command import answer, run
 
 PASSWORD = "a-password"
 ENVIRONMENT = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_PASSWORD": PASSWORD}

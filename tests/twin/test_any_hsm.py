@@ -7,7 +7,6 @@ from contextlib import closing, suppress
 from functools import cache
 from pathlib import Path
 
-from cli.command import answer
 from Cryptodome.PublicKey import RSA
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 from cryptography.hazmat.primitives.serialization import load_der_private_key
@@ -22,6 +21,7 @@ from bridge.engine.keys.material import encode
 from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
+from support.cli.command import answer
 from twin.outputs import PASSWORD, QUICK, as_user
 
 SHAPES = [("hsm2m.medium", "NON_FIPS"), ("hsm2m.medium", "FIPS"), ("hsm1.medium", "FIPS")]

@@ -4,11 +4,11 @@ import json
 import subprocess
 
 import pytest
-from needs import needs
 
 from bridge.engine import HsmError
 from bridge.engine.model.profiles import Mode
 from bridge.twin.plan import Plan, plan_of
+from support.needs import needs
 from twin.outputs import EC, FIPS_CLUSTER, PUBLIC_EC, key, page, plan_from, save_files
 
 CLUSTERS = {"Clusters": [FIPS_CLUSTER]}

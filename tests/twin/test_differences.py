@@ -3,11 +3,11 @@
 import re
 
 import pytest
-from cli.command import answer, process
 
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
+from support.cli.command import answer, process
 from twin.outputs import (
     AES,
     EC,

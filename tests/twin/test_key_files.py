@@ -9,10 +9,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from cli.command import clean_environment, process, run
-from cli.commands.importer import QUICK_JVM, der, public_key
 from cli.conftest import reader, stock  # noqa: F401 - fixtures
-from cli.stock import KEY_PASSWORD, KEYSTORES, PASSWORD, shell
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 
 import bridge.runtime
@@ -22,6 +19,9 @@ from bridge.engine import Attribute, HsmError, MechanismType
 from bridge.testing.hsm import TemporaryHsm
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
+from support.cli.command import clean_environment, process, run
+from support.cli.importer import QUICK_JVM, der, public_key
+from support.cli.stock import KEY_PASSWORD, KEYSTORES, PASSWORD, shell
 from twin.outputs import AES, EC, ENVIRONMENT, QUICK, key, page
 
 RSA = {"key-type": "rsa", "modulus-size-bits": 2048}
@@ -30,7 +30,7 @@ PASSWORDS = {"HSMBRIDGE_SOURCE_PASSWORD": PASSWORD, "HSMBRIDGE_KEY_PASSWORD": KE
 
 
 class Folder:
-    """A twin's folder, for which the files of :mod:`cli.stock` are in the current one."""
+    """A twin's folder, for which the files of :mod:`support.cli.stock` are in the current one."""
 
     def __init__(self, path: Path) -> None:
         self.path = path

@@ -8,8 +8,6 @@ from pathlib import Path
 import boto3
 import pytest
 from botocore.exceptions import ClientError
-from cli.command import process, run
-from cli.stock import PASSWORD, secret_entry, shell, write_keystore
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
@@ -19,6 +17,8 @@ from bridge.cli.commands.aws.first_cluster import make_ready
 from bridge.engine import HsmError
 from bridge.testing.aws import AwsEndpoint
 from bridge.twin.plan import plan_of
+from support.cli.command import process, run
+from support.cli.stock import PASSWORD, secret_entry, shell, write_keystore
 from twin.outputs import AES, EC, ENVIRONMENT, key, page, plan_from, save_files
 
 ACCOUNT = "444455556666"

@@ -4,10 +4,10 @@ import json
 
 import pytest
 import yaml
-from cli.command import run
 
 from bridge.engine import HsmError
 from bridge.twin.plan import plan_of
+from support.cli.command import run
 from twin.outputs import EC, FIPS_CLUSTER, PUBLIC_EC, key, page, plan_from, save_files
 
 WHOLE = json.dumps(page(key("a"), key("b")), indent=2)

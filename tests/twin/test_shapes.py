@@ -4,7 +4,6 @@ from contextlib import closing
 from typing import Any
 
 import pytest
-from cli.command import ADMIN, ALICE, run
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
@@ -14,6 +13,7 @@ from bridge.store.disk.layout import home_strictness
 from bridge.store.home.use_counts import Use, read_uses
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
+from support.cli.command import ADMIN, ALICE, run
 
 LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": b"alice-password"}
 

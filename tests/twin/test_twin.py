@@ -9,8 +9,6 @@ from contextlib import closing
 from typing import Any
 
 import pytest
-from cli.command import answer, process, run
-from cli.pseudo_terminal import converse
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
@@ -18,6 +16,8 @@ from bridge.engine.model.profiles import HsmType, Mode
 from bridge.twin import creation
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
+from support.cli.command import answer, process, run
+from support.cli.pseudo_terminal import converse
 from twin.outputs import (
     EC,
     ENVIRONMENT,

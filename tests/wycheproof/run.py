@@ -21,12 +21,11 @@ import jpype
 # The folder of this file is no place to import from, the one above is; the checkout, which has a folder java/, is not.
 sys.path[0] = str(Path(__file__).resolve().parents[1])
 
-from short_lived import QUICK_START  # noqa: E402
-from transport import PROVIDER, Transport  # noqa: E402
-
 from bridge.jvm import start  # noqa: E402 - the line above says where the next ones are
 from bridge.jvm.host import start_jvm  # noqa: E402
 from bridge.store import create_home  # noqa: E402
+from support.short_lived import QUICK_START  # noqa: E402
+from support.transport import PROVIDER, Transport  # noqa: E402
 from wycheproof.runner import FileReport, run_file  # noqa: E402
 from wycheproof.vectors import Malformed  # noqa: E402
 

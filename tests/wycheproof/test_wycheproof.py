@@ -8,11 +8,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import forking
 import pytest
-from docs.pages import ROOT, block
-from transport import transport
 
+from support import forking
+from support.docs.pages import block
+from support.paths import ROOT
+from support.transport import transport
 from wycheproof import own
 from wycheproof.policy import Expected, expected
 from wycheproof.vectors import Malformed, Test, read

@@ -11,21 +11,21 @@ from pathlib import Path
 
 import pytest
 from aws_encryption_sdk import CommitmentPolicy, EncryptionSDKClient, StrictAwsKmsMasterKeyProvider
-from cli.command import clean_environment
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_der_public_key
-from examples.projects import libraries
-from needs import needs
-from short_lived import QUICK_START, compile_java
 
 from aws.clients.fake_s3 import Objects, serving_objects
-from aws.customer import ADMIN_PASSWORD
 from aws.kms.calls import connect_store, new_arn
 from aws.kms.key_store import PASSWORD, set_password
-from aws.served import Served
 from bridge.jvm import find_jdk, jar_path
+from support.aws.customer import ADMIN_PASSWORD
+from support.aws.served import Served
+from support.cli.command import clean_environment
+from support.examples.projects import libraries
+from support.needs import needs
+from support.short_lived import QUICK_START, compile_java
 
 pytestmark = needs("mvn")
 

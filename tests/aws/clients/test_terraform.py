@@ -9,16 +9,16 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE
-from docs.pages import block
-from needs import needs
 
-from aws.container.server import Container
 from aws.kms.key_store import PASSWORD
-from aws.served import Served
-from aws.xks.proxy import KEY, USES, Running
 from bridge.engine.additions.table import ADDITIONS
 from bridge.production.report import collect
+from support.aws.container import Container
+from support.aws.served import Served
+from support.aws.xks_proxy import KEY, USES, Running
+from support.cli.command import ALICE
+from support.docs.pages import block
+from support.needs import needs
 
 EXAMPLE = Path(__file__).parents[3] / "examples" / "terraform" / "main.tf"
 

@@ -4,10 +4,10 @@ import json
 from ipaddress import ip_address, ip_network
 
 import pytest
-from cli.command import answer, refusal, run
 from cryptography import x509
 
-from aws.customer import Customer
+from support.aws.customer import Customer
+from support.cli.command import answer, refusal, run
 
 
 @pytest.fixture

@@ -9,11 +9,11 @@ from botocore import xform_name
 from botocore.exceptions import ClientError
 from cryptography import x509
 
-from aws.account import DAY
-from aws.customer import NEW, Authority, Customer
 from aws.kms.calls import policy
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import service_model
+from support.aws.account import DAY
+from support.aws.customer import NEW, Authority, Customer
 
 INVALID, MISSING, TAGS = (f"CloudHsm{name}Exception" for name in ("InvalidRequest", "ResourceNotFound", "Tag"))
 SUBNET = "subnet-11111111"

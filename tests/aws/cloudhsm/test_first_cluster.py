@@ -13,14 +13,8 @@ from unittest.mock import patch
 from urllib.request import urlopen
 
 import boto3
-import forking
-from cli.command import answer, clean_environment, process, run
-from server.daemon import until
 
 from aws.container.remote import login_variables, sign
-from aws.container.server import Container, free_ports
-from aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer
-from aws.served import REGION
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.core.service import Call, Caller, Client
 from bridge.aws.iam.identities import ADMINISTRATOR, FIRST_ACCOUNT
@@ -30,6 +24,12 @@ from bridge.cluster import Cluster
 from bridge.engine import Role
 from bridge.server.home_lock import is_served
 from bridge.server.listeners import Address
+from support import forking
+from support.aws.container import Container, free_ports
+from support.aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer
+from support.aws.served import REGION
+from support.cli.command import answer, clean_environment, process, run
+from support.server.daemon import until
 
 
 def test_shell_on_another_machine_signs_and_finds_the_cluster(container, tmp_path):

@@ -10,11 +10,7 @@ import pytest
 from botocore.exceptions import ClientError
 from conftest import log_in
 from cryptography import x509
-from engine.samples import new_aes, new_pair, refused
-from store.tampering import DIGEST
 
-from aws.account import DAY, REGION
-from aws.customer import NEW, Customer, activate, add_alice, session_in
 from aws.strict import recording
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
 from bridge.aws.core.records import Place, Records
@@ -23,6 +19,10 @@ from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.operations.context import SessionRules
+from support.aws.account import DAY, REGION
+from support.aws.customer import NEW, Customer, activate, add_alice, session_in
+from support.engine.samples import new_aes, new_pair, refused
+from support.tampering import DIGEST
 
 INVALID = "CloudHsmInvalidRequestException"
 

@@ -6,10 +6,10 @@ import time
 import pytest
 
 from aws.cloudhsm.test_errors import SHARE, refusal
-from aws.customer import NEW
 from aws.kms.calls import OTHERS
 from bridge.aws.core.records import Place
 from bridge.aws.iam.identities import FIRST_ACCOUNT
+from support.aws.customer import NEW
 
 
 def test_clusters_are_listed_in_pages_newest_first(customer):

@@ -3,15 +3,14 @@
 from contextlib import closing
 from pathlib import Path
 
-from cli.command import answer, run
-
-from aws.customer import Customer
 from bridge.aws.cloudhsm import Homes
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.production.report import Use, collect
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.home.retired_uses import KEPT_APART
 from bridge.store.home.use_counts import Uses
+from support.aws.customer import Customer
+from support.cli.command import answer, run
 
 KEY_FILE = Use("key-files", "masked-object", "deploy.sh")
 

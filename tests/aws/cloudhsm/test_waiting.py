@@ -4,12 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from cli.command import process, run
-from server.daemon import until
 
-from aws.account import REGION, code_of
-from aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer, activate, add_alice, session_in
-from aws.served import Served
 from aws.strict import recording
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.core.names import CONFIGURE_AGENT
@@ -17,6 +12,11 @@ from bridge.engine import HsmError
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import collect
 from bridge.store.disk.layout import set_strictness
+from support.aws.account import REGION, code_of
+from support.aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer, activate, add_alice, session_in
+from support.aws.served import Served
+from support.cli.command import process, run
+from support.server.daemon import until
 
 WAITING = {"cluster-at-once", "hsm-at-once", "deleted-hsm-at-once", "users-while-hsm-starts"}
 

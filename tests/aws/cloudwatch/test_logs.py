@@ -13,13 +13,13 @@ import pytest
 from botocore.exceptions import ClientError
 from conftest import log_in
 
-from aws.account import DAY, code_of
-from aws.customer import Customer
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role
 from bridge.engine.model.audit_text import format_record
 from bridge.store import read_audit
 from bridge.store.disk.sqlite import DATABASE
+from support.aws.account import DAY, code_of
+from support.aws.customer import Customer
 
 
 @pytest.fixture

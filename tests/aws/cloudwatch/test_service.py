@@ -7,10 +7,7 @@ from typing import Any
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.samples import new_aes
-from server.daemon import running, until
 
-from aws.customer import Customer
 from aws.kms.calls import refused
 from bridge.aws.cloudwatch.samples import Sample, Samples
 from bridge.aws.core.records import Place
@@ -18,6 +15,9 @@ from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.server.client import connect
 from bridge.server.home_lock import HomeLock
+from support.aws.customer import Customer
+from support.engine.samples import new_aes
+from support.server.daemon import running, until
 
 HOUR = 3600
 

@@ -5,13 +5,13 @@ from contextlib import closing
 from typing import Any
 
 import pytest
-from needs import find_chromium, needs
 from playwright.sync_api import expect, sync_playwright
 
-from aws.customer import Authority
 from bridge.engine.additions.table import ADDITIONS
 from bridge.store.disk.layout import SERVICE
 from bridge.store.home.use_counts import Uses
+from support.aws.customer import Authority
+from support.needs import find_chromium, needs
 
 pytestmark = needs("chromium")
 

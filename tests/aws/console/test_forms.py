@@ -6,18 +6,18 @@ from contextlib import closing
 from typing import Any
 
 import pytest
-from docs.pages import block
 from starlette.routing import Mount, Route
 
-from aws.account import REGION
 from aws.console.visitor import logged_in, text
-from aws.customer import ADMIN_PASSWORD, Customer
 from aws.kms.calls import NOTHING
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.page import Page
 from bridge.aws.console.routes import _PAGES
 from bridge.aws.iam.evaluation import Decision, decide
 from bridge.aws.iam.identities import ADMINISTRATOR, FIRST_ACCOUNT
+from support.aws.account import REGION
+from support.aws.customer import ADMIN_PASSWORD, Customer
+from support.docs.pages import block
 
 FORMS = [(page.path, do) for page in _PAGES if isinstance(page, Page) for do in page.forms]
 OWN = {"/login", "/logout", "/region"}

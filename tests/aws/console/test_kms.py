@@ -3,10 +3,10 @@
 import json
 import re
 
-from aws.account import DAY, REGION
 from aws.console.visitor import Visitor, text
 from aws.kms.calls import new_key, state
 from aws.kms.key_store import KeyStore
+from support.aws.account import DAY, REGION
 
 SYMMETRIC = "ENCRYPT_DECRYPT SYMMETRIC_DEFAULT"
 

@@ -6,7 +6,6 @@ import pytest
 from conftest import log_in
 
 from aws.console.visitor import URL, Visitor, text
-from aws.customer import Customer, session_in
 from bridge.aws.console import one_time_links
 from bridge.aws.console.one_time_links import new_link
 from bridge.aws.console.sessions import Login, Sessions
@@ -14,6 +13,7 @@ from bridge.aws.http.app import MAX_BODY_BYTES
 from bridge.aws.iam.credentials_file import FIRST_USER
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
+from support.aws.customer import Customer, session_in
 
 
 @pytest.fixture

@@ -9,18 +9,18 @@ from datetime import UTC, timedelta
 from html import unescape
 
 import pytest
-from engine.approvers import key_of, pem, signed
-from engine.samples import new_aes
 from httpx2 import Response
 from markupsafe import escape
 
-from aws.account import DAY, REGION
 from aws.console.visitor import logged_in, text
-from aws.customer import ADMIN_PASSWORD, Customer, session_in
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.cloudhsm.resource_records import PORT
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
+from support.aws.account import DAY, REGION
+from support.aws.customer import ADMIN_PASSWORD, Customer, session_in
+from support.engine.approvers import key_of, pem, signed
+from support.engine.samples import new_aes
 
 
 def test_cluster_is_created_and_initialized_with_forms(customer, visitor):

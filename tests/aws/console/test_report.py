@@ -6,18 +6,18 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from cli.command import run
 from conftest import PASSWORDS
-from engine.samples import new_aes
 
-from aws.account import ACCOUNT, REGION
 from aws.console.visitor import Visitor, logged_in, text
-from aws.customer import Customer, add_alice, session_in
 from bridge.engine import Attribute, Role
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
 from bridge.store.disk.layout import SERVICE, set_strictness
 from bridge.store.home.use_counts import Uses
+from support.aws.account import ACCOUNT, REGION
+from support.aws.customer import Customer, add_alice, session_in
+from support.cli.command import run
+from support.engine.samples import new_aes
 
 REFUSED = ADDITIONS["key-without-label"]
 PLACE = "com.example.Signer.sign(Signer.java:42)"

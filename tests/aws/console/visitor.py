@@ -9,10 +9,10 @@ from httpx2 import Response
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
-from aws.account import REGION, Account
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.routes import Console
+from support.aws.account import REGION, Account
 
 URL = "http://127.0.0.1:4566"
 

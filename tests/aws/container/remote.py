@@ -2,9 +2,8 @@
 
 from pathlib import Path
 
-from cli.command import answer, run
-
-from aws.served import Served
+from support.aws.served import Served
+from support.cli.command import answer, run
 
 TEST_KEY = {"aws_access_key_id": "test", "aws_secret_access_key": "test"}
 GENERATE = "key generate-asymmetric-pair ec --curve secp256r1 --public-label new --private-label signer"

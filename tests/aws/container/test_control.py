@@ -10,12 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.command import ADMIN, ALICE, clean_environment
-from engine.samples import new_aes
-from server.daemon import until
 
-from aws.container.server import Container
-from aws.customer import NEW, Customer, session_in
 from aws.kms.calls import connect_store, decrypt, encrypt, new_key, refused
 from aws.kms.key_store import PASSWORD, set_password
 from bridge.aws.cloudhsm import Homes
@@ -24,6 +19,11 @@ from bridge.aws.iam.identities import FIRST_REGION
 from bridge.engine import HsmError
 from bridge.production.report import collect
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY
+from support.aws.container import Container
+from support.aws.customer import NEW, Customer, session_in
+from support.cli.command import ADMIN, ALICE, clean_environment
+from support.engine.samples import new_aes
+from support.server.daemon import until
 
 COMMAND = [sys.executable, "-m", "bridge.cli", "aws", "control"]
 

@@ -1,13 +1,12 @@
 """The manifest for Kubernetes agrees with the image."""
 
 import re
-from pathlib import Path
 
 import yaml
 
 from bridge.aws.jar_downloads import MAVEN
+from support.paths import ROOT
 
-ROOT = Path(__file__).parents[3]
 IMAGE = (ROOT / "Containerfile").read_text()
 OBJECTS = {each["kind"]: each for each in yaml.safe_load_all((ROOT / "examples/kubernetes/hsm.yaml").read_text())}
 POD = OBJECTS["Deployment"]["spec"]["template"]

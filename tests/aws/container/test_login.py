@@ -11,7 +11,6 @@ from urllib.error import HTTPError
 from urllib.request import urlopen
 
 import pytest
-from cli.command import answer, clean_environment, refusal, run
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
@@ -22,8 +21,8 @@ from bridge.aws.core.names import SERVICES
 from bridge.aws.http.server_files import aws_folder
 from bridge.aws.server import Options, launcher
 from bridge.jvm import jar_path
-
-ROOT = Path(__file__).parents[3]
+from support.cli.command import answer, clean_environment, refusal, run
+from support.paths import ROOT
 
 
 @pytest.mark.parametrize(

@@ -6,12 +6,12 @@ import subprocess
 import sys
 
 import pytest
-from engine.samples import refused
-from needs import needs
 
 from bridge.cli.commands.aws.login import FORMATS, Login
 from bridge.engine import ReturnCode
 from bridge.server.listeners import Address
+from support.engine.samples import refused
+from support.needs import needs
 
 IN_ONE_LINE = [
     'it\'s "quoted"',

@@ -12,14 +12,15 @@ from pathlib import Path
 
 import pytest
 import uvicorn
-from examples.projects import COPY_DEPENDENCIES, REPOSITORY, ROOT, gradle, maven
-from needs import needs
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
 from bridge import __version__
 from bridge.aws import jar_downloads
 from bridge.jvm import jar_path
+from support.examples.projects import COPY_DEPENDENCIES, REPOSITORY, gradle, maven
+from support.needs import needs
+from support.paths import ROOT
 
 EARLIER = "0.2.0"
 

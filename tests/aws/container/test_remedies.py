@@ -6,11 +6,11 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from cli.command import clean_environment, process, run
-from server.daemon import short_home
 
-from aws.container.server import Container
 from bridge.jvm import jar_path, jdk
+from support.aws.container import Container
+from support.cli.command import clean_environment, process, run
+from support.server.daemon import short_home
 
 LOG_IN = "set the variables that `docker exec CONTAINER hsmbridge aws login` prints."
 

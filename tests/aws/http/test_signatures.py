@@ -8,8 +8,8 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
-from aws.customer import Customer
 from bridge.aws.http.signatures import HttpRequest, verify_signature
+from support.aws.customer import Customer
 
 
 @pytest.fixture

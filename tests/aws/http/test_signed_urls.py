@@ -12,7 +12,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from httpx2 import Client, Response
 
-from aws.served import REGION, Served
+from support.aws.served import REGION, Served
 
 ADMIN = "arn:aws:iam::111122223333:user/admin"
 JSON = {"Accept": "application/json"}

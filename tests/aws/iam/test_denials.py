@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from aws.account import IAM, REGION, error_of
 from aws.kms.calls import NOTHING, OTHERS, OWNERS, new_arn, new_key, policy, refused, user
+from support.aws.account import IAM, REGION, error_of
 
 GROUP = f"arn:aws:logs:{REGION}:111122223333:log-group:"
 ALLOW = {"Action": "kms:*"}

@@ -5,9 +5,9 @@ from typing import Any
 import pytest
 from botocore.exceptions import ClientError
 
-from aws.account import IAM
-from aws.customer import NEW, Customer
 from aws.kms.calls import policy, refused
+from support.aws.account import IAM
+from support.aws.customer import NEW, Customer
 
 TAGS = [{"ResourceType": "vpc", "Tags": [{"Key": "team", "Value": "blue"}]}]
 

@@ -5,16 +5,16 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.command import run
 
-from aws.account import IAM
-from aws.customer import Customer
 from aws.kms.calls import NOTHING, OWNERS, new_key, policy, refused
-from aws.served import Served
 from aws.strict import recording
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home.use_counts import read_uses
 from bridge.testing.aws import AwsEndpoint
+from support.aws.account import IAM
+from support.aws.customer import Customer
+from support.aws.served import Served
+from support.cli.command import run
 
 STS = "arn:aws:sts::111122223333"
 GONE = f"{IAM}:role/gone"

@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from aws.account import ACCOUNT, Account
 from aws.kms.calls import policy, refused
 from bridge.aws.core.records import Place, Records
 from bridge.aws.iam.credentials_file import Profiles
 from bridge.aws.iam.identities import ADMINISTRATOR, Identities
+from support.aws.account import ACCOUNT, Account
 
 READER = policy({"Action": "iam:Get*"})
 

@@ -7,12 +7,12 @@ from unittest.mock import patch
 
 import pytest
 
-from aws.account import ACCOUNT
-from aws.customer import Customer
 from aws.kms.calls import NOTHING, OTHERS, OWNERS, new_arn, new_key, policy, refused
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.records import Place
+from support.aws.account import ACCOUNT
+from support.aws.customer import Customer
 
 ROLE = f"arn:aws:iam::{ACCOUNT}:role/app"
 DENIED = "AccessDenied"

@@ -11,11 +11,11 @@ from botocore.config import Config
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
-from engine.samples import software_rsa
 
-from aws.customer import Customer
 from aws.kms.calls import NOTHING, policy, refused
 from bridge.aws.core.errors import AwsError
+from support.aws.customer import Customer
+from support.engine.samples import software_rsa
 
 ACCOUNT = "111122223333"
 HOST = "oidc.example.com/id/7"

@@ -3,9 +3,9 @@
 from pathlib import Path
 from typing import Any
 
-from aws.customer import Customer, session_in
 from aws.kms.calls import connect_store, describe_store
 from bridge.engine import Role
+from support.aws.customer import Customer, session_in
 
 PASSWORD = "kmsPswdOfTheCustomer"
 

@@ -28,7 +28,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from aws.served import Served
+from support.aws.served import Served
 
 THREADS = 8
 SECONDS = 3.0

@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from aws.customer import Customer
 from aws.kms.calls import NOTHING, OTHERS, OWNERS, encrypt, new_arn, new_key, policy, refused, user
+from support.aws.customer import Customer
 
 
 def grant_to(name: str, key: str, *operations: str) -> dict[str, Any]:

@@ -13,14 +13,14 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
-from server.daemon import until
 
-from aws.customer import Customer
 from aws.kms.calls import connect_store, encrypt, new_key, refused, state
-from aws.xks.proxy import Running
 from bridge.aws.xks.server import record_of
 from bridge.server.home_lock import is_served
 from bridge.store.disk.layout import CA, CERTIFICATES, SERVER, SERVER_KEY
+from support.aws.customer import Customer
+from support.aws.xks_proxy import Running
+from support.server.daemon import until
 
 UNREACHABLE = "XksProxyUriUnreachableException"
 UNREADABLE = "XksProxyInvalidResponseException"

@@ -5,14 +5,13 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from jdk_choice import jdks
-from needs import needs
-from short_lived import QUICK_START
-
 from aws.kms.calls import NOTHING, new_key, refused
 from aws.strict import recording
 from bridge.aws.kms import quotas
 from bridge.engine.strict_mode import Strictness
+from support.jdk_choice import jdks
+from support.needs import needs
+from support.short_lived import QUICK_START
 
 USAGE = "ENCAPSULATE_DECAPSULATE"
 

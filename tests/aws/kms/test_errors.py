@@ -2,8 +2,8 @@
 
 import pytest
 
-from aws.account import IAM
 from aws.kms.calls import refused
+from support.aws.account import IAM
 
 INVALID = "ValidationException"
 UNSUPPORTED = "UnsupportedOperationException"

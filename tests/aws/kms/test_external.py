@@ -12,19 +12,19 @@ from typing import Any
 import pytest
 from botocore.awsrequest import AWSPreparedRequest, AWSResponse
 from botocore.httpsession import URLLib3Session
-from cli.command import ALICE, run
 
-from aws.account import DAY
-from aws.customer import Customer
 from aws.kms.calls import connect_store, decrypt, describe_store, encrypt, refused, state
 from aws.strict import recording, refused_if
-from aws.xks.proxy import Running
 from bridge.aws.core.service import Call, Caller
 from bridge.aws.kms.ciphertexts import Ciphertext, context_aad, decode_ciphertext
 from bridge.aws.kms.key_records import backing_key, place_of
 from bridge.aws.kms.key_store_connections import KeyStoreConnections
 from bridge.aws.kms.xks_client import Proxy
 from bridge.engine.strict_mode import Strictness
+from support.aws.account import DAY
+from support.aws.customer import Customer
+from support.aws.xks_proxy import Running
+from support.cli.command import ALICE, run
 
 CONTEXT = {"Team": "blue"}
 

@@ -11,15 +11,15 @@ from cryptography.hazmat.primitives.asymmetric import ec, mldsa, rsa
 from cryptography.hazmat.primitives.asymmetric.padding import MGF1, OAEP
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 from cryptography.hazmat.primitives.serialization import load_der_public_key
-from engine.keys.odd_encodings import P256, SHORT_EC
 
-from aws.account import DAY
-from aws.customer import Customer
 from aws.kms.calls import decrypt, encrypt, metadata, new_key, refused, state
 from aws.strict import recording, refused_if
 from bridge.engine import Attribute
 from bridge.engine.keys.material import encode
 from bridge.engine.strict_mode import Strictness
+from support.aws.account import DAY
+from support.aws.customer import Customer
+from support.engine.odd_encodings import P256, SHORT_EC
 
 FOREVER = {"ExpirationModel": "KEY_MATERIAL_DOES_NOT_EXPIRE"}
 

@@ -8,11 +8,11 @@ from unittest.mock import Mock
 
 from botocore import xform_name
 
-from aws.account import DAY
 from aws.kms.calls import encrypt, metadata, new_key, refused, state
 from bridge.aws.core.models import service_model
 from bridge.aws.kms import Kms
 from bridge.aws.kms.key_specs import SPECS
+from support.aws.account import DAY
 
 
 def test_a_new_key_is_described_as_requested(kms):

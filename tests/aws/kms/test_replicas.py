@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from aws.account import DAY
-from aws.customer import Customer
 from aws.kms.calls import decrypt, encrypt, metadata, new_key, policy, refused, state
 from aws.kms.test_importing import import_material, import_parameters
 from aws.strict import recording, refused_if
 from bridge.engine.strict_mode import Strictness
+from support.aws.account import DAY
+from support.aws.customer import Customer
 
 HERE = "eu-central-1"
 THERE = "us-west-2"

@@ -7,7 +7,7 @@ from typing import Any
 
 from aws.kms.calls import OWNERS, encrypt, new_arn, new_key, refused
 from aws.kms.test_encapsulation import decapsulate, encapsulate
-from aws.served import Served
+from support.aws.served import Served
 
 
 def events(served: Served, name: str) -> list[dict[str, Any]]:

@@ -3,10 +3,9 @@
 import json
 from typing import Any
 
-from cli.command import run
-
-from aws.customer import Customer
 from aws.kms.calls import NOTHING, OTHERS, OWNERS, encrypt, metadata, new_arn, policy, refused, user
+from support.aws.customer import Customer
+from support.cli.command import run
 
 SHARED = ["OTHER_ACCOUNTS_VIA_RAM"]
 BOTH = ["OTHER_ACCOUNTS_VIA_RAM", "SELF"]

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 from botocore.exceptions import ClientError
 
-from aws.account import DAY
 from aws.kms.calls import encrypt, metadata, new_key, state
 from aws.kms.test_importing import import_random
+from support.aws.account import DAY
 
 USES = """
     create_grant decrypt encrypt generate_data_key generate_data_key_pair generate_data_key_pair_without_plaintext

@@ -6,8 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from aws.account import REGION, code_of
-from aws.customer import Customer, session_in
 from aws.kms.calls import refused
 from aws.kms.key_store import PASSWORD, KeyStore, set_password
 from aws.strict import recording, refused_if
@@ -15,6 +13,8 @@ from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.engine.model.settings import MtlsEnforcement
 from bridge.engine.strict_mode import Strictness
+from support.aws.account import REGION, code_of
+from support.aws.customer import Customer, session_in
 
 OFF, ON, LIMITS = Strictness
 

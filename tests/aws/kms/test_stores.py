@@ -6,10 +6,7 @@ from contextlib import closing, contextmanager
 from typing import Any
 
 import pytest
-from engine.samples import refused as hsm_refuses
 
-from aws.account import DAY
-from aws.customer import Authority, Customer, services_of_server
 from aws.kms.calls import connect_store, decrypt, encrypt, metadata, new_key, refused, state
 from aws.kms.key_store import PASSWORD, KeyStore, set_password
 from bridge.aws.kms.backing_hsms import BackingHsm
@@ -17,6 +14,9 @@ from bridge.aws.kms.ciphertexts import context_aad, decode_ciphertext
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.mechanisms.parameters import Gcm
+from support.aws.account import DAY
+from support.aws.customer import Authority, Customer, services_of_server
+from support.engine.samples import refused as hsm_refuses
 
 
 @pytest.fixture(scope="module")

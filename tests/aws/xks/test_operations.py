@@ -10,7 +10,6 @@ from unittest.mock import Mock
 import pytest
 from botocore.credentials import Credentials
 
-from aws.xks.proxy import AAD, ENCRYPT, METADATA, PLAINTEXT, signed, to_decrypt
 from bridge.aws.core.errors import AwsError
 from bridge.aws.http.signatures import HttpRequest
 from bridge.aws.xks.operations import ExternalKeys, Sealed, encode_aad
@@ -18,6 +17,7 @@ from bridge.aws.xks.request_handling import Proxy
 from bridge.engine import HsmError, ReturnCode, Session
 from bridge.engine.keys.attributes import Attribute
 from bridge.engine.mechanisms import MechanismType
+from support.aws.xks_proxy import AAD, ENCRYPT, METADATA, PLAINTEXT, signed, to_decrypt
 
 KMS = Credentials("MUBSXM6K3KMXHN6RRCXI", "FYtE5EFA5FT0mCc3DrGUe2sti527BitkQ0Zr9MO9fvE=")
 URL = "https://localhost:2226/kms/xks/v1/"

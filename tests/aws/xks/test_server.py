@@ -9,11 +9,11 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE, run
 from httpx2 import Client, TransportError
-from server.daemon import until
 
-from aws.xks.proxy import ENCRYPT, PLAINTEXT, Running
+from support.aws.xks_proxy import ENCRYPT, PLAINTEXT, Running
+from support.cli.command import ALICE, run
+from support.server.daemon import until
 
 HEALTH = {"requestMetadata": {"kmsOperation": "KmsHealthCheck", "kmsRequestId": "1124f4d6"}}
 

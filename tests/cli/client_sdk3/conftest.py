@@ -10,7 +10,7 @@ from conftest import PASSWORDS
 from bridge.cluster import Cluster
 from bridge.cluster.hsm_lifecycle import add
 from bridge.engine import Role
-from cli.command import run
+from support.cli.command import run
 
 Tool = Callable[..., str]
 """Runs ``cloudhsm_mgmt_util`` with lines as a script, and returns what it printed after it had connected."""

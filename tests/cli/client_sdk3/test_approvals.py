@@ -7,8 +7,8 @@ import subprocess
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat, PublicFormat
 
-from cli.approving import key_of, sign_digest, write_keys
-from cli.pseudo_terminal import converse
+from support.cli.approving import key_of, sign_digest, write_keys
+from support.cli.pseudo_terminal import converse
 
 LOGIN = f"loginHSM CO admin {PASSWORDS['admin'].decode()}"
 APPROVALS = """

@@ -17,8 +17,8 @@ from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import Attribute, KeyInfo, MechanismType, Role, SessionRules
 from bridge.store import create_home
 from bridge.store.home.creation import create_unactivated_home
-from cli.command import answer, run
-from cli.pseudo_terminal import converse
+from support.cli.command import answer, run
+from support.cli.pseudo_terminal import converse
 
 ADMIN = f"loginHSM CO admin {PASSWORDS['admin'].decode()}"
 ALICE = f"loginHSM CU alice {PASSWORDS['alice'].decode()}"

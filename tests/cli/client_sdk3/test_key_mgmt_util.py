@@ -15,14 +15,14 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
     load_pem_public_key,
 )
-from engine.keys.odd_encodings import NO_PRIMES, P256, SHORT_EC, certificate, in_pem, pkcs1
-from engine.samples import public_info, software_rsa
 
 from bridge.cli.client_sdk3.key_mgmt_util import TABLE
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool
 from bridge.cli.client_sdk3.syntax import Terminal
 from bridge.cluster import Cluster
-from cli.command import run
+from support.cli.command import run
+from support.engine.odd_encodings import NO_PRIMES, P256, SHORT_EC, certificate, in_pem, pkcs1
+from support.engine.samples import public_info, software_rsa
 
 LOGIN = f"loginHSM -u CU -s alice -p {PASSWORDS['alice'].decode()}"
 SUCCESS = "0x00 : HSM Return: SUCCESS"

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from cli.command import ADMIN, ALICE, answer, refusal, run
+from support.cli.command import ADMIN, ALICE, answer, refusal, run
 
 SEALED = {"HSMBRIDGE_BACKUP_PASSPHRASE": "correct horse"}
 KEY = ["key", "generate-symmetric", "aes", "--label", "k", "--key-length-bytes", "32"]

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 from conftest import log_in
-from engine.samples import new_aes, refused
 
 from bridge.cluster import Cluster
 from bridge.engine import ReturnCode, Session
-from cli.command import ADMIN, ALICE, answer, refusal, run
 from cli.dialogue import dialogue
+from support.cli.command import ADMIN, ALICE, answer, refusal, run
+from support.engine.samples import new_aes, refused
 
 
 @pytest.fixture

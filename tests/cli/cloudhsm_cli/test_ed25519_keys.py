@@ -3,10 +3,10 @@
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from engine.samples import private_info
 
 from bridge.engine import Attribute
-from cli.command import Cli
+from support.cli.command import Cli
+from support.engine.samples import private_info
 
 PAIR = "key generate-asymmetric-pair ec --curve {0} --public-label {0}-public --private-label {0}"
 

@@ -8,7 +8,7 @@ from conftest import PASSWORDS
 from bridge.engine import Attribute
 from bridge.engine.model.profiles import Mode
 from bridge.store import create_home
-from cli.command import ALICE, Cli
+from support.cli.command import ALICE, Cli
 
 PAIR = "key generate-asymmetric-pair {} --public-label new-public --private-label new"
 EC = PAIR.format("ec --curve secp256r1")

@@ -11,8 +11,8 @@ from click.testing import Result
 from conftest import PASSWORDS
 
 from bridge.cli.cloudhsm_cli.line_editor import History, completions, may_hold_a_secret
-from cli.command import ALICE, refusal, run
-from cli.pseudo_terminal import converse
+from support.cli.command import ALICE, refusal, run
+from support.cli.pseudo_terminal import converse
 
 LOGIN = f"login --username alice --role crypto-user --password {PASSWORDS['alice'].decode()}"
 

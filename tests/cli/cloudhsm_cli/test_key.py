@@ -1,10 +1,10 @@
 """``key delete`` and ``key set-attribute``; test_tutorials has their usual use, and sharing."""
 
 import pytest
-from engine.samples import new_aes
 
 from bridge.engine import Attribute
-from cli.command import BOB
+from support.cli.command import BOB
+from support.engine.samples import new_aes
 
 
 def test_filter_must_match_exactly_one_key(cli, session):

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from bridge.pem import REFERENCE_MARK
-from cli.command import ALICE, Cli
-from cli.openssl import openssl
+from support.cli.command import ALICE, Cli
+from support.cli.openssl import openssl
 
 PAIR = "key generate-asymmetric-pair {} --public-label pub --private-label priv"
 WRITE = "key generate-file --encoding {} --path {} --filter attr.label={}"

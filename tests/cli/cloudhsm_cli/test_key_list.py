@@ -4,10 +4,10 @@ import json
 
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from engine.samples import new_aes, new_pair, software_rsa
 
 from bridge.engine import Attribute, MechanismType, Session
-from cli.command import BOB, Cli
+from support.cli.command import BOB, Cli
+from support.engine.samples import new_aes, new_pair, software_rsa
 
 
 def labels(cli: Cli, options: str) -> list[str]:

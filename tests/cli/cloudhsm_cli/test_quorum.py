@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from conftest import PASSWORDS
 
-from cli.approving import approve, sign_own, write_keys
-from cli.command import Cli
 from cli.dialogue import Dialogue, dialogue
+from support.cli.approving import approve, sign_own, write_keys
+from support.cli.command import Cli
 
 PASSWORD = "officers-password"
 

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.engine import Session
-from cli.command import Cli
+from support.cli.command import Cli
 
 DATA = b"abc123"
 RAW = f"--data {base64.b64encode(DATA).decode()}"

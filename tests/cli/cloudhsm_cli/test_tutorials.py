@@ -7,7 +7,6 @@ from typing import Any
 
 from conftest import PASSWORDS
 
-from cli.approving import sign_own, write_keys
 from cli.cloudhsm_cli.shapes import (
     AES,
     APP_USER,
@@ -24,8 +23,9 @@ from cli.cloudhsm_cli.shapes import (
     key,
     user,
 )
-from cli.command import run
-from cli.pseudo_terminal import converse
+from support.cli.approving import sign_own, write_keys
+from support.cli.command import run
+from support.cli.pseudo_terminal import converse
 
 PROMPT = "aws-cloudhsm >"
 PASSWORD = "Enter password:"

@@ -12,7 +12,6 @@ from typing import Any
 import pytest
 from conftest import PASSWORDS
 
-from cli.approving import approve, sign_own, write_keys
 from cli.cloudhsm_cli.shapes import (
     AES,
     APP_USER,
@@ -28,9 +27,10 @@ from cli.cloudhsm_cli.shapes import (
 )
 from cli.cloudhsm_cli.test_tutorials import RSA
 from cli.cloudhsm_cli.test_tutorials_wrap import HASH, UNWRAPPED, WRAPPED, unwrap_outside
-from cli.command import ADMIN, answer, run
 from cli.dialogue import Dialogue, dialogue
-from cli.openssl import openssl
+from support.cli.approving import approve, sign_own, write_keys
+from support.cli.command import ADMIN, answer, run
+from support.cli.openssl import openssl
 
 PASSWORD = "a password of 8"
 RECORD = struct.Struct(">HHIQ16s32sQQ")

@@ -8,10 +8,10 @@ import pytest
 from Cryptodome.Cipher import AES as CIPHER
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from cli.approving import write_keys
 from cli.cloudhsm_cli.shapes import AES, BASE64, IV, REFERENCE, RSA_PRIVATE, RSA_PUBLIC, Attributes, Tutorial, key
 from cli.cloudhsm_cli.test_tutorials import WRITTEN
-from cli.openssl import openssl
+from support.cli.approving import write_keys
+from support.cli.openssl import openssl
 
 KEK = bytes(range(32))
 OAEP = ["-pkeyopt", "rsa_padding_mode:oaep", "-pkeyopt", "rsa_oaep_md:sha256", "-pkeyopt", "rsa_mgf1_md:sha256"]

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.approvers import key_of, pem, register, signed
 
 from bridge.cluster import Cluster
 from bridge.engine import Role, Session, SessionRules
-from cli.approving import sign_own, write_keys
 from cli.cloudhsm_cli.shapes import TOKEN_SIGN
-from cli.command import ADMIN, Cli
 from cli.dialogue import dialogue
+from support.cli.approving import sign_own, write_keys
+from support.cli.command import ADMIN, Cli
+from support.engine.approvers import key_of, pem, register, signed
 
 ALICE = "--username alice --role crypto-user"
 CREATE_CAROL = "user create --username Carol --role crypto-user --password carols-password"

@@ -6,7 +6,7 @@ import pytest
 from Cryptodome.Cipher import AES
 
 from bridge.engine import Attribute, Session
-from cli.command import Cli
+from support.cli.command import Cli
 
 KEK = bytes(range(32))
 PAYLOAD = bytes(range(100, 124))

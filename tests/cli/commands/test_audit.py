@@ -8,18 +8,18 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-import forking
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.samples import new_aes, new_pair
-from store.tampering import execute
 
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.audit import Event, Opcode, Record
 from bridge.engine.model.audit_text import format_record
 from bridge.engine.model.users import Actor
 from bridge.store import create_home
-from cli.command import ADMIN, ALICE, answer, clean_environment, refusal, run
+from support import forking
+from support.cli.command import ADMIN, ALICE, answer, clean_environment, refusal, run
+from support.engine.samples import new_aes, new_pair
+from support.tampering import execute
 
 ALICE_RECORD = Record(2, 0xE8, Event(Opcode.LOGIN, 1513717277174902, 0x1004001, user=Actor(Role.CRYPTO_USER, "alice")))
 

@@ -2,7 +2,6 @@
 
 from datetime import UTC, datetime, timedelta
 
-import forking
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
@@ -11,8 +10,9 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.curves import curve_named
-from cli.command import ALICE, BOB, clean_environment, run
-from cli.openssl import openssl
+from support import forking
+from support.cli.command import ALICE, BOB, clean_environment, run
+from support.cli.openssl import openssl
 
 STORE = {**ALICE, "HSMBRIDGE_KEYSTORE_PASSWORD": "store-password"}
 RSA: tuple[MechanismType, Attributes] = (MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048})

@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from cli.command import Cli
+from support.cli.command import Cli
 
 
 def test_clients_are_issued_listed_and_revoked(cli, tmp_path, monkeypatch):

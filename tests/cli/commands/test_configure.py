@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from bridge.engine.model.settings import Settings
-from cli.command import ADMIN, ALICE, answer, refusal, run
+from support.cli.command import ADMIN, ALICE, answer, refusal, run
 
 SWITCHES = {
     "clear-key-extraction-in-software": "clear_extraction",

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from cli.command import ADMIN, answer, refusal, run
+from support.cli.command import ADMIN, answer, refusal, run
 
 EVERY_OPTION = """
 -a h --hsm-ca-cert ca --server-client-cert-file cert --server-client-key-file key

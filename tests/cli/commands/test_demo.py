@@ -7,7 +7,7 @@ import pytest
 
 from bridge.cli.commands.demo import Walkthrough
 from bridge.engine import HsmError
-from cli.command import run
+from support.cli.command import run
 
 
 def test_keep_saves_the_files_and_the_login(tmp_path, monkeypatch):

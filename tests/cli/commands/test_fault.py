@@ -1,6 +1,6 @@
 """``hsmbridge fault``; tests/cluster covers the effects of faults."""
 
-from cli.command import ALICE, answer, refusal, run
+from support.cli.command import ALICE, answer, refusal, run
 
 
 def test_faults_are_set_shown_and_cleared(home):

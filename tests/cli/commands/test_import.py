@@ -7,7 +7,6 @@ import signal
 import stat
 from pathlib import Path
 
-import forking
 import pytest
 from Cryptodome.IO._PBES import PBES2
 from Cryptodome.Util.asn1 import DerOctetString, DerSequence
@@ -25,15 +24,14 @@ from cryptography.hazmat.primitives.serialization import (
 )
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
 from cryptography.x509 import CertificateBuilder, Name
-from engine.samples import software_rsa
-from needs import needs
 
 from bridge.der import items
 from bridge.engine import Attribute
-from cli.command import ALICE, clean_environment
-from cli.commands.importer import ENVIRONMENT, QUICK_JVM, STORE_PASSWORD, chains, der, public_key
-from cli.pseudo_terminal import converse
-from cli.stock import (
+from support import forking
+from support.cli.command import ALICE, clean_environment
+from support.cli.importer import ENVIRONMENT, QUICK_JVM, STORE_PASSWORD, chains, der, public_key
+from support.cli.pseudo_terminal import converse
+from support.cli.stock import (
     KEY_PASSWORD,
     KEYSTORES,
     PASSWORD,
@@ -43,6 +41,8 @@ from cli.stock import (
     shell,
     write_keystore,
 )
+from support.engine.samples import software_rsa
+from support.needs import needs
 
 KINDS = [("JKS", "pyjks"), ("JKS", "jdk"), ("JCEKS", "pyjks"), ("JCEKS", "jdk"), ("PKCS12", "")]
 SPKI = Encoding.DER, PublicFormat.SubjectPublicKeyInfo

@@ -5,11 +5,11 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from needs import needs
 
 from bridge.jvm import find_jdk
-from cli.commands.importer import STORE_PASSWORD, chains, der, public_key
-from cli.stock import PASSWORD, shell
+from support.cli.importer import STORE_PASSWORD, chains, der, public_key
+from support.cli.stock import PASSWORD, shell
+from support.needs import needs
 
 LEGACY = "-provider legacy -provider default"
 

@@ -18,8 +18,8 @@ from bridge.importing.certificates import Certificate, by_subject, chain_from
 from bridge.importing.names import canonical_name
 from bridge.jvm import keystores as jdk
 from bridge.jvm.host import ensure_jvm
-from cli.commands.importer import chains, der
-from cli.stock import PASSWORD, shell
+from support.cli.importer import chains, der
+from support.cli.stock import PASSWORD, shell
 
 # renewed.pem has the key of old-ca.pem, and its name in another case, spacing and string type.
 MAKE_CA = """

@@ -9,8 +9,8 @@ import pytest
 
 from bridge.der import OCTET_STRING, SEQUENCE, encode_value, items, octets, parts
 from bridge.importing import pbe
-from cli.commands.importer import WRONG, public_key
-from cli.stock import KEY_PASSWORD, KEYSTORES, PASSWORD, shell
+from support.cli.importer import WRONG, public_key
+from support.cli.stock import KEY_PASSWORD, KEYSTORES, PASSWORD, shell
 
 TYPED = "pässwörd"
 AS_OPENSSL_1_0 = TYPED.encode().decode("latin-1")

@@ -17,9 +17,9 @@ from bridge.cli.formats.keystore_file import stage_certificates
 from bridge.cli.session.file_passwords import AskedPasswords
 from bridge.engine import HsmError
 from bridge.importing.reading import read
-from cli.command import ADMIN, ALICE, process, run
-from cli.commands.importer import ENVIRONMENT, STORE_PASSWORD, WRONG, chains
-from cli.stock import KEYSTORES, PASSWORD, java_certificate, private_entry, secret_entry, shell, write_keystore
+from support.cli.command import ADMIN, ALICE, process, run
+from support.cli.importer import ENVIRONMENT, STORE_PASSWORD, WRONG, chains
+from support.cli.stock import KEYSTORES, PASSWORD, java_certificate, private_entry, secret_entry, shell, write_keystore
 
 
 @pytest.mark.parametrize(("name", "reader"), KEYSTORES, indirect=["reader"])

@@ -11,8 +11,8 @@ import pytest
 
 from bridge.engine import Role
 from bridge.store import open_home
-from cli.command import clean_environment, process, run
-from cli.pseudo_terminal import converse, in_terminal
+from support.cli.command import clean_environment, process, run
+from support.cli.pseudo_terminal import converse, in_terminal
 
 NEW = {"HSMBRIDGE_ADMIN_PASSWORD": "the-admin's-secret", "HSM_USER": "Carol", "HSM_PASSWORD": "carol's-secret"}
 PASSPHRASE = {"HSMBRIDGE_PASSPHRASE": "a long passphrase"}

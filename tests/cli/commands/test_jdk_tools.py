@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import NoReturn
 
 import pytest
-from short_lived import QUICK_START, compile_java_once
 
 import bridge.jvm
 from bridge.engine import Role
-from cli.command import ADMIN, ALICE, clean_environment, process, run
-from cli.pseudo_terminal import converse
+from support.cli.command import ADMIN, ALICE, clean_environment, process, run
+from support.cli.pseudo_terminal import converse
+from support.short_lived import QUICK_START, compile_java_once
 
 UNTOUCHED = [[], ["-help"], ["-h"], ["--help", "--help"], ["-x", "--help"], ["--home", "elsewhere", "--version"]]
 UNTOUCHED += [["-genkeypair", "-alias", "a b", "-dname", "CN=ü"], ["--", "-J-Xmx1g", "--", ""]]

@@ -17,13 +17,13 @@ from typing import Any
 
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
-from server.daemon import Daemon, running, short_home, until
-from store.tampering import execute
 
 from bridge import __version__
 from bridge.engine.errors import HsmError
 from bridge.store.formats.records import SETTINGS_NAME
-from cli.command import answer, run
+from support.cli.command import answer, run
+from support.server.daemon import Daemon, running, short_home, until
+from support.tampering import execute
 
 RUNNING = 0
 NOT_ANSWERING = 1

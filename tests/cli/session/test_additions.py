@@ -7,13 +7,13 @@ import pytest
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_private_key
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from server.daemon import running
 
 from bridge.engine.additions.table import DOORS
 from bridge.engine.strict_mode import Strictness
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import FOLDER, clear_uses, read_uses
-from cli.command import ADMIN, ALICE, answer, refusal, run
+from support.cli.command import ADMIN, ALICE, answer, refusal, run
+from support.server.daemon import running
 
 PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 STRICT = {"HSMBRIDGE_AS_AWS": "true"}

@@ -6,11 +6,11 @@ from typing import Any
 import pytest
 from click.testing import Result
 from server.conftest import door as door
-from server.door import Door, make_certificate
 
 from cli.cloudhsm_cli.test_quorum import log_in, register
-from cli.command import ADMIN, ALICE, answer, refusal, run
 from cli.dialogue import dialogue
+from support.cli.command import ADMIN, ALICE, answer, refusal, run
+from support.server.door import Door, make_certificate
 
 NOWHERE = Path("/nonexistent")
 

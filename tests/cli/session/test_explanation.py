@@ -15,7 +15,7 @@ from bridge.engine import Role
 from bridge.server.home_lock import AlreadyServed
 from bridge.store import create_home, create_unactivated_home, default_home, open_home
 from bridge.store.disk.layout import CUSTOMER_CA
-from cli.command import ADMIN, ALICE, BOB, answer, clean_environment, process, refusal, run
+from support.cli.command import ADMIN, ALICE, BOB, answer, clean_environment, process, refusal, run
 
 
 @pytest.fixture

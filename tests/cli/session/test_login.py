@@ -2,11 +2,11 @@
 
 import pytest
 from conftest import PASSWORDS, set_old_password
-from engine.samples import new_aes
 
 from bridge.engine import Session
-from cli.command import ADMIN, ALICE, BOB, answer, refusal, run
-from cli.pseudo_terminal import converse
+from support.cli.command import ADMIN, ALICE, BOB, answer, refusal, run
+from support.cli.pseudo_terminal import converse
+from support.engine.samples import new_aes
 
 PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 LIST = ("key", "list")

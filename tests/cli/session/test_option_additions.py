@@ -8,14 +8,14 @@ from typing import Any
 import pytest
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_public_key
-from server.daemon import running
 
 from bridge.engine.additions.table import ADDITIONS, DOORS
 from bridge.engine.strict_mode import Strictness
 from bridge.store.home.use_counts import clear_uses, read_uses
-from cli.command import Cli, run
 from cli.dialogue import dialogue
-from cli.stock import shell
+from support.cli.command import Cli, run
+from support.cli.stock import shell
+from support.server.daemon import running
 
 ALICE = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{PASSWORDS['admin'].decode()}"}

@@ -16,7 +16,7 @@ from bridge.cli.formats.mechanisms.signing import SIGNINGS
 from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS
 from bridge.cli.terminal.verbs import VERBS
 from bridge.engine.mechanisms.gcm import GCM_WRAP_TAG_BITS
-from cli.command import ADMIN, ALICE, answer, run
+from support.cli.command import ADMIN, ALICE, answer, run
 
 
 def commands(group: click.Group = cli) -> list[tuple[str, ...]]:

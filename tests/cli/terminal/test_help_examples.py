@@ -11,11 +11,11 @@ from textwrap import dedent
 
 import click
 import pytest
-from docs.reader import Reader, reader
 
 from bridge.cli import cli
-from cli.command import ADMIN, ALICE, run
 from cli.terminal.test_help import ALL
+from support.cli.command import ADMIN, ALICE, run
+from support.docs.reader import Reader, reader
 
 VARIABLES = {
     **ALICE,

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-import forking
 import pytest
 
-from cli.command import ADMIN, ALICE, clean_environment
+from support import forking
+from support.cli.command import ADMIN, ALICE, clean_environment
 
 LINE = "hsmbridge: The output cannot be written (No space left on device). The command may have succeeded.\n"
 

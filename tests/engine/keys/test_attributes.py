@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
 from bridge.engine.keys.attribute_rules import RULES, parse
-from engine.samples import Template, expect_code, refused
+from support.engine.samples import Template, expect_code, refused
 
 VALUES = st.one_of(
     st.none(), st.booleans(), st.integers(), st.floats(), st.text(), st.binary(), st.lists(st.integers()),

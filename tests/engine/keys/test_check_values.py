@@ -7,7 +7,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa
 
 from bridge.engine import Attribute, KeyType, MechanismType
 from bridge.engine.keys.curves import CURVES
-from engine.samples import import_both, import_secret, openssl, public_info, software_rsa, value_of
+from support.engine.samples import import_both, import_secret, openssl, public_info, software_rsa, value_of
 
 
 @pytest.mark.parametrize(("key_type", "length"), [*((KeyType.AES, size) for size in (16, 24, 32)), (KeyType.DES3, 24)])

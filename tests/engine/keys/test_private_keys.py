@@ -3,7 +3,6 @@
 import random
 import re
 from contextlib import suppress
-from pathlib import Path
 
 import pytest
 from Cryptodome.Util.asn1 import DerObjectId
@@ -14,7 +13,7 @@ from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.keys.import_checks import import_private
 from bridge.engine.keys.private_keys import UnusableKey, load_key_file, load_private_key
-from engine.keys.odd_encodings import (
+from support.engine.odd_encodings import (
     EC,
     NO_PRIMES,
     NULL,
@@ -31,9 +30,9 @@ from engine.keys.odd_encodings import (
     point,
     sec1,
 )
-from engine.samples import ZERO_PAD, openssl, public_info, refused, software_rsa
+from support.engine.samples import ZERO_PAD, openssl, public_info, refused, software_rsa
+from support.paths import ROOT
 
-ROOT = Path(__file__).parents[3]
 CURVE = PARAMS["secp256r1"]
 
 

@@ -10,7 +10,7 @@ from Cryptodome.Util.Padding import pad
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode
 from bridge.engine.mechanisms.parameters import Iv
-from engine.samples import AES_KEY, import_secret, refused, value_of
+from support.engine.samples import AES_KEY, import_secret, refused, value_of
 
 M = MechanismType
 

@@ -11,8 +11,17 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
 from bridge.engine.keys.curves import CURVES
 from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Hkdf, Parameter
-from engine.calls import parameter_of
-from engine.samples import Template, flipped, import_secret, private_info, public_info, refused, software_rsa, value_of
+from support.engine.calls import parameter_of
+from support.engine.samples import (
+    Template,
+    flipped,
+    import_secret,
+    private_info,
+    public_info,
+    refused,
+    software_rsa,
+    value_of,
+)
 
 ECDH = MechanismType.ECDH1_DERIVE
 COUNTER_KDF = MechanismType.SP800_108_COUNTER_KDF

@@ -11,7 +11,7 @@ from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.keys.curves import CURVES
 from engine.mechanisms import ecdsa_by_hand
 from engine.mechanisms.ecdsa_by_hand import ORDERS
-from engine.samples import flipped, import_both, new_pair, refused
+from support.engine.samples import flipped, import_both, new_pair, refused
 
 ECDSA = MechanismType.ECDSA
 CURVE = pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)

@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.serialization import load_der_public_key
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
 from bridge.engine.keys.curves import CURVES, ED25519_PARAMS
 from bridge.engine.mechanisms.parameters import Eddsa
-from engine.samples import flipped, import_both, refused
+from support.engine.samples import flipped, import_both, refused
 
 GENERATE = MechanismType.EC_EDWARDS_KEY_PAIR_GEN
 EDDSA = MechanismType.EDDSA

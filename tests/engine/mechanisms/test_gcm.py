@@ -5,7 +5,7 @@ from Cryptodome.Cipher import AES
 
 from bridge.engine import MechanismType, ReturnCode
 from bridge.engine.mechanisms.parameters import Gcm
-from engine.samples import AES_KEY, flipped, import_secret, refused
+from support.engine.samples import AES_KEY, flipped, import_secret, refused
 
 OPEN = MechanismType.AES_GCM
 SEAL = MechanismType.CLOUDHSM_AES_GCM

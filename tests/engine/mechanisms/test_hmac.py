@@ -3,7 +3,7 @@
 import pytest
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode
-from engine.samples import flipped, import_secret, refused
+from support.engine.samples import flipped, import_secret, refused
 
 GENERATE = MechanismType.GENERIC_SECRET_KEY_GEN
 

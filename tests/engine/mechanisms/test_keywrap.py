@@ -6,7 +6,7 @@ from Cryptodome.Util.Padding import pad
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms import mechanism
-from engine.samples import (
+from support.engine.samples import (
     GENERIC_KEY,
     NO_PAD,
     ZERO_PAD,

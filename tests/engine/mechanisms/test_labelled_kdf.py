@@ -9,7 +9,7 @@ from Cryptodome.Hash import CMAC
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
 from bridge.engine.mechanisms.parameters import LabelledKdf
-from engine.samples import Template, import_secret, new_aes, openssl, refused, value_of
+from support.engine.samples import Template, import_secret, new_aes, openssl, refused, value_of
 
 KDF = MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF
 CMAC_PRF = MechanismType.AES_CMAC

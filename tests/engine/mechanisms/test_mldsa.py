@@ -5,7 +5,7 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey, M
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode
-from engine.samples import flipped, import_both, refused
+from support.engine.samples import flipped, import_both, refused
 
 GENERATE = MechanismType.ML_DSA_KEY_PAIR_GEN
 ML_DSA = MechanismType.ML_DSA

@@ -10,7 +10,7 @@ from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.keys.material import encode
 from bridge.engine.mechanisms import mechanism
 from bridge.engine.notations import FIELDS
-from engine.samples import refused
+from support.engine.samples import refused
 
 VECTORS = json.loads((Path(__file__).parents[2] / "vectors/wycheproof/excerpts/mlkem.json").read_text())["tests"]
 

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, ParameterClass, decode, encode
-from engine.samples import expect_code, refused
+from support.engine.samples import expect_code, refused
 
 CLASSES: tuple[ParameterClass, ...] = get_args(Parameter)
 UINT32 = st.integers(0, 2**32 - 1)

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.mechanisms.parameters import Pss
-from engine.samples import import_both, refused, software_rsa
+from support.engine.samples import import_both, refused, software_rsa
 
 RSA_PKCS = MechanismType.RSA_PKCS
 RSA_GEN = MechanismType.RSA_PKCS_KEY_PAIR_GEN

@@ -8,7 +8,16 @@ from cryptography.hazmat.primitives.keywrap import aes_key_unwrap_with_padding
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Oaep, RsaAesKeyWrap
-from engine.samples import AES_KEY, GENERIC_KEY, flipped, import_both, import_secret, refused, software_rsa, value_of
+from support.engine.samples import (
+    AES_KEY,
+    GENERIC_KEY,
+    flipped,
+    import_both,
+    import_secret,
+    refused,
+    software_rsa,
+    value_of,
+)
 
 PKCS1 = MechanismType.RSA_PKCS
 OAEP = MechanismType.RSA_PKCS_OAEP

@@ -8,7 +8,7 @@ from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 
 from bridge.engine.mechanisms.signature_encodings import digest_info, ecdsa_to_der, ecdsa_to_raw
-from engine.samples import software_rsa
+from support.engine.samples import software_rsa
 
 KEY = software_rsa()
 

@@ -3,7 +3,6 @@
 import random
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 from typing import NamedTuple
 
 import pytest
@@ -12,8 +11,8 @@ from Cryptodome.Util.Padding import pad, unpad
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
-from engine.calls import import_template
-from engine.samples import (
+from support.engine.calls import import_template
+from support.engine.samples import (
     AES_KEY,
     GENERIC_KEY,
     NO_PAD,
@@ -27,12 +26,13 @@ from engine.samples import (
     software_rsa,
     value_of,
 )
+from support.paths import TESTS
 
 M = MechanismType
 SHA_256 = M.SHA256.value
 KEY = bytes(range(32))
 OAEP = "-pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256 -pkeyopt rsa_mgf1_md:sha256"
-RSA_FOLDER = Path(__file__).parents[1] / "rsa"
+RSA_FOLDER = TESTS / "support/engine/rsa"
 
 
 def aes(way: str, data: bytes, zero_pad: bool = False, key: bytes = KEY) -> bytes:

@@ -13,9 +13,28 @@ from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.operations import new_keys, users
 from bridge.engine.operations.doors import Door
 from bridge.engine.strict_mode import AVAILABILITY_CHECK, Strictness, Tally
-from engine.calls import PRIVATE, PUBLIC, SECRET, Use, derived_template, import_template, new_key, parameter_of, prepare
-from engine.memory import initialized
-from engine.samples import AES_KEY, ZERO_PAD, import_secret, new_aes, new_pair, private_info, refused, software_rsa
+from support.engine.calls import (
+    PRIVATE,
+    PUBLIC,
+    SECRET,
+    Use,
+    derived_template,
+    import_template,
+    new_key,
+    parameter_of,
+    prepare,
+)
+from support.engine.memory import initialized
+from support.engine.samples import (
+    AES_KEY,
+    ZERO_PAD,
+    import_secret,
+    new_aes,
+    new_pair,
+    private_info,
+    refused,
+    software_rsa,
+)
 
 M = MechanismType
 

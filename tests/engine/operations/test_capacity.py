@@ -17,9 +17,9 @@ from bridge.engine.model.profiles import PROFILES, HsmType, Mode, Profile
 from bridge.engine.model.quorum import Service
 from bridge.engine.model.settings import MtlsEnforcement, Settings
 from bridge.store import create_home, open_home
-from engine.calls import Use, import_template, new_key, prepare
-from engine.memory import Memory, in_memory
-from engine.samples import NO_PAD, P256, Template, in_threads, new_aes, new_pair, private_info, refused
+from support.engine.calls import Use, import_template, new_key, prepare
+from support.engine.memory import Memory, in_memory
+from support.engine.samples import NO_PAD, P256, Template, in_threads, new_aes, new_pair, private_info, refused
 
 SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=6, asymmetric_keys=4)
 PUBLIC = {**import_template(KeyType.EC, ObjectClass.PUBLIC_KEY), Attribute.TOKEN: True}

@@ -6,7 +6,7 @@ from conftest import log_in
 from bridge.engine import ReturnCode
 from bridge.engine.limits import MAX_CERTIFICATES
 from bridge.engine.model.objects import Certificate
-from engine.samples import refused
+from support.engine.samples import refused
 
 NEW = Certificate(0, b"value", b"subject", label="first", id=b"\x01")
 

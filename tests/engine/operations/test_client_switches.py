@@ -5,7 +5,7 @@ from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
 from bridge.engine.model.settings import ClientSwitches
-from engine.samples import refused
+from support.engine.samples import refused
 
 _CLEAR = SessionRules(switches=ClientSwitches(clear_extraction=True))
 

@@ -5,8 +5,8 @@ from conftest import PASSWORDS, log_in
 from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.limits import MAX_DATA_BYTES, MAX_UNUSED_IVS
 from bridge.engine.mechanisms.parameters import Gcm
-from engine.calls import derived_template, parameter_of
-from engine.samples import new_aes, refused
+from support.engine.calls import derived_template, parameter_of
+from support.engine.samples import new_aes, refused
 
 M = MechanismType
 

@@ -10,9 +10,9 @@ from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Return
 from bridge.engine.keys.curves import CURVES
 from bridge.engine.mechanisms.parameters import Ecdh
 from bridge.engine.model.profiles import Mode
-from engine.calls import SECRET, Use, derived_template, new_key, parameter_of, perform, prepare, uses
-from engine.memory import initialized
-from engine.samples import NO_PAD, import_both, new_pair, private_info, refused, software_rsa
+from support.engine.calls import SECRET, Use, derived_template, new_key, parameter_of, perform, prepare, uses
+from support.engine.memory import initialized
+from support.engine.samples import NO_PAD, import_both, new_pair, private_info, refused, software_rsa
 
 RSA_PKCS = MechanismType.RSA_PKCS
 

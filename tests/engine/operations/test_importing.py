@@ -17,9 +17,9 @@ from bridge.engine import (
     ReturnCode,
     SessionRules,
 )
-from engine.calls import import_template, parameter_of, perform, uses
-from engine.keys.odd_encodings import NULL, RSA, der, integer, pkcs1, pkcs8
-from engine.samples import (
+from support.engine.calls import import_template, parameter_of, perform, uses
+from support.engine.odd_encodings import NULL, RSA, der, integer, pkcs1, pkcs8
+from support.engine.samples import (
     ZERO_PAD,
     Template,
     expect_code,

@@ -5,7 +5,7 @@ import pytest
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.keys.attribute_rules import RULES
 from bridge.engine.keys.attributes import KEY_TYPES
-from engine.calls import (
+from support.engine.calls import (
     GIVEN_FLAGS,
     SECRET,
     USAGE,
@@ -19,7 +19,7 @@ from engine.calls import (
     prepare,
     uses,
 )
-from engine.samples import AES_KEY, NO_PAD, Template, refused
+from support.engine.samples import AES_KEY, NO_PAD, Template, refused
 
 USES = list(uses())
 NEW_KEY_USES = pytest.mark.parametrize("use", [use for use in USES if use.operation in ("unwrap", "derive")], ids=str)

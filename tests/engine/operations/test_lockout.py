@@ -10,9 +10,9 @@ from conftest import log_in
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.operations import lockout
-from engine.memory import Memory
 from engine.operations.test_login import guess
-from engine.samples import refused, run_after
+from support.engine.memory import Memory
+from support.engine.samples import refused, run_after
 
 
 @contextmanager

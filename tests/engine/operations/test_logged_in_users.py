@@ -10,8 +10,8 @@ from bridge.engine.model.audit import Opcode
 from bridge.engine.model.quorum import Service
 from bridge.engine.model.users import Actor
 from bridge.store import read_audit
-from engine.approvers import approved, log_in_as, require_two, set_mfa
-from engine.samples import refused
+from support.engine.approvers import approved, log_in_as, require_two, set_mfa
+from support.engine.samples import refused
 
 NEW = b"new-password"
 ADMIN = Role.ADMIN

@@ -10,8 +10,8 @@ from bridge.engine import Hsm, ReturnCode, Role
 from bridge.engine.model import passwords
 from bridge.engine.model.passwords import PasswordHash
 from bridge.engine.operations import login
-from engine.approvers import log_in_as
-from engine.samples import import_secret, in_threads, new_aes, new_pair, refused, run_after
+from support.engine.approvers import log_in_as
+from support.engine.samples import import_secret, in_threads, new_aes, new_pair, refused, run_after
 
 CU = Role.CRYPTO_USER
 ADMIN = Role.ADMIN

@@ -7,8 +7,8 @@ from conftest import log_in
 from bridge.engine import ReturnCode, Role
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.model.quorum import Service
-from engine.approvers import approved, log_in_as, require_two, set_mfa
-from engine.samples import refused
+from support.engine.approvers import approved, log_in_as, require_two, set_mfa
+from support.engine.samples import refused
 
 CRYPTO_USER = Role.CRYPTO_USER
 ADMIN = Role.ADMIN

@@ -13,9 +13,9 @@ from bridge.engine.model.quorum import KeyQuorum, Service
 from bridge.engine.model.users import Actor
 from bridge.engine.operations.context import SessionRules
 from bridge.store import read_audit
-from engine.approvers import approved, log_in_as, register
-from engine.calls import GIVEN_FLAGS, PRIVATE, PUBLIC, SECRET, new_key, parameter_of, perform, prepare, uses
-from engine.samples import ZERO_PAD, code_of, flipped, import_secret, new_aes, new_pair, refused
+from support.engine.approvers import approved, log_in_as, register
+from support.engine.calls import GIVEN_FLAGS, PRIVATE, PUBLIC, SECRET, new_key, parameter_of, perform, prepare, uses
+from support.engine.samples import ZERO_PAD, code_of, flipped, import_secret, new_aes, new_pair, refused
 
 CRYPTO_USER = Role.CRYPTO_USER
 ADMIN = Role.ADMIN

@@ -13,9 +13,9 @@ from bridge.engine import ReturnCode, Role, SessionRules
 from bridge.engine.model.quorum import Service
 from bridge.engine.model.settings import ClientSwitches, MtlsEnforcement
 from bridge.engine.operations.doors import Door
-from engine.approvers import PASSWORD, approved, log_in_as, require_two
-from engine.keys import odd_encodings
-from engine.samples import public_info, refused
+from support.engine import odd_encodings
+from support.engine.approvers import PASSWORD, approved, log_in_as, require_two
+from support.engine.samples import public_info, refused
 
 
 def authority(name: str) -> bytes:

@@ -6,8 +6,8 @@ from conftest import log_in
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session, SessionRules
 from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES, Origin
 from bridge.engine.keys.attributes import Value, number
-from engine.calls import PRIVATE, PUBLIC, import_template, new_key
-from engine.samples import P256, Template, import_both, new_aes, new_pair, refused, software_rsa
+from support.engine.calls import PRIVATE, PUBLIC, import_template, new_key
+from support.engine.samples import P256, Template, import_both, new_aes, new_pair, refused, software_rsa
 
 # spec/jce.md, section 3.2 and 3.4; None: the class has no such attribute.
 DEFAULTS: dict[str, tuple[Value | None, Value | None, Value | None]] = {

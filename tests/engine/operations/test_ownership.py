@@ -6,7 +6,7 @@ import pytest
 from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Session
-from engine.samples import NO_PAD, new_aes, new_pair, refused
+from support.engine.samples import NO_PAD, new_aes, new_pair, refused
 
 ECDSA = MechanismType.ECDSA
 NOWHERE = 0x7FFF_FFFF_FFFF_FFFF

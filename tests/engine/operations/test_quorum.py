@@ -12,7 +12,7 @@ from bridge.engine import Hsm, ReturnCode, Role, Session
 from bridge.engine.limits import MAX_TOKENS
 from bridge.engine.model.quorum import Approval, Service, Signature, Timeouts, approval_of
 from bridge.store import open_home
-from engine.approvers import (
+from support.engine.approvers import (
     PASSWORD,
     approval,
     approved,
@@ -25,7 +25,7 @@ from engine.approvers import (
     signed,
     signed_by_openssl,
 )
-from engine.samples import refused
+from support.engine.samples import refused
 
 ADMIN = Role.ADMIN
 CRYPTO_USER = Role.CRYPTO_USER

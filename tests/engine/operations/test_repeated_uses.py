@@ -15,7 +15,7 @@ from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.mechanisms.parameters import Iv, Pss
 from bridge.engine.operations import crypto
 from bridge.store import read_audit
-from engine.samples import in_threads, new_aes, new_pair, refused
+from support.engine.samples import in_threads, new_aes, new_pair, refused
 
 M = MechanismType
 DIGEST = bytes(range(32))

@@ -13,8 +13,8 @@ from bridge.engine.model.profiles import PROFILES, HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.store import open_home
 from bridge.store.home.use_counts import Uses, read_uses
-from engine.calls import PUBLIC, import_template
-from engine.samples import new_aes, new_pair, refused
+from support.engine.calls import PUBLIC, import_template
+from support.engine.samples import new_aes, new_pair, refused
 
 SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=6, asymmetric_keys=4)
 LIMITS = SessionRules(as_aws=Strictness.LIMITS, min_hsms=1)

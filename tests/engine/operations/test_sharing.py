@@ -11,8 +11,8 @@ from bridge.engine.model.audit import Opcode
 from bridge.engine.model.quorum import Approval, KeyQuorum, Service
 from bridge.engine.state.session import SessionState
 from bridge.store import read_audit
-from engine.approvers import PASSWORD, approval, approved, approvers, log_in_as
-from engine.samples import AES_KEY, P256, ZERO_PAD, Template, new_aes, new_pair, refused, run_after
+from support.engine.approvers import PASSWORD, approval, approved, approvers, log_in_as
+from support.engine.samples import AES_KEY, P256, ZERO_PAD, Template, new_aes, new_pair, refused, run_after
 
 CRYPTO_USER = Role.CRYPTO_USER
 TOKEN: Template = {Attribute.TOKEN: True}

@@ -11,9 +11,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model import users
 from bridge.store import create_unactivated_home, open_home
-from engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_openssl
-from engine.memory import Memory, in_memory
-from engine.samples import new_aes, public_info, refused, software_rsa
+from support.engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_openssl
+from support.engine.memory import Memory, in_memory
+from support.engine.samples import new_aes, public_info, refused, software_rsa
 
 NEW = b"new-password"
 CRYPTO_USER = Role.CRYPTO_USER

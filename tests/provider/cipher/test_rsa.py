@@ -5,7 +5,6 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import rsa
-from engine.samples import software_rsa
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -32,6 +31,7 @@ from provider.cipher.ciphers import (
     run,
 )
 from provider.jca import INVALID_KEY, INVALID_PARAMETER, java, refused, software_pair
+from support.engine.samples import software_rsa
 
 ALL = pytest.mark.parametrize("transformation", [*RSA[:2], OAEP[4]])
 

@@ -8,7 +8,6 @@ from cryptography.hazmat.primitives import keywrap
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, rsa
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.serialization import load_der_private_key
-from engine.samples import private_info, public_info, software_rsa
 
 from bridge.engine import Attribute
 from provider.cipher.ciphers import (
@@ -34,6 +33,7 @@ from provider.cipher.ciphers import (
 )
 from provider.jca import INVALID_KEY, INVALID_PARAMETER, NO_ALGORITHM, java, public_key, refused
 from provider.maps import attributes
+from support.engine.samples import private_info, public_info, software_rsa
 
 pytestmark = pytest.mark.usefixtures("jvm")
 USAGE = "com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException"

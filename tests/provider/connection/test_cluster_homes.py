@@ -6,19 +6,19 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 
-import forking
 import pytest
 from conftest import PASSWORDS
 from jvm.conftest import environment_of
-from server.daemon import short_home
-from short_lived import QUICK_START
-from transport import over_socket
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError
 from bridge.jvm import find_jdk, host, start
 from bridge.store import create_home
 from provider.conftest import daemon_if_needed
+from support import forking
+from support.server.daemon import short_home
+from support.short_lived import QUICK_START
+from support.transport import over_socket
 
 PROGRAM = """
 import jpype

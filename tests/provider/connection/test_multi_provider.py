@@ -6,10 +6,10 @@ from typing import Any
 
 import jpype
 import pytest
-from transport import over_socket
 
 from provider.conftest import PASSWORD, Jvm, new_provider
 from provider.jca import DATA, EXCEPTIONS, INVALID_KEY, generate, instance, java, pin, refused, sign, verifies
+from support.transport import over_socket
 
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider"
 ILLEGAL = "java.lang.IllegalArgumentException"

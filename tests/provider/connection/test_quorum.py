@@ -15,10 +15,7 @@ from typing import Any
 
 import jpype
 import pytest
-from cli.approving import write_keys
 from conftest import log_in
-from engine.approvers import approvers, key_of, signed
-from engine.samples import P256
 
 from bridge import text
 from bridge.engine import Attribute, MechanismType, Role
@@ -41,6 +38,9 @@ from provider.jca import (
     verifies,
 )
 from provider.maps import PROVIDER, open_store
+from support.cli.approving import write_keys
+from support.engine.approvers import approvers, key_of, signed
+from support.engine.samples import P256
 
 QUORUM = "io.hsmbridge.quorum"
 NAMES = ("approver1", "approver2", "approver3")

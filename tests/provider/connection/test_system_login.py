@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 from conftest import PASSWORDS, log_in
 from jvm.conftest import Runner, environment_of
-from transport import over_socket
 
 from bridge.engine import Attribute, Hsm
 from bridge.jvm import find_jdk
+from support.transport import over_socket
 
 EXPLICIT = "java.lang.IllegalStateException: Explict login unavailable using system credentials."
 FAILED = (

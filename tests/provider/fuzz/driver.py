@@ -11,7 +11,6 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, NoEncryption, PrivateFormat
 from cryptography.hazmat.primitives.serialization.pkcs12 import PBES, serialize_key_and_certificates
 from cryptography.utils import CryptographyDeprecationWarning
-from engine.samples import private_info, public_info, software_rsa
 
 from bridge.engine import ReturnCode
 from bridge.engine.model.objects import HsmObject
@@ -19,6 +18,7 @@ from provider.certificates import authority, issue
 from provider.drivers import count_sessions, finish, start_provider
 from provider.jca import HSM, java
 from provider.maps import all_keys
+from support.engine.samples import private_info, public_info, software_rsa
 
 
 def count_leaks(sessions_before: int) -> dict[str, int]:

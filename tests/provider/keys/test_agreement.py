@@ -5,7 +5,6 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
-from engine.samples import private_info, public_info
 from wycheproof.own.signatures import HASHES
 
 from provider.jca import (
@@ -24,6 +23,7 @@ from provider.jca import (
     refused,
 )
 from provider.maps import PROVIDER, all_keys, attributes, clear_extraction, ecdh_without_kdf, jbytes, null
+from support.engine.samples import private_info, public_info
 
 CURVES: dict[str, ec.EllipticCurve] = {
     "P-224": ec.SECP224R1(),

@@ -7,8 +7,6 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from engine.keys.odd_encodings import certificate, odd_keys
-from engine.samples import private_info, public_info, software_rsa
 
 from provider.jca import (
     DATA,
@@ -24,6 +22,8 @@ from provider.jca import (
     verifies,
 )
 from provider.maps import all_keys, attributes, big_endian, choice, clear_extraction, curve, jbytes, null
+from support.engine.odd_encodings import certificate, odd_keys
+from support.engine.samples import private_info, public_info, software_rsa
 
 SPECS = "java.security.spec"
 CURVES: dict[str, tuple[ec.EllipticCurve, str]] = {

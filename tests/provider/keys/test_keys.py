@@ -4,7 +4,6 @@ import re
 from typing import Any
 
 import pytest
-from engine.samples import new_aes
 
 from provider.certificates import chain_for
 from provider.jca import (
@@ -22,6 +21,7 @@ from provider.jca import (
     verifies,
 )
 from provider.maps import attributes, clear_extraction, new_ec_pair, new_secret
+from support.engine.samples import new_aes
 
 DESTROY_FAILED = "javax.security.auth.DestroyFailedException"
 

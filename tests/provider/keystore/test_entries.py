@@ -7,8 +7,6 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from cli import command
-from engine.samples import new_aes, new_pair
 
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
 from bridge.engine.keys.attributes import ObjectClass
@@ -16,6 +14,8 @@ from provider.certificates import authority, chain_for, java_certificate
 from provider.conftest import PASSWORD, Account
 from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, public_key, refused, sign
 from provider.maps import new_ec_pair
+from support.cli import command
+from support.engine.samples import new_aes, new_pair
 
 
 @pytest.fixture

@@ -2,7 +2,6 @@
 
 import pytest
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, NoEncryption, pkcs12
-from engine.samples import private_info, public_info, software_rsa
 
 from bridge.engine import Attribute
 from provider.certificates import authority, chain_for, java_certificate
@@ -19,6 +18,7 @@ from provider.jca import (
     sign,
     verifies,
 )
+from support.engine.samples import private_info, public_info, software_rsa
 
 UMLAUT = "Schlüssel 鍵"
 

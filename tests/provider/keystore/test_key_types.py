@@ -3,12 +3,12 @@
 from typing import Any
 
 import pytest
-from engine.samples import new_pair
 
 from provider.certificates import authority, chain_for, java_certificate
 from provider.conftest import STORE_PASSWORD, Account, write
 from provider.jca import DATA, KEYSTORE_ERROR, chars, instance, java, refused, sign, verifies
 from provider.maps import attributes, curve, pair_attributes
+from support.engine.samples import new_pair
 
 KINDS = {"RSA": "SHA256withRSA", "EC": "SHA256withECDSA", "Ed25519": "Ed25519", "ML-DSA": "ML-DSA"}
 

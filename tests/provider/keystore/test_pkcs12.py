@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import load_der_private_key
-from engine.samples import public_info
-from examples.projects import libraries
-from needs import needs
 
 from provider.certificates import authority, chain_for, java_certificate, namesake
 from provider.conftest import STORE_PASSWORD, Account, write
 from provider.jca import DATA, IO_ERROR, chars, generate, java, refused, sign, verifies
+from support.engine.samples import public_info
+from support.examples.projects import libraries
+from support.needs import needs
 
 
 def name(alias: str) -> str:

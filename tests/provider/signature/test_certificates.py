@@ -8,9 +8,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, padding
 from cryptography.hazmat.primitives.serialization import Encoding
-from engine.samples import public_info, software_rsa
 
 from provider.jca import HSM, INVALID_KEY, SIGNATURE_ERROR, instance, java, refused
+from support.engine.samples import public_info, software_rsa
 
 DAY = datetime.datetime(2030, 1, 1, tzinfo=datetime.UTC)
 PSS = padding.PSS(padding.MGF1(hashes.SHA256()), 32)

@@ -3,9 +3,7 @@
 from typing import Any
 
 import pytest
-from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
-from needs import needs
 
 from provider.conftest import Jvm
 from provider.jca import (
@@ -24,6 +22,8 @@ from provider.jca import (
     verifies,
 )
 from provider.maps import jbytes
+from support.jdk_choice import jdks
+from support.needs import needs
 
 MLDSA = ("ML-DSA-44", "ML-DSA-65", "ML-DSA-87")
 

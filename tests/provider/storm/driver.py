@@ -8,11 +8,11 @@ from collections import Counter
 from collections.abc import Callable
 
 import jpype
-from engine.samples import private_info, software_rsa
 
 from provider.drivers import count_sessions, finish, start_provider
 from provider.jca import HSM, java
 from provider.maps import all_keys
+from support.engine.samples import private_info, software_rsa
 
 KEYS = "bridge.engine.model.objects.HsmObject"
 CONNECTION_PARTS = ("io.hsmbridge.engine.Message", "io.hsmbridge.socket.")

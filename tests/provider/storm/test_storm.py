@@ -5,10 +5,10 @@ import time
 from pathlib import Path
 
 import pytest
-from jdk_choice import jdks
 
 from bridge.jvm.jdk import release
 from provider.drivers import run_driver
+from support.jdk_choice import jdks
 
 THREADS = 16
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))

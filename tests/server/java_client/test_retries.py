@@ -9,9 +9,9 @@ from itertools import groupby
 import pytest
 
 from bridge.engine import ReturnCode
-from server.daemon import until
-from server.java_client.shell import BREAK, SIGN, SIGNATURE, Fake, Refused, Shell, scripted, silent
-from server.peer import frame
+from support.server.daemon import until
+from support.server.java_shell import BREAK, SIGN, SIGNATURE, Fake, Refused, Shell, scripted, silent
+from support.server.peer import frame
 
 R = ReturnCode
 NEW_KEY = ("generateKey", 1, {})

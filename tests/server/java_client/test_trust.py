@@ -9,12 +9,12 @@ from typing import Any
 
 import msgpack
 import pytest
-from needs import needs
 
 from bridge.engine import ReturnCode
-from server.daemon import until
-from server.java_client.shell import BREAK, SIGN, SIGNATURE, Fake, Shell, scripted, silent
-from server.peer import frame, with_length
+from support.needs import needs
+from support.server.daemon import until
+from support.server.java_shell import BREAK, SIGN, SIGNATURE, Fake, Shell, scripted, silent
+from support.server.peer import frame, with_length
 
 R = ReturnCode
 

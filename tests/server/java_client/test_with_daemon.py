@@ -11,7 +11,6 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE, clean_environment
 from conftest import PASSWORDS
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import (
@@ -19,15 +18,16 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
     pkcs12,
 )
-from jdk_choice import jdks
-from needs import needs
 
 from bridge.engine import ReturnCode
 from server.calls import AES, IV, SIGNATURES, M, right_calls
-from server.daemon import changed_settings, sockets, until
-from server.door import Door
-from server.java_client.shell import Shell, shell
 from server.signer import Signer
+from support.cli.command import ALICE, clean_environment
+from support.jdk_choice import jdks
+from support.needs import needs
+from support.server.daemon import changed_settings, sockets, until
+from support.server.door import Door
+from support.server.java_shell import Shell, shell
 
 
 def log_in(client: Shell, where: Path | dict[str, object], **options: object) -> None:

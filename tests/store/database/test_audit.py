@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.samples import new_aes, refused
 
 from bridge.engine import ReturnCode, Session
 from bridge.engine.model.audit import Opcode
 from bridge.store import read_audit, verify_audit
 from store.processes import processes
-from store.tampering import WRONG_VALUES, assert_home_is_refused, execute, flip_bit, opened, tampered
+from support.engine.samples import new_aes, refused
+from support.tampering import WRONG_VALUES, assert_home_is_refused, execute, flip_bit, opened, tampered
 
 
 def verify(home: Path) -> int:

@@ -4,15 +4,15 @@ import threading
 from contextlib import closing
 from unittest.mock import patch
 
-import forking
 import pytest
 from conftest import log_in
-from engine.samples import in_threads, new_aes, refused
 
 from bridge.engine import Attribute, HsmError, ReturnCode
 from bridge.store.database.change_counter import ChangeCounter
 from bridge.store.database.database import Database
-from store.tampering import execute, opened
+from support import forking
+from support.engine.samples import in_threads, new_aes, refused
+from support.tampering import execute, opened
 
 
 def test_a_link_is_not_followed(home, tmp_path):

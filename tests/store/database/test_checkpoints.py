@@ -9,12 +9,12 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import BinaryIO
 
-import forking
 import pytest
 
 from bridge.store.database.database import Database
 from bridge.store.disk import sqlite
 from store.processes import start
+from support import forking
 
 
 @pytest.fixture

@@ -10,10 +10,10 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 import pytest
-from engine.samples import in_threads
 
 from bridge.store.database.database import _GATES, Database, _ForkGate
 from bridge.store.disk.sqlite import connect
+from support.engine.samples import in_threads
 
 COUNT = "SELECT count(*) FROM numbers"
 INSERT = "INSERT INTO numbers VALUES (?)"

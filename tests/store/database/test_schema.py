@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.samples import new_aes
 
 from bridge.engine import Attribute
 from bridge.engine.model.audit import Opcode
 from bridge.engine.model.settings import Settings
 from bridge.store import open_home, read_audit, verify_audit
 from bridge.store.database import schema
-from store.tampering import assert_home_is_refused, execute, opened, tampered
+from support.engine.samples import new_aes
+from support.tampering import assert_home_is_refused, execute, opened, tampered
 
 OLD = Path(__file__).with_name("schema_1")
 CATALOG = "SELECT name, sql FROM sqlite_master WHERE type = 'table' ORDER BY rowid"

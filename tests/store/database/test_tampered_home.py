@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.samples import expect_code, refused
 
 from bridge.engine import HsmError, MechanismType, ReturnCode
-from store.tampering import (
+from support.engine.samples import expect_code, refused
+from support.tampering import (
     DIGEST,
     WRONG_VALUES,
     assert_every_byte_is_protected,

@@ -2,13 +2,13 @@
 
 import pytest
 from conftest import log_in
-from engine.samples import code_of, new_pair, refused
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.store import open_home
 from bridge.store.formats.records import object_name
-from store import tampering
-from store.tampering import DIGEST, Stock, assert_home_is_refused, assert_unusable, execute, opened, tampered
+from support import tampering
+from support.engine.samples import code_of, new_pair, refused
+from support.tampering import DIGEST, Stock, assert_home_is_refused, assert_unusable, execute, opened, tampered
 
 COLUMNS = {"readable": 2, "sealed": 3}
 REPLACE = "INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?)"

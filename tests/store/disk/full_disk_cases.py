@@ -7,15 +7,15 @@ from itertools import count
 from pathlib import Path
 
 import pytest
-from cli.command import ALICE, process, run
 from conftest import PASSWORDS, log_in
-from engine.samples import code_of, new_aes, refused
 
 from bridge.cluster import Cluster, backups
 from bridge.engine import Attribute, ReturnCode, Role
 from bridge.store import open_home, read_audit, verify_audit
 from bridge.store.home.use_counts import read_uses
-from store.tampering import new_home
+from support.cli.command import ALICE, process, run
+from support.engine.samples import code_of, new_aes, refused
+from support.tampering import new_home
 
 
 @pytest.fixture

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.samples import new_aes, refused
 
 from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
@@ -17,7 +16,8 @@ from bridge.server.home_lock import is_served
 from bridge.store import open_home, read_audit, verify_audit
 from bridge.store.database import read_only
 from store.disk.test_file_modes import mount_with_fs_group
-from store.tampering import guess_password, opened
+from support.engine.samples import new_aes, refused
+from support.tampering import guess_password, opened
 
 
 @pytest.fixture

@@ -7,7 +7,6 @@ import sys
 from pathlib import Path
 
 import pytest
-from engine.samples import refused
 from locate.conftest import short_copy
 
 from bridge.aws.core.records import Records
@@ -16,6 +15,7 @@ from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 from bridge.store import open_home
 from bridge.store.disk.private_files import require_private
+from support.engine.samples import refused
 
 
 def mode(path: Path) -> int:

@@ -8,10 +8,10 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from needs import needs
 
 from bridge.store.disk import private_files
 from bridge.store.disk.private_files import draft_folder, replace_file
+from support.needs import needs
 
 OLD = b"old"
 NEW = b"new and longer"

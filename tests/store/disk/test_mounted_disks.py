@@ -5,8 +5,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from mounting import mount_namespace
-from needs import needs
+
+from support.mounting import mount_namespace
+from support.needs import needs
 
 
 @needs("mount")

@@ -3,15 +3,15 @@
 import logging
 from pathlib import Path
 
-import forking
 import pytest
-from cli.command import ALICE, clean_environment
-from engine.samples import refused
 
 from bridge.engine import ReturnCode
 from bridge.store import open_home
 from bridge.store.disk import mounts
-from store.tampering import new_home
+from support import forking
+from support.cli.command import ALICE, clean_environment
+from support.engine.samples import refused
+from support.tampering import new_home
 
 LINUX = """\
 22 1 254:0 / / rw,relatime - ext4 /dev/vda rw,discard

@@ -6,7 +6,6 @@ import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
-from engine.samples import refused
 from hypothesis import given
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode, Role, User
@@ -17,6 +16,7 @@ from bridge.store.formats.masked_objects import MaskingKey
 from bridge.store.formats.sealer import Sealer
 from bridge.store.home import master_key
 from store.formats.strategies import OBJECTS, USERS
+from support.engine.samples import refused
 
 MASTER = bytes(range(32))
 HERE = MaskingKey.of_home(Sealer(MASTER, b"home of the test"))

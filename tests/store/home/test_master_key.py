@@ -11,12 +11,12 @@ from unittest.mock import Mock
 
 import pytest
 from conftest import log_in
-from engine.samples import expect_code, new_aes, refused
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store import open_home
 from bridge.store.home import master_key
-from store.tampering import assert_home_is_refused, flip_bit, new_home
+from support.engine.samples import expect_code, new_aes, refused
+from support.tampering import assert_home_is_refused, flip_bit, new_home
 
 
 @pytest.fixture(autouse=True)

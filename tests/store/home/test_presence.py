@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.samples import code_of, refused
-from server.daemon import is_alive, until
 
 from bridge.engine import ReturnCode, Role, Session
 from bridge.store.home.presence import LOGINS
 from store.processes import Process, processes
+from support.engine.samples import code_of, refused
+from support.server.daemon import is_alive, until
 
 BUSY = ReturnCode.USER_ALREADY_LOGGED_IN
 ALICE = Role.CRYPTO_USER, "alice", PASSWORDS["alice"]

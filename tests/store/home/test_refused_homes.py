@@ -8,16 +8,16 @@ import tempfile
 from contextlib import closing
 from pathlib import Path
 
-import forking
 import pytest
 from conftest import log_in
-from engine.samples import refused
-from needs import needs
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store import create_home, default_home, open_home
 from bridge.store.database.schema import VERSION
-from store.tampering import assert_home_is_refused, execute, new_home, opened
+from support import forking
+from support.engine.samples import refused
+from support.needs import needs
+from support.tampering import assert_home_is_refused, execute, new_home, opened
 
 FILES = "master.key", "hsm.db", "generation"
 

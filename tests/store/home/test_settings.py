@@ -8,7 +8,7 @@ from bridge.engine.model.profiles import Mode
 from bridge.engine.model.settings import Settings, TrustAnchor
 from bridge.store.formats import records as record_format
 from bridge.store.formats.records import encode_settings
-from store.tampering import execute, new_home, opened
+from support.tampering import execute, new_home, opened
 
 SELECT = "SELECT readable, generation, sealed FROM records WHERE name = CAST('settings' AS BLOB)"
 

@@ -7,8 +7,8 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from engine.samples import flipped, public_info
 
+from support.engine.samples import flipped, public_info
 from wycheproof.der import ec_public_info
 from wycheproof.own.build import OwnFile
 from wycheproof.own.signatures import CURVES, HASHES

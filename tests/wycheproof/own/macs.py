@@ -5,8 +5,7 @@ import hmac
 import secrets
 from collections.abc import Iterator
 
-from engine.samples import flipped
-
+from support.engine.samples import flipped
 from wycheproof.own.build import OwnFile
 
 

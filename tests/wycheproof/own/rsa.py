@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
-from engine.samples import flipped, private_info, public_info, software_rsa
 
+from support.engine.samples import flipped, private_info, public_info, software_rsa
 from wycheproof.own.build import OwnFile
 from wycheproof.own.signatures import HASHES, MESSAGE
 

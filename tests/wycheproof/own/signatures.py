@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterator
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, mldsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
-from engine.samples import flipped, private_info, public_info
 
+from support.engine.samples import flipped, private_info, public_info
 from wycheproof.own.build import OwnFile
 
 CURVES: dict[str, ec.EllipticCurve] = {
