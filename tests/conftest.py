@@ -1,7 +1,7 @@
 """Fixtures for many tests: a home with an admin and two crypto users, an open HSM, sessions."""
 
-import dataclasses
 import gc
+import importlib.util
 import os
 import shutil
 from collections.abc import Callable, Generator, Iterator
@@ -11,17 +11,21 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
-from bridge.engine import Hsm, Role, Session, SessionRules
-from bridge.engine.model import passwords, users
+from bridge.engine import Hsm, Role, Session
+from bridge.engine.model.users import new_user
 from bridge.store import create_home, open_home
 from bridge.store.disk import sqlite
+from support.cli.stock import make_stock
+from support.engine.memory import Memory, in_memory
 from support.jdk_choice import tests_for_other_jdks
+from support.once import make_once
+from support.server.door import Door, listening
 from support.shortcuts import take_shortcuts
 from support.transport import Transport, choose, over_socket
+from support.users import PASSWORDS, log_in
 
 pytest_plugins = ["support.needs_plugin"]
 
-PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
 _SHORT = (
     "tests/engine/",
     "tests/provider/cipher/",
@@ -102,7 +106,7 @@ def pristine_home(tmp_path_factory: pytest.TempPathFactory) -> Path:
     home = tmp_path_factory.mktemp("pristine") / "home"
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     with closing(open_home(home)) as hsm, hsm.transaction() as transaction:
-        transaction.put(users.new_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"]))
+        transaction.put(new_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"]))
     return home
 
 
@@ -129,20 +133,6 @@ def hsm(open_hsm: Callable[[], Hsm]) -> Hsm:
     return open_hsm()
 
 
-def set_old_password(hsm: Hsm, password: bytes) -> None:
-    """Give alice a password that older versions accepted."""
-    with hsm.transaction() as transaction:
-        alice = hsm.user(Role.CRYPTO_USER, "alice")
-        transaction.put(dataclasses.replace(alice, password=passwords.hash_password(password)))
-
-
-def log_in(hsm: Hsm, name: str, rules: SessionRules | None = None) -> Session:
-    """Open a session and log in one of the users of PASSWORDS."""
-    session = hsm.open_session(rules)
-    session.login(Role.ADMIN if name == "admin" else Role.CRYPTO_USER, name, PASSWORDS[name])
-    return session
-
-
 @pytest.fixture
 def session(hsm: Hsm) -> Session:
     return log_in(hsm, "alice")
@@ -156,3 +146,35 @@ def bob(hsm: Hsm) -> Session:
 @pytest.fixture
 def admin(hsm: Hsm) -> Session:
     return log_in(hsm, "admin")
+
+
+@pytest.fixture(scope="session")
+def pristine_memory() -> Memory:
+    """The storage of an HSM with the users of PASSWORDS and no keys; copy it."""
+    storage = Memory()
+    hsm = in_memory(storage)
+    hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"])
+    with hsm.transaction() as transaction:
+        transaction.put(new_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"]))
+    return storage
+
+
+@pytest.fixture(scope="session")
+def stock(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The files of :func:`support.cli.stock.make_stock`; copy them before you change them."""
+    return make_once(tmp_path_factory, "stock", make_stock)
+
+
+@pytest.fixture(params=["pyjks", "jdk"])
+def reader(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Read JKS and JCEKS files with pyjks, or with the JDK as if pyjks were not installed."""
+    if request.param == "jdk":
+        find = importlib.util.find_spec
+        monkeypatch.setattr(importlib.util, "find_spec", lambda name, *of: None if name == "jks" else find(name, *of))
+
+
+@pytest.fixture(scope="module")
+def door(pristine_home: Path) -> Iterator[Door]:
+    """One daemon on TLS for a module's tests."""
+    with listening(pristine_home) as one:
+        yield one

@@ -12,7 +12,6 @@ from pathlib import Path
 from unittest.mock import patch
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.process_privacy import forget_secrets
 from bridge.store import create_home, passphrase_from_environment
@@ -21,6 +20,7 @@ from support.cli.command import ADMIN, ALICE, clean_environment
 from support.needs import needs
 from support.server.daemon import descendants, is_alive, until
 from support.short_folder import short_folder
+from support.users import PASSWORDS
 
 PASSPHRASE = "HSMBRIDGE_PASSPHRASE"
 SECRETS = {

@@ -5,7 +5,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType, ReturnCode, Session, SessionRules
@@ -13,6 +12,7 @@ from bridge.engine.strict_mode import Strictness
 from bridge.store.home.use_counts import read_uses
 from support.cli.command import Cli
 from support.engine.samples import new_pair, refused
+from support.users import log_in
 
 STRICT = SessionRules(as_aws=Strictness.ON)
 

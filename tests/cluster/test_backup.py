@@ -16,7 +16,6 @@ from pathlib import Path
 from uuid import uuid4
 
 import pytest
-from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from bridge.ca.authority import Authority
@@ -32,6 +31,7 @@ from bridge.store.home.master_key import needs_passphrase
 from support import forking
 from support.engine.samples import new_aes, new_pair, refused
 from support.tampering import DIGEST, execute
+from support.users import PASSWORDS, log_in
 
 PASSPHRASE = "correct horse"
 FILE = Path("monday.backup")

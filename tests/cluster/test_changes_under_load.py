@@ -9,13 +9,12 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from server.test_kills import QUICK
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine.state.membership import Power
 from support.jdk_choice import jdks
 from support.server.daemon import Daemon, running
-from support.server.load import PROGRAMS, Load, assert_only_kept_keys, loading
+from support.server.load import PROGRAMS, QUICK, Load, assert_only_kept_keys, loading
 from support.short_lived import compile_java_once
 
 THREADS = 8

@@ -4,13 +4,13 @@ import copy
 import shutil
 from pathlib import Path
 
-from engine.test_users_model import UsersMachine
 from hypothesis import strategies as st
 from hypothesis.stateful import invariant, rule
 
 from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from support.engine.state_machines import examples, run
+from support.engine.users_model import UsersMachine
 
 HSMS = 3
 draw = st.integers(0, HSMS - 1)

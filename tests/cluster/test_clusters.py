@@ -6,13 +6,13 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import Cluster, Clusters, home_of
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import ReturnCode
 from support.engine.samples import code_of, new_aes, refused
 from support.server.daemon import until
+from support.users import log_in
 
 
 @pytest.fixture

@@ -4,7 +4,6 @@ import shutil
 from unittest.mock import Mock
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.cluster import fault_settings, hsm_lifecycle
 from bridge.cluster.session import ClusterSession
@@ -13,6 +12,7 @@ from bridge.engine.model import passwords
 from bridge.engine.state.session import SessionState
 from support.engine.samples import new_aes, refused
 from support.tampering import guess_password
+from support.users import PASSWORDS, log_in
 
 
 def test_session_works_again_when_the_only_hsm_comes_back(cluster, other):

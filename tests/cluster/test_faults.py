@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import KINDS, Order, current_faults, order
@@ -15,6 +14,7 @@ from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.model.profiles import HsmType
 from support.engine.samples import code_of, new_aes, new_pair, refused
 from support.tampering import new_home
+from support.users import PASSWORDS
 
 BUSY = ReturnCode.DEVICE_BUSY
 

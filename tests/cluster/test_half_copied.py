@@ -9,7 +9,6 @@ from typing import NoReturn
 from unittest.mock import Mock
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.cluster import Cluster, fault_settings, hsm_group, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
@@ -18,6 +17,7 @@ from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, R
 from bridge.engine.model.objects import Certificate
 from bridge.engine.state.storage import Record
 from support.engine.samples import new_aes, new_pair, refused
+from support.users import PASSWORDS, log_in
 
 
 class Killed(BaseException):

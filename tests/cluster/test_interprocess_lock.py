@@ -3,13 +3,12 @@
 import threading
 from collections.abc import Callable
 
-from conftest import log_in
-
 from bridge.cluster import hsm_lifecycle, interprocess_lock
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 from support.engine.samples import refused
 from support.tampering import guess_password
+from support.users import log_in
 
 
 def finishes_while_locked(work: Callable[[], object], lock: InterProcessLock, seconds: float) -> bool:

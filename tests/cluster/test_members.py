@@ -9,7 +9,6 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
@@ -23,6 +22,7 @@ from bridge.store.home.hsms import hsm_folders
 from support.engine.approvers import approval, approvers
 from support.engine.samples import new_aes, refused
 from support.tampering import guess_password
+from support.users import PASSWORDS, log_in
 
 CAROL = Role.CRYPTO_USER, "carol", b"carols-password"
 Switch = Callable[[Cluster, str], object]

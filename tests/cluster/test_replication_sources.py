@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session, SessionRules
@@ -12,6 +11,7 @@ from bridge.engine.strict_mode import Strictness
 from bridge.production.report import collect
 from support.aws.customer import Authority
 from support.engine.samples import new_aes
+from support.users import PASSWORDS
 
 CAROL = b"carols-password"
 

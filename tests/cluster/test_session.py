@@ -1,7 +1,6 @@
 """The engine's checks that need a cluster: copies of keys, counts of wrong passwords, and a change of members."""
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import hsm_lifecycle
 from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
@@ -10,6 +9,7 @@ from bridge.engine.state.peers import MembershipChanged
 from bridge.engine.strict_mode import AVAILABILITY_CHECK
 from bridge.store.home.use_counts import read_uses
 from support.engine.samples import new_aes, refused, run_after
+from support.users import log_in
 
 
 def test_key_is_found_only_while_two_hsms_have_it(cluster, second):

@@ -5,7 +5,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import Cluster
 from bridge.cluster.rates import RATES
@@ -14,6 +13,7 @@ from bridge.engine.model.profiles import HsmType
 from bridge.engine.strict_mode import Strictness
 from support.cli.command import Cli
 from support.engine.samples import new_pair, refused
+from support.users import log_in
 
 RATE = 10
 

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role, Session
@@ -20,6 +19,7 @@ from support.cli.command import clean_environment
 from support.pkcs11.cryptoki import Program
 from support.server.door import listening
 from support.server.java_shell import Refused, Shell, shell
+from support.users import PASSWORDS
 
 C_DOORS = ("C, buffer at once", "C, length first")
 OVER_SOCKET = ("Java", *C_DOORS)

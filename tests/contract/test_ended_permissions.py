@@ -7,7 +7,6 @@ from contextlib import closing, suppress
 from typing import Any, NamedTuple
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cli.commands.fault import fault, parse_fault_options
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
@@ -24,6 +23,7 @@ from support.engine.approvers import approval, register
 from support.engine.samples import P256, new_aes, new_pair, refused
 from support.server.java_shell import SOURCES
 from support.short_lived import compile_java_once
+from support.users import PASSWORDS
 
 M = MechanismType
 R = ReturnCode

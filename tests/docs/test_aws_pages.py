@@ -5,8 +5,7 @@ import shlex
 import subprocess
 import sys
 
-from aws.iam.test_web_identities import key_set, token
-
+from support.aws.web_identities import key_set, token
 from support.aws.xks_proxy import Running
 from support.cli.command import run
 from support.docs.pages import block

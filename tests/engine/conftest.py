@@ -5,23 +5,11 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 
-from bridge.engine import Hsm, Role, Session
-from bridge.engine.model.users import new_user
+from bridge.engine import Hsm, Session
 from bridge.store import create_home, open_home
 from support.engine.memory import Memory, in_memory
-
-
-@pytest.fixture(scope="session")
-def pristine_memory() -> Memory:
-    """The storage of an HSM with the users of PASSWORDS and no keys; copy it."""
-    storage = Memory()
-    hsm = in_memory(storage)
-    hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"])
-    with hsm.transaction() as transaction:
-        transaction.put(new_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"]))
-    return storage
+from support.users import PASSWORDS, log_in
 
 
 @pytest.fixture

@@ -5,7 +5,6 @@ import tracemalloc
 from contextlib import closing
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
@@ -13,6 +12,7 @@ from bridge.engine.habits import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, 
 from bridge.production.report import collect
 from bridge.store.home.use_counts import Use, clear_uses, read_uses
 from support.engine.samples import ZERO_PAD, new_aes, refused
+from support.users import log_in
 
 PATH = 7
 SEARCHES = Use("search-for-each-operation", "", "here")

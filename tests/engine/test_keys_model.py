@@ -5,7 +5,6 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from conftest import PASSWORDS, log_in
 from hypothesis import strategies as st
 from hypothesis.stateful import Bundle, RuleBasedStateMachine, invariant, multiple, rule
 
@@ -13,6 +12,7 @@ from bridge.engine import Attribute, ReturnCode, Role
 from bridge.store import open_home
 from support.engine.samples import ZERO_PAD, code_of, new_aes, new_pair
 from support.engine.state_machines import examples, run
+from support.users import PASSWORDS, log_in
 
 USERS = ("alice", "bob", "bob", "alice")
 """The user of each session. Even sessions use one HSM and odd ones another, on the same home, like two processes."""

@@ -3,13 +3,13 @@
 from functools import partial
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.operations import changes, login, search
 from bridge.engine.operations.search import describe_keys
 from support.engine.samples import P256, code_of, new_aes, new_pair, refused, run_after
+from support.users import PASSWORDS, log_in
 
 ECDSA = MechanismType.ECDSA
 

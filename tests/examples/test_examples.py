@@ -4,14 +4,13 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from conftest import PASSWORDS, log_in
-from jvm.conftest import Runner, environment_of
-
 from bridge.engine import Attribute, Hsm, MechanismType
 from bridge.jvm import find_jdk
 from support.examples.findings import objections
 from support.jdk_choice import jdks
+from support.jvm.runner import Runner, environment_of
 from support.short_lived import QUICK_START
+from support.users import PASSWORDS, log_in
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 PROGRAMS = EXAMPLES / "jce"

@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from jvm.conftest import Runner, environment_of
 
 from bridge.jvm import find_jdk, jar_path
 from support import forking
 from support.cli.command import ALICE, answer, clean_environment, run
 from support.examples.findings import objections
+from support.jvm.runner import Runner, environment_of
 from support.server.daemon import Daemon, short_home
 from support.short_lived import QUICK_START
 

@@ -8,17 +8,7 @@ import pytest
 
 from facts.fact import HERE, read
 from facts.worker import NotStarted, Worker
-from support import forking
-
-RUN = Path(__file__).parent / "run.py"
-
-
-def run(folder: Path, *options: str | Path, code: int = 0, **environment: str) -> str:
-    """Run facts, and return the runner's output with its report."""
-    report = folder / "facts.md"
-    ran = forking.run([*map(str, (RUN, "--out", report, *options))], {**os.environ, **environment}, timeout=280)
-    assert ran.returncode == code, ran.stdout + ran.stderr
-    return ran.stdout + report.read_text(encoding="utf-8") if report.exists() else ran.stderr
+from support.conformance import run
 
 
 def test_every_fact_holds(tmp_path: Path) -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from bridge.jvm import find_jdk, jar_path
 from facts.public_classes import Comparison, compare_with_ours
-from facts.test_facts import run
+from support.conformance import run
 
 PACKAGE = "com.amazonaws.cloudhsm.jce.provider"
 SOURCES = {

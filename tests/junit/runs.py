@@ -11,9 +11,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from testing.conftest import TWIN
-
 from bridge.jvm import find_jdk, jar_path
+from support.machine import TWIN
 from support.server.daemon import until
 from support.short_lived import QUICK_START
 

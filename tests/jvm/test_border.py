@@ -7,8 +7,8 @@ from subprocess import CompletedProcess
 import pytest
 
 from bridge.jvm import find_jdk
-from jvm.conftest import environment_of
 from support import forking
+from support.jvm.runner import environment_of
 
 SETUP = """
 import ctypes, gc, threading, jpype, bridge.jvm

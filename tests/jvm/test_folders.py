@@ -8,7 +8,7 @@ import jpype
 import pytest
 
 import bridge
-from jvm.conftest import jar_in
+from support.jvm.runner import jar_in
 from support.short_lived import QUICK_START
 
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from jvm.conftest import Runner
+from support.jvm.runner import Runner
 from support.short_lived import QUICK_START
 
 

@@ -7,7 +7,7 @@ from subprocess import PIPE, CompletedProcess, Popen
 
 import pytest
 
-from jvm.conftest import Runner, default_signals
+from support.jvm.runner import Runner, default_signals
 
 PROGRAM = """
 import atexit, os, signal, sys, threading, time

@@ -8,7 +8,7 @@ import pytest
 from bridge.engine.additions.table import ADDITIONS
 from bridge.jvm import find_jdk, jar_path
 from bridge.store.home.use_counts import Use, read_uses
-from jvm.conftest import Runner, environment_of
+from support.jvm.runner import Runner, environment_of
 from support.server.daemon import running
 from support.short_lived import QUICK_START
 

@@ -10,8 +10,8 @@ import pytest
 from bridge.engine import HsmError
 from bridge.locate.config_check import CLIENT_FILES
 from bridge.locate.config_file import ConfigFile
-from locate.conftest import IO_EXCEPTION, Refused
 from support.cli.command import run
+from support.jvm.probe import IO_EXCEPTION, Refused
 
 HSM_TLS = ("client-cert-hsm-tls-file", "client-key-hsm-tls-file")
 

@@ -9,14 +9,14 @@ from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType
 from bridge.pkcs11 import build
 from bridge.store import open_home
-from locate.conftest import HSMBRIDGE, Refused
 from support.cli.command import ALICE, clean_environment, run
+from support.jvm.probe import HSMBRIDGE, Refused
 from support.short_folder import short_folder
+from support.users import log_in
 
 LABELS = re.compile(r"\b(own|blue|green)\b")
 

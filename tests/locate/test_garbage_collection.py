@@ -5,10 +5,9 @@ from collections.abc import Sequence
 from contextlib import closing
 from typing import Any
 
-from jvm.conftest import Runner
-
 from bridge.jvm import find_jdk, jar_path
 from support.cli.command import clean_environment
+from support.jvm.runner import Runner
 from support.server.java_shell import Fake, frame
 from support.short_lived import QUICK_START
 

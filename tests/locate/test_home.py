@@ -9,7 +9,7 @@ import pytest
 
 from bridge.jvm import jar_path
 from bridge.store import default_home
-from locate.conftest import IO_EXCEPTION
+from support.jvm.probe import IO_EXCEPTION
 
 ENVIRONMENTS = [
     (

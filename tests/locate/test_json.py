@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bridge.text import json_value
-from locate.conftest import IO_EXCEPTION, Refused
+from support.jvm.probe import IO_EXCEPTION, Refused
 
 VALUES = st.recursive(
     st.none()

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from locate.conftest import HSMBRIDGE, IO_EXCEPTION, NewProbe, Probe
 from support.cli.command import ALICE
+from support.jvm.probe import HSMBRIDGE, IO_EXCEPTION, NewProbe, Probe
 
 MORNING = "2026-11-24T08:00:00Z"
 EVENING = "2026-11-24T23:59:59.999Z"

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import jar_path
-from locate.conftest import HSMBRIDGE, IO_EXCEPTION, Probe
 from support.cli.command import ADMIN, ALICE, answer, run
 from support.jdk_choice import jdks
+from support.jvm.probe import HSMBRIDGE, IO_EXCEPTION, Probe
 from support.needs import needs
 from support.server.daemon import Daemon, serving
 

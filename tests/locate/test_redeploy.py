@@ -3,12 +3,12 @@
 import subprocess
 
 import pytest
-from jvm.conftest import environment_of
 
 from bridge.jvm import jar_path
 from bridge.server import metrics
 from support.cli.command import run
 from support.jdk_choice import jdks
+from support.jvm.runner import environment_of
 from support.server.daemon import running
 from support.short_lived import QUICK_START
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from locate.conftest import IO_EXCEPTION, short_copy
+from support.jvm.probe import IO_EXCEPTION, short_copy
 from support.server.tls_server import Server, free_port
 
 

@@ -13,15 +13,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from tools.conftest import NO_FILE, Tools
 
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import ReturnCode
 from bridge.jvm import jar_path
-from locate.conftest import HSMBRIDGE, IO_EXCEPTION, UNREACHABLE, short_copy
 from support import forking
 from support.cli.command import ADMIN, ALICE, answer, clean_environment, run
 from support.jdk_choice import jdks
+from support.jvm.probe import HSMBRIDGE, IO_EXCEPTION, UNREACHABLE, short_copy
+from support.jvm.tools import NO_FILE, Tools
 from support.needs import needs
 from support.server.daemon import Daemon, running, serving
 from support.server.java_shell import Fake, frame

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from locate.conftest import Probe
+from support.jvm.probe import Probe
 from support.server.daemon import until
 
 

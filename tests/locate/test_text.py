@@ -3,7 +3,7 @@
 import pytest
 
 from bridge import quoting, text
-from locate.conftest import IO_EXCEPTION
+from support.jvm.probe import IO_EXCEPTION
 
 WORDS = 'p\u00e4ss "1"\r\n'
 

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 from bridge.engine.keys.private_keys import load_key_file
-from locate.conftest import IO_EXCEPTION
 from support.cli.command import ALICE
 from support.engine import odd_encodings
 from support.jdk_choice import jdks
+from support.jvm.probe import IO_EXCEPTION
 from support.server.tls_server import Server
 
 

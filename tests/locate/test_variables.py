@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from locate.conftest import IO_EXCEPTION, Probe
 from support.aws.customer import Authority
 from support.aws.place import Place
 from support.cli.command import ALICE, answer, refusal, run
+from support.jvm.probe import IO_EXCEPTION, Probe
 
 NOWHERE = Path("/nonexistent")
 DATA = "HSMBRIDGE_TLS_CA_DATA"

@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from tools.conftest import STORE, Tools
 
 from bridge.jvm import jar_path
-from locate.conftest import IO_EXCEPTION, Probe
 from support.cli.command import ALICE, clean_environment
 from support.jdk_choice import jdks
+from support.jvm.probe import IO_EXCEPTION, Probe
+from support.jvm.tools import STORE, Tools
 
 FILE_SYSTEM = "-Djava.nio.file.spi.DefaultFileSystemProvider=io.hsmbridge.locate.Windows"
 PRIVATE = "[ALLOW OFFICE\\jo]"

@@ -1,17 +1,20 @@
 """An HSM in memory, with the users of the matrix."""
 
 import pytest
-from conftest import log_in
-from engine.conftest import hsm, pristine_memory
 
 from bridge.engine import Hsm, Role, Session
 from matrix.operations import OTHER_USER
 from matrix.table import Who
 from support.engine.approvers import log_in_as
-
-__all__ = ["hsm", "pristine_memory"]
+from support.engine.memory import Memory, in_memory
+from support.users import log_in
 
 CAROL = b"carols-password"
+
+
+@pytest.fixture
+def hsm(pristine_memory: Memory) -> Hsm:
+    return in_memory(pristine_memory.copy())
 
 
 @pytest.fixture

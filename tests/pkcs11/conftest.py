@@ -5,49 +5,18 @@ import json
 import shlex
 import subprocess
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.pkcs11 import build
 from support.cli import command
-from support.cli.command import clean_environment
 from support.pkcs11.cryptoki import Program
-from support.server.daemon import Daemon, changed_settings, running
-
-PIN = f"alice:{PASSWORDS['alice'].decode()}"
-PROGRAMS = Path(__file__).parent / "programs"
+from support.pkcs11.module import PIN, PROGRAMS, Module, Run
+from support.server.daemon import changed_settings, running
 
 Compile = Callable[[str], Path]
-Run = Callable[..., str]
 Start = Callable[..., Program]
-
-
-@dataclass(frozen=True)
-class Module:
-    """The module, and the daemon that it finds."""
-
-    path: Path
-    daemon: Daemon
-
-    @property
-    def environment(self) -> dict[str, str]:
-        """Variables for a program that loads it."""
-        return clean_environment(self.daemon.home, {"HSMBRIDGE_AUTOSTART": "false"})
-
-    def arguments(self, program: Path) -> list[str]:
-        """Return the command line of a program, as AWS's samples have it."""
-        return [str(program), "--pin", PIN, "--library", str(self.path)]
-
-    def run(self, *words: str | Path, code: int = 0) -> str:
-        """Run a program that must end with an exit code, and return its output."""
-        ran = subprocess.run(
-            words, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60
-        )
-        assert ran.returncode == code, ran.stdout
-        return ran.stdout
 
 
 @pytest.fixture(scope="package")

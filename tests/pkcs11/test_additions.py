@@ -19,11 +19,11 @@ from bridge.pkcs11 import build, vendor_numbers
 from bridge.production.report import report_of
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import clear_uses, read_uses
-from pkcs11.conftest import PIN, Module, Run
 from support.cli import command
 from support.cli.command import answer, run
 from support.engine.samples import P256, refused
 from support.pkcs11.cryptoki import Program
+from support.pkcs11.module import PIN, Module, Run
 from support.server.daemon import changed_settings, running
 
 R = ReturnCode

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from pkcs11.conftest import PIN
 from support.aws.place import served_cluster
 from support.cli.command import answer, run
+from support.pkcs11.module import PIN
 from support.server.daemon import short_home
 from support.server.tls_server import Server
 

@@ -8,8 +8,8 @@ from bridge.engine.habits import REPEATS, SESSION_KEYS
 from bridge.pkcs11 import build
 from bridge.production.report import collect
 from bridge.store.home.use_counts import Use, clear_uses, read_uses
-from pkcs11.conftest import PIN, Module
 from support.engine.samples import refused
+from support.pkcs11.module import PIN, Module
 from support.server.daemon import running
 
 HABITS = {row.name for row in DOORS["habits"]}

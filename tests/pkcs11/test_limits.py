@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from contextlib import closing
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import ReturnCode, Session
@@ -16,6 +15,7 @@ from bridge.pkcs11.application import Application
 from bridge.pkcs11.attributes import long_bytes
 from bridge.store import create_home, open_home
 from support.engine.samples import P256, new_aes, refused
+from support.users import PASSWORDS, log_in
 
 CLASS = 0x00
 KEY_TYPE = 0x100

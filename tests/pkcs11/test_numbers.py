@@ -9,7 +9,7 @@ from pathlib import Path
 
 from bridge.pkcs11 import build, constants
 from bridge.pkcs11.vendor_numbers import FILE, numbers_in
-from pkcs11.conftest import PROGRAMS
+from support.pkcs11.module import PROGRAMS
 
 # Numbers that AWS's header might have; those of ML-DSA are in another order.
 OTHERS = {

@@ -7,7 +7,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import open_home
@@ -16,6 +15,7 @@ from support.cli.command import answer, run
 from support.engine.samples import new_pair, refused
 from support.pkcs11.cryptoki import Program
 from support.server.daemon import admin_session, changed_settings, sockets
+from support.users import log_in
 
 TOPICS = (
     "arguments",

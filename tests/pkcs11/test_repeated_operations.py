@@ -14,9 +14,9 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Gcm, Iv, Parameter
 from bridge.store.home.audit_reader import AuditReader
-from pkcs11.conftest import Module
 from support.engine.samples import P256, refused
 from support.pkcs11.cryptoki import Program
+from support.pkcs11.module import Module
 from support.server.daemon import Daemon, changed_settings, serving, short_home
 
 A = Attribute

@@ -9,18 +9,18 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import Role
 from bridge.jvm import find_jdk
 from bridge.store import open_home
 from pkcs11 import debian13
-from pkcs11.conftest import PIN, Module
 from support.cli import command
 from support.docs.pages import block
 from support.engine.samples import new_pair
 from support.needs import needs
+from support.pkcs11.module import PIN, Module
 from support.server.daemon import admin_session
+from support.users import PASSWORDS, log_in
 
 STANDARD = ("env", "HSMBRIDGE_PKCS11=standard")
 KEY = "pkcs11:object=tools;type=private"

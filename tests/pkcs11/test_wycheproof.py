@@ -12,14 +12,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, Session
 from bridge.engine.mechanisms.parameters import Ecdh, Gcm, Iv, Oaep, Pss
 from bridge.store import open_home
-from pkcs11.conftest import Module
 from support.engine.samples import P256
 from support.pkcs11.cryptoki import Program
+from support.pkcs11.module import Module
+from support.users import log_in
 
 A = Attribute
 M = MechanismType

@@ -10,7 +10,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
@@ -26,6 +25,7 @@ from support.cli.command import answer, refusal, run
 from support.engine.samples import new_aes, new_pair
 from support.paths import ROOT
 from support.tampering import new_home
+from support.users import log_in
 
 P256 = Use("sign", "EC secp256r1")
 RSA = Use("sign", "RSA 2048")

@@ -7,9 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import closing
 from pathlib import Path
 
-import conftest
 import pytest
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
@@ -31,6 +29,7 @@ from bridge.server.client_sessions import Sessions
 from bridge.server.metrics import Counters
 from bridge.server.peer_identity import identity_of_user
 from bridge.store.disk.layout import set_strictness
+from support import users
 from support.cli.command import ALICE, answer, refusal, run
 from support.engine.samples import (
     P256,
@@ -46,6 +45,7 @@ from support.paths import ROOT
 from support.server.daemon import running
 from support.server.door import listening
 from support.tampering import new_home
+from support.users import PASSWORDS
 
 A = Attribute
 M = MechanismType
@@ -61,7 +61,7 @@ def cluster(home: Path) -> Iterator[Cluster]:
 
 @pytest.fixture
 def log_in(cluster: Cluster) -> Callable[..., Session]:
-    return lambda name="alice", **rules: conftest.log_in(cluster, name, SessionRules(**rules))
+    return lambda name="alice", **rules: users.log_in(cluster, name, SessionRules(**rules))
 
 
 def rows(home: Path) -> set[str]:
@@ -106,7 +106,7 @@ def test_use_that_needs_a_type_or_mode_works_and_records_only_its_row(home, log_
 def test_use_that_the_type_or_mode_refuses_gives_may_fail(tmp_path, row):
     home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
     with closing(Cluster(home)) as cluster, pytest.raises(HsmError):
-        NEEDS[row](conftest.log_in(cluster, "alice"))
+        NEEDS[row](users.log_in(cluster, "alice"))
     report = report_of(collect(home))
     assert report["verdict"] == "may-fail"
     # A weak hash needs only an option of the client.
@@ -117,7 +117,7 @@ def test_use_that_the_type_or_mode_refuses_gives_may_fail(tmp_path, row):
 def test_a_program_passes_that_takes_another_way_after_a_refusal_of_the_mode(tmp_path):
     home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
     with closing(Cluster(home)) as cluster:
-        session = conftest.log_in(cluster, "alice")
+        session = users.log_in(cluster, "alice")
         with pytest.raises(HsmError):
             NEEDS["fips-ed25519"](session)
         session.destroy(session.import_key({A.PRIVATE_KEY_INFO: private_info(software_rsa())}))
@@ -145,7 +145,7 @@ def test_a_program_passes_that_takes_another_way_after_a_refusal_of_the_mode(tmp
 def test_secret_and_asymmetric_keys_do_not_replace_each_other(tmp_path, row, go_on, stays):
     home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
     with closing(Cluster(home)) as cluster:
-        session = conftest.log_in(cluster, "alice")
+        session = users.log_in(cluster, "alice")
         with pytest.raises(HsmError):
             NEEDS[row](session)
         go_on(session)

@@ -4,83 +4,35 @@ import itertools
 import os
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cluster import VARIABLE
-from bridge.engine import Attribute, Hsm, Role, Session
-from bridge.engine.keys.attributes import ObjectClass
+from bridge.engine import Attribute, MechanismType, Role
+from bridge.engine.keys.attributes import Attributes
 from bridge.engine.model.profiles import Mode
 from bridge.engine.model.users import new_user
 from bridge.jvm import start
 from bridge.jvm.host import start_jvm
 from bridge.store import create_home, open_home
+from provider.accounts import FIPS, PASSWORD, Account, Jvm, daemon_if_needed, new_provider
 from provider.counting import Counting
-from provider.jca import chars, generate, java, named_provider, pin, software_pair
+from provider.jca import generate, java, named_provider, pin, software_pair
+from provider.quorum_keys import LABEL, NAMES, TWO, QuorumKey, key_by_handle
 from support.cli.command import run
-from support.engine.samples import software_rsa
+from support.engine.approvers import approvers
+from support.engine.samples import P256, software_rsa
 from support.server.daemon import Daemon, serving, short_home
 from support.short_lived import QUICK_KEYSTORES, QUICK_START, compile_java_once
 from support.transport import over_socket
+from support.users import PASSWORDS
 
-PASSWORD = "password-of-one-test"
-STORE_PASSWORD = "changeit"
-FIPS = "fips"
 _OPTIONS = (*QUICK_START, *QUICK_KEYSTORES)
 
 CLUSTERS = ("one", "two", "payments", "with keys")
 """Identifiers that mean the default HSM; FIPS means another."""
-
-
-@dataclass(frozen=True)
-class Jvm:
-    """The JVM of this process.
-
-    Attributes:
-        registered: the provider that its host registered, or the one that a program would.
-        second: the next one made.
-        hsm: their HSM.
-        home: its folder.
-        server: host and port that a ``CloudHsmServer`` has: the daemon's, if the tests go through one.
-        authority: the certificate that issued that server's.
-    """
-
-    registered: Any
-    second: Any
-    hsm: Hsm
-    home: Path
-    server: tuple[str, int]
-    authority: Path
-
-
-@dataclass(frozen=True)
-class Account:
-    """A crypto user of one test, who has no keys yet, logged in through a provider of its own."""
-
-    name: str
-    provider: Any
-    session: Session
-
-    def store(self, content: bytes | None = None, password: str | None = None) -> Any:
-        """Load a keystore of this user's: empty, or from a file's content."""
-        return load_store(self.provider, content, password)
-
-    def token_keys(self) -> list[int]:
-        """Return the private and secret keys that outlive their session."""
-        kinds = (ObjectClass.PRIVATE_KEY, ObjectClass.SECRET_KEY)
-        return [handle for kind in kinds for handle in self.session.find({Attribute.CLASS: kind})]
-
-
-def load_store(provider: Any, content: bytes | None = None, password: str | None = None) -> Any:
-    """Load a CloudHSM keystore: empty, or from a file's content."""
-    store = java("java.security.KeyStore").getInstance("CloudHSM", provider)
-    stream = None if content is None else java("java.io.ByteArrayInputStream")(content)
-    store.load(stream, chars(password))
-    return store
 
 
 @pytest.fixture(scope="session")
@@ -157,16 +109,6 @@ def home(unserved_home: Path) -> Iterator[Path]:
     """A home of its own for one test; with a daemon, if the tests go through one."""
     with daemon_if_needed(unserved_home):
         yield unserved_home
-
-
-@contextmanager
-def daemon_if_needed(home: Path, **environment: str) -> Iterator[None]:
-    """Serve a home with variables in the environment, if the tests go through a daemon."""
-    if over_socket():
-        with serving(Daemon(home, "--workers", "1", **environment)):
-            yield
-    else:
-        yield
 
 
 @pytest.fixture(scope="session")
@@ -251,16 +193,16 @@ def software_pairs(jvm: Jvm) -> dict[str, Any]:
     return {"RSA": software_pair(software_rsa()), "EC": generate("EC", "SunEC")}
 
 
-def new_provider() -> Any:
-    """Make a provider as a program does."""
-    return java("com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")()
-
-
 _NUMBERS = itertools.count(1)
 
 
-def write(store: Any, password: str | None = STORE_PASSWORD) -> bytes:
-    """Return the content of a keystore's file."""
-    stream = java("java.io.ByteArrayOutputStream")()
-    store.store(stream, chars(password))
-    return bytes(stream.toByteArray())
+@pytest.fixture
+def quorum_key(jvm: Jvm, account: Account) -> Iterator[QuorumKey]:
+    """A key that the account owns, and three approvers with registered keys."""
+    approvers(jvm.hsm, Role.CRYPTO_USER, *NAMES)
+    common: Attributes = {Attribute.LABEL: LABEL, Attribute.TOKEN: True}
+    public, private = account.session.generate_key_pair(
+        MechanismType.EC_KEY_PAIR_GEN, {**common, Attribute.EC_PARAMS: P256}, common, NAMES, TWO
+    )
+    yield QuorumKey(account, key_by_handle(account, public), key_by_handle(account, private), private)
+    account.session.destroy(private)

@@ -5,13 +5,12 @@ import os
 from pathlib import Path
 from typing import Any
 
-from jvm.conftest import environment_of
-
 from bridge.jvm import start
 from bridge.jvm.host import start_jvm
 from bridge.server import metrics
 from provider.jca import java
 from support.forking import run
+from support.jvm.runner import environment_of
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
 from support.transport import PROVIDER, VARIABLE, Transport, choose, over_socket, transport
 

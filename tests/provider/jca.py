@@ -164,3 +164,10 @@ def new_helper(classes: Path, name: str) -> Any:
     """Create an object of a class in the folder ``java``."""
     loader = java("java.net.URLClassLoader")([java("java.io.File")(str(classes)).toURI().toURL()])
     return loader.loadClass(name).getDeclaredConstructor().newInstance()
+
+
+def agreement(algorithm: str, *init: Any, provider: Any = HSM) -> Any:
+    one = instance("KeyAgreement", algorithm, provider)
+    if init:
+        one.init(*init)
+    return one

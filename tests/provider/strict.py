@@ -8,7 +8,7 @@ from typing import Any
 from bridge.engine.additions.rows import Effect
 from bridge.engine.additions.table import ADDITIONS
 from bridge.store.home.use_counts import Use, read_uses
-from provider.conftest import PASSWORD, Jvm
+from provider.accounts import PASSWORD, Jvm
 from provider.jca import java, pin
 from provider.maps import PROVIDER
 

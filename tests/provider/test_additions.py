@@ -15,10 +15,9 @@ from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.strict_mode import Strictness
+from provider.accounts import Account, Jvm, load_store
 from provider.certificates import chain_for
 from provider.cipher.ciphers import DECRYPT, ENCRYPT, PRIVATE_KEY, SECRET_KEY, UNWRAP, cipher, gcm, iv, oaep, secret
-from provider.conftest import Account, Jvm, load_store
-from provider.connection.test_quorum import NAMES, QuorumKey, approval_by, key_by_handle, quorum_key  # noqa: F401 - the last is a fixture
 from provider.jca import (
     DATA,
     EXCEPTIONS,
@@ -27,6 +26,7 @@ from provider.jca import (
     KEYSTORE_ERROR,
     NO_ALGORITHM,
     SIGNATURE_ERROR,
+    agreement,
     generate,
     instance,
     java,
@@ -36,7 +36,6 @@ from provider.jca import (
     signature,
     software_pair,
 )
-from provider.keys.test_agreement import agreement
 from provider.maps import (
     PROVIDER,
     attributes,
@@ -48,6 +47,7 @@ from provider.maps import (
     pair_attributes,
     secret_key,
 )
+from provider.quorum_keys import NAMES, QuorumKey, approval_by, key_by_handle
 from provider.strict import provider_in_mode, recording
 from support.engine.samples import private_info, public_info, software_rsa
 
@@ -363,7 +363,7 @@ def test_refused_ecdh_is_withdrawn_when_the_program_takes_a_kdf(jvm, providers):
     assert uses == []
 
 
-def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], quorum_key: QuorumKey) -> None:  # noqa: F811
+def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], quorum_key: QuorumKey) -> None:
     def sign_with(as_aws: str) -> bytes:
         account = Account(quorum_key.account.name, providers(as_aws), quorum_key.account.session)
         own = QuorumKey(account, None, key_by_handle(account, quorum_key.handle), quorum_key.handle)

@@ -3,13 +3,13 @@
 import base64
 
 import pytest
-from conftest import log_in
-from jvm.conftest import Runner, environment_of
 
 from bridge.jvm.jdk import release
 from provider.jca import DATA, HSM, INVALID_KEY, generate, instance, java, key_algorithm, refused, sign, verifies
 from support.engine.samples import private_info, software_rsa
 from support.jdk_choice import jdks
+from support.jvm.runner import Runner, environment_of
+from support.users import log_in
 
 USES = (
     ("Cipher AES/CBC/ISO10126Padding AES", "SunJCE", False),

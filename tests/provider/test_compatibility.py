@@ -1,85 +1,25 @@
 """The tables of ``docs/compatibility.md`` and the list ``api.txt`` match the provider, the jar and the engine."""
 
 import re
-import zipfile
-from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
 from bridge.engine.additions.table import ADDITIONS, DOORS
 from bridge.engine.mechanisms import MECHANISMS
-from bridge.jvm import jar_path
-from provider.conftest import Jvm
+from provider.compatibility import DOCUMENT, PACKAGE, is_public, public_classes, rows, services, word, words
 from provider.jca import FACTORIES, INVALID_KEY, generate, instance, java
 from provider.strict import provider_in_mode, recording
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "compatibility.md"
 SOURCES = Path(__file__).parents[2] / "java/src/main/java"
 API = Path(__file__).with_name("api.txt")
-PACKAGE = "com.amazonaws.cloudhsm.jce."
 MODES = {"encrypt": 1, "decrypt": 2, "wrap": 3, "unwrap": 4}
 HASHES = ("1", "224", "256", "384", "512")
 """The values of an ellipsis in the name of an algorithm."""
-
-Row = dict[str, str]
-
-
-@lru_cache(maxsize=1)
-def tables() -> dict[str, list[Row]]:
-    """Return the rows of all tables by their headings."""
-    found: dict[str, list[Row]] = {}
-    heading = ""
-    names: list[str] = []
-    for line in DOCUMENT.read_text().splitlines():
-        cells = [cell.strip() for cell in line.strip("|").split("|")]
-        if line.startswith("#"):
-            heading = line.lstrip("# ")
-            names = []
-        elif not line.startswith("|"):
-            names = []
-        elif not names:
-            names = cells
-            assert heading not in found, f"{heading} has two tables"
-            found[heading] = []
-        elif set(line) - set("|- "):
-            assert len(cells) == len(names), line
-            found[heading].append(dict(zip(names, cells, strict=True)))
-    return found
-
-
-def rows(heading: str) -> list[Row]:
-    return tables()[heading]
-
-
-def words(cell: str) -> list[str]:
-    """Return the texts between backticks."""
-    return re.findall(r"`([^`]+)`", cell)
-
-
-def word(cell: str) -> str:
-    """Return the only word between backticks; empty if there is none."""
-    found = words(cell)
-    assert len(found) <= 1, cell
-    return found[0] if found else ""
 
 
 def algorithms(cell: str) -> list[str]:
     """Return the algorithms that a cell names."""
     return [name.replace("…", each) for name in words(cell) for each in (HASHES if "…" in name else ("",))]
-
-
-def services(jvm: Jvm) -> dict[str, dict[str, set[str]]]:
-    """Return the aliases of all algorithms by type; those that begin with ``OID.`` go without saying."""
-    found: dict[str, dict[str, set[str]]] = {}
-    for service in jvm.registered.getServices():
-        found.setdefault(str(service.getType()), {})[str(service.getAlgorithm())] = set()
-    prefix = "Alg.Alias."
-    for entry in jvm.registered.entrySet():
-        key = str(entry.getKey())
-        if key.startswith(prefix) and ".OID." not in key:
-            kind, _, alias = key.removeprefix(prefix).partition(".")
-            found[kind][str(entry.getValue())].add(alias)
-    return found
 
 
 def linked_additions(text: str) -> list[str]:
@@ -142,23 +82,6 @@ def test_page_lists_the_modes_of_ciphers(jvm):
                 except java(INVALID_KEY):
                     modes.append(mode)
             assert row["modes"].split(", ") == modes, name
-
-
-def public_classes() -> dict[str, Any]:
-    """Return the public classes of the API by their names below the common package."""
-    with zipfile.ZipFile(jar_path()) as jar:
-        names = [name for name in jar.namelist() if name.startswith(PACKAGE.replace(".", "/"))]
-    found = {}
-    for name in names:
-        if name.endswith(".class"):
-            loaded = java(name.removesuffix(".class").replace("/", ".")).class_
-            if is_public(loaded):
-                found[str(loaded.getName()).removeprefix(PACKAGE)] = loaded
-    return found
-
-
-def is_public(member: Any) -> bool:
-    return bool(java("java.lang.reflect.Modifier").isPublic(member.getModifiers()))
 
 
 def members(loaded: Any) -> set[str]:

@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
+from provider.accounts import FIPS, load_store, new_provider
 from provider.cipher.ciphers import ENCRYPT, SECRET_KEY, UNWRAP, WRAP, cipher, encrypt, secret
-from provider.conftest import FIPS, load_store, new_provider
+from provider.compatibility import rows, word
 from provider.jca import HSM, instance, java, sign, software_pair
 from provider.maps import attributes, new_ec_pair, new_secret
-from provider.test_compatibility import rows, word
 from support.engine.samples import software_rsa
 
 ZEROS = bytes(16)

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from provider.accounts import Account, Jvm
 from provider.cipher.ciphers import HASHES
-from provider.conftest import Account, Jvm
 from provider.jca import instance, java, sign, signature
 from provider.maps import attributes, choice, curve, open_store, pair_attributes
 from provider.strict import provider_in_mode, recording

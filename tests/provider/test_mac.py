@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.cmac import CMAC
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from provider.conftest import Jvm
+from provider.accounts import Jvm
 from provider.jca import (
     DATA,
     EXCEPTIONS,

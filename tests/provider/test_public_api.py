@@ -2,8 +2,8 @@
 
 from typing import Any
 
+from provider.compatibility import is_public, public_classes
 from provider.jca import java
-from provider.test_compatibility import is_public, public_classes
 
 JCE = "com.amazonaws.cloudhsm.jce"
 P = f"{JCE}.provider"

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from provider.conftest import new_provider
+from provider.accounts import new_provider
 from provider.jca import EXCEPTIONS, HSM, java, refused
 from provider.maps import jbytes
 

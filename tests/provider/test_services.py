@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from provider.compatibility import services
 from provider.jca import FACTORIES, HSM, java
-from provider.test_compatibility import services
 
 
 @pytest.mark.parametrize("kind", FACTORIES)

@@ -8,22 +8,22 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
-from jvm.conftest import Runner, environment_of
 
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.jvm.jdk import release
 from bridge.store import open_home
 from bridge.store.home.use_counts import read_uses
+from provider.accounts import daemon_if_needed
 from provider.certificates import authority, issue
-from provider.conftest import daemon_if_needed
 from support.engine.samples import P256, Template, software_rsa
 from support.jdk_choice import jdks
+from support.jvm.runner import Runner, environment_of
 from support.server.daemon import short_home
 from support.transport import java_command
+from support.users import log_in
 
 PROTOCOLS = {"TLSv1.2": "-tls1_2", "TLSv1.3": "-tls1_3"}
 

@@ -8,7 +8,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
@@ -21,6 +20,7 @@ from bridge.engine.model.quorum import Approval, Service, Signature
 from bridge.store import open_home, read_audit, verify_audit
 from support.cli.command import ALICE, answer, run
 from support.engine.samples import refused
+from support.users import log_in
 
 DIGEST = hashlib.sha256(b"hsmbridge").digest()
 

@@ -6,13 +6,12 @@ from ctypes import addressof, create_string_buffer
 from pathlib import Path
 
 import pytest
-from pkcs11.conftest import PROGRAMS, Module
 
 from bridge.pkcs11 import build
 from bridge.store.home.use_counts import Use, read_uses
-from released.conftest import HERE
 from support.archives import unpack
 from support.pkcs11.cryptoki import Program
+from support.pkcs11.module import PROGRAMS, Module
 from support.server.daemon import running
 
 CC = (*(build.compiler() or ["cc"]), "-std=c11", "-pthread", f"-I{build.HEADERS}")
@@ -23,7 +22,7 @@ def module(
     request: pytest.FixtureRequest, pristine_home: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Module]:
     folder = tmp_path_factory.mktemp(request.param)
-    unpack(HERE / f"module-{request.param}.tar.gz", folder)
+    unpack(Path(__file__).with_name(f"module-{request.param}.tar.gz"), folder)
     options = ("-fPIC", "-fvisibility=hidden", "-D_DEFAULT_SOURCE", "-shared", "-o", folder / "module.so")
     subprocess.run([*CC, *options, *folder.glob("*.c")], check=True)
     with running(pristine_home) as daemon:

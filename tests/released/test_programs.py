@@ -8,11 +8,11 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from facts.test_facts import RUN
 
 from bridge import __version__
 from bridge.store.database.schema import VERSION
 from support.cli.command import ADMIN, ALICE, answer, clean_environment, process, refusal, run
+from support.conformance import RUN
 from support.server.daemon import PATIENCE, Daemon, serving
 from support.tampering import execute
 

@@ -6,12 +6,12 @@ import sys
 from pathlib import Path
 
 import pytest
-from jvm.conftest import environment_of
 
 import bridge.runtime
 from bridge.engine import HsmError
 from bridge.installation import command_to_add
 from bridge.jvm import find_jdk, jar_path
+from support.jvm.runner import environment_of
 
 
 @pytest.fixture

@@ -8,7 +8,6 @@ import pytest
 
 from bridge.jvm import find_jdk
 from support.server.daemon import Daemon, running
-from support.server.door import Door, listening
 from support.server.java_shell import SOURCES, Fake, Handler, Shell, scripted, shell
 from support.short_lived import compile_java_once
 
@@ -44,13 +43,6 @@ def short() -> Iterator[Path]:
     """A folder whose path is short enough for Unix sockets."""
     with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder:
         yield Path(folder)
-
-
-@pytest.fixture(scope="module")
-def door(pristine_home: Path) -> Iterator[Door]:
-    """One daemon on TLS for a module's tests."""
-    with listening(pristine_home) as one:
-        yield one
 
 
 @pytest.fixture

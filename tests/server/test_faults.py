@@ -2,13 +2,12 @@
 
 from contextlib import closing
 
-from conftest import PASSWORDS
-
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import MechanismType, ReturnCode
 from support.engine.samples import refused
 from support.server.daemon import Daemon
+from support.users import PASSWORDS
 
 CKU_USER = 1
 

@@ -12,27 +12,17 @@ import pytest
 
 from support.jdk_choice import jdks
 from support.server.daemon import Daemon, memory
-from support.server.load import PROGRAMS, Load, assert_only_kept_keys, loading
-from support.short_lived import QUICK_START, compile_java_once
+from support.server.load import DISTURBANCES, PROGRAMS, QUICK, Load, assert_only_kept_keys, loading
+from support.short_lived import compile_java_once
 
 THREADS = 8
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
-# With the whole heap touched at the start, the process grows only outside it.
-QUICK = {"JDK_JAVA_OPTIONS": f"{QUICK_START[0]} -XX:+AlwaysPreTouch", "LOAD_PAUSE_MS": "20"}
 MIB = 1 << 20
 
 
 @pytest.fixture(scope="module")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return compile_java_once(PROGRAMS, tmp_path_factory)
-
-
-def restart(daemon: Daemon) -> None:
-    daemon.stop()
-    daemon.start()
-
-
-DISTURBANCES = (Daemon.kill_server, restart, Daemon.kill_and_start)
 
 
 def memory_of_all(daemon: Daemon, load: Load) -> list[int]:

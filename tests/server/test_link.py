@@ -9,7 +9,6 @@ from contextlib import closing, contextmanager
 
 import msgpack
 import pytest
-from conftest import PASSWORDS
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.server import endpoint
@@ -18,6 +17,7 @@ from bridge.server.link import Link
 from support.engine.samples import refused
 from support.needs import needs
 from support.server.peer import frame, with_length
+from support.users import PASSWORDS
 
 MIB = 1 << 20
 

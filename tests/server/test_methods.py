@@ -4,17 +4,16 @@ import re
 from collections.abc import Iterator
 
 import pytest
-from conftest import PASSWORDS
-from engine.operations.test_mtls import authority
 
 from bridge import __version__
 from bridge.contract.request_dispatch import METHODS
 from bridge.engine import ReturnCode
 from server.calls import AES, ALL, SIGNATURES, M, all_calls, management_calls
-from support.engine.samples import refused
+from support.engine.samples import authority, refused
 from support.paths import ROOT
 from support.server.daemon import Daemon
 from support.server.peer import Peer
+from support.users import PASSWORDS
 
 Valid = tuple[Peer, dict[str, tuple[object, ...]]]
 SIGNATURE = {"username": "alice", "role": "crypto-user", "signature": bytes(256)}

@@ -6,7 +6,6 @@ from contextlib import closing
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, Role, Session
 from bridge.engine.habits import Request
@@ -19,6 +18,7 @@ from bridge.server.client import RemoteSession, connect
 from bridge.store import open_home
 from support.engine.samples import P256
 from support.server.daemon import Daemon
+from support.users import PASSWORDS, log_in
 
 A = Attribute
 M = MechanismType

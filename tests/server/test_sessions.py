@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.engine import HsmError, ReturnCode, Role
 from server.calls import AES, CLEAR, M
@@ -13,6 +12,7 @@ from support.engine.approvers import key_of, pem, signed
 from support.engine.samples import refused
 from support.server.daemon import Daemon, admin_session, changed_settings, until
 from support.server.peer import Ended, Peer
+from support.users import PASSWORDS
 
 
 @contextmanager

@@ -11,7 +11,6 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.engine import ReturnCode, Role
 from bridge.engine.model.settings import MtlsEnforcement
@@ -22,6 +21,7 @@ from support.engine.samples import refused
 from support.server.daemon import admin_session
 from support.server.door import Door, context_in, listening, make_certificate
 from support.server.peer import Peer, frame
+from support.users import PASSWORDS
 
 
 @pytest.fixture(scope="module")

@@ -8,15 +8,7 @@ from pathlib import Path
 import pytest
 
 from bridge import __version__
-from soak.containers import (
-    BASE,
-    CONTAINER,
-    FOR_THE_IMAGE,
-    NAME,
-    Network,
-    network,
-    podman,
-)
+from soak.containers import BASE, CONTAINER, FOR_THE_IMAGE, NAME, Network, network, podman
 from support.needs import needs
 from support.server.daemon import until
 

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from server.test_kills import DISTURBANCES
 
 from bridge.jvm.jdk import release
 from soak.faults import Scene
@@ -17,7 +16,7 @@ from soak.memory import sample_memory, trend
 from support.jdk_choice import jdks
 from support.server.daemon import running
 from support.server.door import listening
-from support.server.load import PROGRAMS, Load, assert_only_kept_keys, loading, quantile
+from support.server.load import DISTURBANCES, PROGRAMS, Load, assert_only_kept_keys, loading, quantile
 from support.short_lived import compile_java_once
 
 THREADS = 4

@@ -7,10 +7,9 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from conftest import PASSWORDS
-
 from bridge.engine import HsmError, ReturnCode
 from support import forking
+from support.users import PASSWORDS
 
 
 def start(*arguments: str, **options: Any) -> tuple[forking.Process, BinaryIO]:

@@ -7,7 +7,6 @@ import time
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType
 from bridge.engine.model.audit import Opcode
@@ -15,6 +14,7 @@ from bridge.store import read_audit, verify_audit
 from store.processes import processes, start
 from support import forking
 from support.tampering import DIGEST, opened
+from support.users import log_in
 
 
 def churn_and_kill(home: Path, seed: int, seconds: float) -> list[list]:

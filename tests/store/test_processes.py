@@ -3,13 +3,13 @@
 from collections import Counter
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import verify_audit
 from store.processes import processes
 from support.engine.samples import code_of, new_pair, refused
 from support.tampering import DIGEST
+from support.users import log_in
 
 
 def test_change_is_visible_to_the_next_operation_of_another_process(home):

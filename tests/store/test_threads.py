@@ -7,11 +7,11 @@ from functools import partial
 from types import FrameType
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, Session
 from support.engine.samples import in_threads, new_aes, new_pair
 from support.tampering import DIGEST
+from support.users import log_in
 
 ECDSA = MechanismType.ECDSA
 

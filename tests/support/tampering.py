@@ -7,12 +7,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from conftest import PASSWORDS, log_in
-
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
 from bridge.store import create_home, open_home
 from bridge.store.formats.records import object_name
 from support.engine.samples import code_of, new_aes, new_pair, refused
+from support.users import PASSWORDS, log_in
 
 DIGEST = bytes(range(32))
 WRONG_VALUES = ("text", "", 0, -1, 10**12, -(2**63), 1.5, b"\xff")

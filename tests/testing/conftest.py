@@ -4,24 +4,13 @@ import os
 import sys
 import tempfile
 from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
 from bridge.jvm import find_jdk
+from support.machine import Machine
 from support.server.daemon import until
-
-TWIN = """{"matched_keys": [{"attributes": {"label": "data", "key-type": "aes", "key-length-bytes": 32},
-  "key-info": {"key-owners": [{"username": "app"}]}}]}"""
-
-
-@dataclass(frozen=True)
-class Machine:
-    """The environment of a user's program, and a temporary folder whose path is short enough for sockets."""
-
-    environment: dict[str, str]
-    temporary: Path
 
 
 @pytest.fixture

@@ -3,7 +3,6 @@
 from contextlib import closing
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, MechanismType, SessionRules
@@ -20,6 +19,7 @@ from bridge.store.home.use_counts import FOLDER, Uses
 from bridge.testing.findings import FailOn, Judge
 from bridge.testing.run_report import build_report
 from support.engine.samples import new_aes
+from support.users import log_in
 
 REFUSED = "ecdsa-p1363"
 DOUBT = "hkdf"

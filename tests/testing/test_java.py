@@ -15,10 +15,10 @@ from bridge.jvm import find_jdk, jar_path
 from support import forking
 from support.cli.command import ALICE
 from support.examples.projects import libraries
+from support.machine import TWIN, Machine
 from support.needs import needs
 from support.server.daemon import is_alive, sockets, until
 from support.short_lived import QUICK_START, compile_java
-from testing.conftest import TWIN, Machine
 
 HERE = Path(__file__).parent
 JAVA = str(find_jdk() / "bin" / "java")

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import find_jdk, jar_path
+from support.machine import Machine
 from support.short_lived import QUICK_START, compile_java, for_tool
-from testing.conftest import Machine
 
 SOURCES = Path(__file__).with_name("modular")
 

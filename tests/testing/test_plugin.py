@@ -2,11 +2,10 @@
 
 import json
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 
-from testing.conftest import TWIN, Machine
+from support.machine import TWIN
+from testing.pytest_runs import run
 
 EXAMPLE = Path(__file__).parents[2] / "examples/python-test/test_signing.py"
 
@@ -148,18 +147,6 @@ import sys
 def test_loads_nothing():
     assert [name for name in ("bridge.engine", "bridge.jvm", "cryptography", "jpype") if name in sys.modules] == []
 """
-
-
-def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
-    """Run tests and return pytest's output. They must leave nothing in the temporary folder."""
-    (folder / "test_it.py").write_text(tests)
-    # Hypothesis takes half a second to load. The warning concerns only editable installations.
-    quiet = ["-p", "no:cacheprovider", "-p", "no:hypothesispytest", "-W", "ignore:Module already imported"]
-    command = [sys.executable, "-m", "pytest", *quiet, f"--basetemp={folder / 'pytest'}", *options]
-    ran = subprocess.run(command, cwd=folder, env=machine.environment, capture_output=True, text=True, timeout=200)
-    assert ran.stderr == ""
-    assert list(machine.temporary.iterdir()) == []
-    return ran.stdout
 
 
 def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine, tmp_path):

@@ -10,7 +10,7 @@ from xml.etree import ElementTree
 import pytest
 
 from bridge.testing.run_report import publish
-from testing.test_plugin import run
+from testing.pytest_runs import run
 
 TESTS = """
 import unittest

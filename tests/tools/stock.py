@@ -7,12 +7,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from jvm.conftest import environment_of
-
 from bridge.jvm import jar_path
+from support.jvm.runner import environment_of
+from support.jvm.tools import STOREPASS, Tools
 from support.server.daemon import running
 from support.transport import security_properties
-from tools.conftest import STOREPASS, Tools
 
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider"
 MODULE = "com.amazonaws.cloudhsm.jce"

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from tools.conftest import EC_PAIR, STOREPASS, Tools
+from support.jvm.tools import EC_PAIR, STOREPASS, Tools
 
 KEY_PASSWORD = re.compile(r"Enter key password for <\w+>\n\t\(RETURN if same as keystore password\): *")
 VISIBLE = re.compile(r"\[WARNING: Input may be visible on screen\] *")

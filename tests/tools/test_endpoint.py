@@ -6,11 +6,8 @@ from pathlib import Path
 
 import jks
 import pytest
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-from jvm.conftest import classes as classes
-from server.conftest import door as door
 
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role
 from bridge.engine.keys.attributes import Attributes
@@ -19,10 +16,11 @@ from bridge.server.client import connect
 from bridge.server.link import Link
 from support import forking
 from support.cli import command
+from support.jvm.tools import STORE, STOREPASS, Tools, tools_in
 from support.server.daemon import running
 from support.server.door import Door
 from support.short_lived import QUICK_START
-from tools.conftest import STORE, STOREPASS, Tools, tools_in
+from support.users import PASSWORDS
 
 PAIR = ("-genkeypair", "-dname", "CN=a", "-keypass", STOREPASS, "-keyalg", "EC", "-groupname", "secp256r1")
 SECRET = ("-genseckey", "-keypass", STOREPASS, "-keysize", "256", "-keyalg")

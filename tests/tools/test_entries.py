@@ -10,7 +10,7 @@ from cryptography.x509.oid import SignatureAlgorithmOID
 
 from bridge.engine import Attribute, KeyType
 from support.jvm.authority import write_trust
-from tools.conftest import STORE, STOREPASS
+from support.jvm.tools import STORE, STOREPASS
 
 IMPORTED = 'Warning: the key "moved" was generated in software and imported into the HSM'
 REMEDY = (

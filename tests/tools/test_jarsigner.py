@@ -1,6 +1,6 @@
 """``hsmbridge jarsigner``."""
 
-from tools.conftest import STORE, STOREPASS
+from support.jvm.tools import STORE, STOREPASS
 
 
 def test_jar_is_signed_and_verified_without_changing_the_keystore(tools, authority):

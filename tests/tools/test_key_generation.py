@@ -9,8 +9,8 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 from bridge.engine import Attribute, KeyType
 from bridge.engine.keys.curves import curve_named
 from support.jdk_choice import jdks
+from support.jvm.tools import EC_PAIR, STORE, STOREPASS, Tools
 from support.needs import needs
-from tools.conftest import EC_PAIR, STORE, STOREPASS, Tools
 
 EXTRACTABLE = "-J-Dhsmbridge.keytool.extractable=true"
 

@@ -8,9 +8,9 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 
 from support.jvm.authority import Authority, write_trust
+from support.jvm.tools import EC_PAIR, QUICK, STORE, STOREPASS
 from support.mounting import mount_namespace
 from support.needs import needs
-from tools.conftest import EC_PAIR, QUICK, STORE, STOREPASS
 
 PASSWORDS = ("-deststorepass", STOREPASS, "-srcstorepass", STOREPASS)
 

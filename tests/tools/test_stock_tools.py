@@ -12,8 +12,8 @@ from bridge.engine import Attribute
 from bridge.jvm.jdk import release
 from support.cli.command import answer, run
 from support.jdk_choice import jdks
-from tools.conftest import EC_PAIR, NO_FILE, STORE
-from tools.conftest import STOREPASS as PASSWORD
+from support.jvm.tools import EC_PAIR, NO_FILE, STORE
+from support.jvm.tools import STOREPASS as PASSWORD
 from tools.stock import Stock, stock_tools
 
 RSA = ("-keyalg", "rsa", "-keysize", "2048", "-sigalg", "sha512withrsa")

@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 from bridge.engine import Attribute
 from bridge.jvm.tools import _tool_command
 from support import forking
-from tools.conftest import EC_PAIR, NO_FILE, QUICK, STOREPASS
+from support.jvm.tools import EC_PAIR, NO_FILE, QUICK, STOREPASS
 
 FILE = ("-keystore", "keys.p12", "-storepass", STOREPASS, "-keypass", STOREPASS)
 

@@ -9,7 +9,7 @@ from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
 from bridge.store.home.use_counts import read_uses
 from support.cli import command
-from tools.conftest import STORE, STOREPASS
+from support.jvm.tools import STORE, STOREPASS
 from tools.stock import stock_tools
 
 RSA = ("-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=signer")

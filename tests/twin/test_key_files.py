@@ -9,7 +9,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from cli.conftest import reader, stock  # noqa: F401 - fixtures
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 
 import bridge.runtime
@@ -53,7 +52,7 @@ class Folder:
 
 
 @pytest.fixture
-def folder(stock, tmp_path, monkeypatch) -> Folder:  # noqa: F811
+def folder(stock, tmp_path, monkeypatch) -> Folder:
     monkeypatch.chdir(shutil.copytree(stock, tmp_path / "work"))
     for name, value in PASSWORDS.items():
         monkeypatch.setenv(name, value)
@@ -61,7 +60,7 @@ def folder(stock, tmp_path, monkeypatch) -> Folder:  # noqa: F811
 
 
 @pytest.mark.parametrize(("name", "reader"), KEYSTORES, indirect=["reader"])
-def test_a_keystore_gives_its_values_to_the_keys_with_its_aliases(folder, name, reader):  # noqa: F811
+def test_a_keystore_gives_its_values_to_the_keys_with_its_aliases(folder, name, reader):
     folder.add(name)
     folder.list_keys(key("RSA", RSA), key("ec", P384), key("other", P384))
 

@@ -9,6 +9,7 @@ from botocore import xform_name
 from botocore.exceptions import ClientError
 from cryptography import x509
 
+from aws.cloudhsm.calls import SHARE, refusal
 from aws.kms.calls import policy
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import service_model
@@ -18,18 +19,6 @@ from support.aws.customer import NEW, Authority, Customer
 INVALID, MISSING, TAGS = (f"CloudHsm{name}Exception" for name in ("InvalidRequest", "ResourceNotFound", "Tag"))
 SUBNET = "subnet-11111111"
 NOBODY = "aaaaaaaaaaa"
-SHARE = policy({"Principal": {"AWS": "444455556666"}, "Action": ["cloudhsm:DescribeBackups", "cloudhsm:CreateCluster"]})
-
-
-def refusal(account: Customer, operation: str, params: dict[str, Any], client: Any = None) -> tuple[str, int]:
-    """Return the code and the HTTP status with which a call is refused."""
-    with pytest.raises(ClientError) as caught:
-        getattr(client or account.cloudhsm, operation)(**account.with_ids(params))
-    answer = caught.value.response
-    assert answer["Error"]["Message"]
-    # The service's own errors have a member of that name.
-    assert ("Message" in answer) is answer["Error"]["Code"].startswith("CloudHsm")
-    return answer["Error"]["Code"], answer["ResponseMetadata"]["HTTPStatusCode"]
 
 
 CALLS: dict[str, dict[str, Any]] = {

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 from botocore.exceptions import ClientError
-from conftest import log_in
 from cryptography import x509
 
 from aws.strict import recording
@@ -23,6 +22,7 @@ from support.aws.account import DAY, REGION
 from support.aws.customer import NEW, Customer, activate, add_alice, session_in
 from support.engine.samples import new_aes, new_pair, refused
 from support.tampering import DIGEST
+from support.users import log_in
 
 INVALID = "CloudHsmInvalidRequestException"
 

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from aws.cloudhsm.test_errors import SHARE, refusal
+from aws.cloudhsm.calls import SHARE, refusal
 from aws.kms.calls import OTHERS
 from bridge.aws.core.records import Place
 from bridge.aws.iam.identities import FIRST_ACCOUNT

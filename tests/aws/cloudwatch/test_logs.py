@@ -11,7 +11,6 @@ from unittest.mock import patch
 
 import pytest
 from botocore.exceptions import ClientError
-from conftest import log_in
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role
@@ -20,6 +19,7 @@ from bridge.store import read_audit
 from bridge.store.disk.sqlite import DATABASE
 from support.aws.account import DAY, code_of
 from support.aws.customer import Customer
+from support.users import log_in
 
 
 @pytest.fixture

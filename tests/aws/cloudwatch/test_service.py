@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from aws.kms.calls import refused
 from bridge.aws.cloudwatch.samples import Sample, Samples
@@ -18,6 +17,7 @@ from bridge.server.home_lock import HomeLock
 from support.aws.customer import Customer
 from support.engine.samples import new_aes
 from support.server.daemon import running, until
+from support.users import PASSWORDS, log_in
 
 HOUR = 3600
 

@@ -3,7 +3,6 @@
 import time
 
 import pytest
-from conftest import log_in
 
 from aws.console.visitor import URL, Visitor, text
 from bridge.aws.console import one_time_links
@@ -14,6 +13,7 @@ from bridge.aws.iam.credentials_file import FIRST_USER
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 from support.aws.customer import Customer, session_in
+from support.users import log_in
 
 
 @pytest.fixture

@@ -6,7 +6,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 
 from aws.console.visitor import Visitor, logged_in, text
 from bridge.engine import Attribute, Role
@@ -18,6 +17,7 @@ from support.aws.account import ACCOUNT, REGION
 from support.aws.customer import Customer, add_alice, session_in
 from support.cli.command import run
 from support.engine.samples import new_aes
+from support.users import PASSWORDS
 
 REFUSED = ADDITIONS["key-without-label"]
 PLACE = "com.example.Signer.sign(Signer.java:42)"

@@ -1,64 +1,24 @@
 """Roles for callers who have an identity provider's token and no access key."""
 
 import json
-from base64 import urlsafe_b64encode
 from typing import Any
 
 import boto3
 import pytest
 from botocore import UNSIGNED
 from botocore.config import Config
-from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
-from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 
 from aws.kms.calls import NOTHING, policy, refused
 from bridge.aws.core.errors import AwsError
 from support.aws.customer import Customer
+from support.aws.web_identities import CURVE, HOST, ISSUER, POD, RSA, key_set, token
 from support.engine.samples import software_rsa
 
 ACCOUNT = "111122223333"
-HOST = "oidc.example.com/id/7"
-ISSUER = f"https://{HOST}"
 ROLE = f"arn:aws:iam::{ACCOUNT}:role/pod"
 AWS = "https://aws.amazon.com/"
 PROVIDER = f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"
-POD = "system:serviceaccount:default:app"
-RSA = software_rsa()
-CURVE = ec.generate_private_key(ec.SECP256R1())
 STRANGER = software_rsa(3072)
-
-
-def encode(content: object) -> str:
-    """Return JSON, bytes or a number as tokens and sets of keys have them."""
-    if isinstance(content, int):
-        content = content.to_bytes((content.bit_length() + 7) // 8)
-    data = content if isinstance(content, bytes) else json.dumps(content).encode()
-    return urlsafe_b64encode(data).rstrip(b"=").decode()
-
-
-def key_set() -> dict[str, Any]:
-    """Return the keys of the provider."""
-    first = RSA.public_key().public_numbers()
-    second = CURVE.public_key().public_numbers()
-    return {
-        "keys": [
-            {"kty": "OKP", "crv": "Ed25519", "x": "AA"},
-            {"kty": "RSA", "kid": "a", "n": encode(first.n), "e": encode(first.e)},
-            {"kty": "EC", "kid": "b", "crv": "P-256", "x": encode(second.x), "y": encode(second.y)},
-        ]
-    }
-
-
-def token(key: Any = RSA, header: dict[str, Any] | None = None, **claims: Any) -> str:
-    """Return a token of a pod; claims that are None are left out."""
-    values = {"iss": ISSUER, "sub": POD, "aud": ["sts.amazonaws.com"], "exp": 2_000_000_000, **claims}
-    head = header or {"alg": "RS256", "kid": "a"}
-    signed = f"{encode(head)}.{encode({name: value for name, value in values.items() if value is not None})}"
-    if isinstance(key, rsa.RSAPrivateKey):
-        return f"{signed}.{encode(key.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256()))}"
-    pair = decode_dss_signature(key.sign(signed.encode(), ec.ECDSA(hashes.SHA256())))
-    return f"{signed}.{encode(b''.join(number.to_bytes(32) for number in pair))}"
 
 
 def trust(*statements: dict[str, Any]) -> dict[str, Any]:

@@ -74,3 +74,14 @@ def user(name: str, account: str = "111122223333") -> dict[str, str]:
 OTHERS = "444455556666"
 NOTHING = policy()
 OWNERS = {"Principal": user("root"), "Action": "kms:*"}
+
+
+def encapsulate(kms: Any, key: str, **given: Any) -> tuple[bytes, bytes]:
+    """Return a new secret and its ciphertext."""
+    made = kms.encapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM", **given)
+    return made["SharedSecret"], made["SharedSecretCiphertextBlob"]
+
+
+def decapsulate(kms: Any, key: str, blob: bytes = bytes(1088), **given: Any) -> bytes:
+    found = kms.decapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM", SharedSecretCiphertextBlob=blob, **given)
+    return bytes(found["SharedSecret"])

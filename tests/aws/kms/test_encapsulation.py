@@ -3,9 +3,8 @@
 import subprocess
 from functools import partial
 from pathlib import Path
-from typing import Any
 
-from aws.kms.calls import NOTHING, new_key, refused
+from aws.kms.calls import NOTHING, decapsulate, encapsulate, new_key, refused
 from aws.strict import recording
 from bridge.aws.kms import quotas
 from bridge.engine.strict_mode import Strictness
@@ -14,17 +13,6 @@ from support.needs import needs
 from support.short_lived import QUICK_START
 
 USAGE = "ENCAPSULATE_DECAPSULATE"
-
-
-def encapsulate(kms: Any, key: str, **given: Any) -> tuple[bytes, bytes]:
-    """Return a new secret and its ciphertext."""
-    made = kms.encapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM", **given)
-    return made["SharedSecret"], made["SharedSecretCiphertextBlob"]
-
-
-def decapsulate(kms: Any, key: str, blob: bytes = bytes(1088), **given: Any) -> bytes:
-    found = kms.decapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM", SharedSecretCiphertextBlob=blob, **given)
-    return bytes(found["SharedSecret"])
 
 
 @needs("jdk24+")

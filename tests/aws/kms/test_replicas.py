@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from aws.kms.calls import decrypt, encrypt, metadata, new_key, policy, refused, state
-from aws.kms.test_importing import import_material, import_parameters
+from aws.kms.key_material import import_material, import_parameters
 from aws.strict import recording, refused_if
 from bridge.engine.strict_mode import Strictness
 from support.aws.account import DAY

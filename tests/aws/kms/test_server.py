@@ -5,8 +5,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from aws.kms.calls import OWNERS, encrypt, new_arn, new_key, refused
-from aws.kms.test_encapsulation import decapsulate, encapsulate
+from aws.kms.calls import OWNERS, decapsulate, encapsulate, encrypt, new_arn, new_key, refused
 from support.aws.served import Served
 
 

@@ -10,7 +10,7 @@ import pytest
 from botocore.exceptions import ClientError
 
 from aws.kms.calls import encrypt, metadata, new_key, state
-from aws.kms.test_importing import import_random
+from aws.kms.key_material import import_random
 from support.aws.account import DAY
 
 USES = """

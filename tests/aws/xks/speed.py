@@ -18,12 +18,12 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[2]))
 
 from botocore.credentials import Credentials
-from conftest import PASSWORDS
 from httpx2 import Client
 
 from bridge.store import create_home
 from support.aws.xks_proxy import ENCRYPT, Running, signed, to_decrypt
 from support.cli.command import process
+from support.users import PASSWORDS
 
 CONNECTIONS = 16
 

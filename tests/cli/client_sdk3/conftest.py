@@ -5,12 +5,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cluster import Cluster
 from bridge.cluster.hsm_lifecycle import add
 from bridge.engine import Role
 from support.cli.command import run
+from support.users import PASSWORDS
 
 Tool = Callable[..., str]
 """Runs ``cloudhsm_mgmt_util`` with lines as a script, and returns what it printed after it had connected."""

@@ -4,11 +4,11 @@ import json
 import re
 import subprocess
 
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat, PublicFormat
 
 from support.cli.approving import key_of, sign_digest, write_keys
 from support.cli.pseudo_terminal import converse
+from support.users import PASSWORDS
 
 LOGIN = f"loginHSM CO admin {PASSWORDS['admin'].decode()}"
 APPROVALS = """

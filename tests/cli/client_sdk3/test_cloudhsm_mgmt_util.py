@@ -6,7 +6,6 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cli.client_sdk3.attributes import format_attributes
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import DEFAULT_CONFIG
@@ -19,6 +18,7 @@ from bridge.store import create_home
 from bridge.store.home.creation import create_unactivated_home
 from support.cli.command import answer, run
 from support.cli.pseudo_terminal import converse
+from support.users import PASSWORDS
 
 ADMIN = f"loginHSM CO admin {PASSWORDS['admin'].decode()}"
 ALICE = f"loginHSM CU alice {PASSWORDS['alice'].decode()}"

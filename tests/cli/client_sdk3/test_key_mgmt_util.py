@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 from click.testing import Result
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import (
     Encoding,
@@ -23,6 +22,7 @@ from bridge.cluster import Cluster
 from support.cli.command import run
 from support.engine.odd_encodings import NO_PRIMES, P256, SHORT_EC, certificate, in_pem, pkcs1
 from support.engine.samples import public_info, software_rsa
+from support.users import PASSWORDS
 
 LOGIN = f"loginHSM -u CU -s alice -p {PASSWORDS['alice'].decode()}"
 SUCCESS = "0x00 : HSM Return: SUCCESS"

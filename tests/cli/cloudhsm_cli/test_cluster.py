@@ -6,13 +6,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import log_in
 
 from bridge.cluster import Cluster
 from bridge.engine import ReturnCode, Session
 from cli.dialogue import dialogue
 from support.cli.command import ADMIN, ALICE, answer, refusal, run
 from support.engine.samples import new_aes, refused
+from support.users import log_in
 
 
 @pytest.fixture

@@ -3,12 +3,12 @@
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.engine import Attribute
 from bridge.engine.model.profiles import Mode
 from bridge.store import create_home
 from support.cli.command import ALICE, Cli
+from support.users import PASSWORDS
 
 PAIR = "key generate-asymmetric-pair {} --public-label new-public --private-label new"
 EC = PAIR.format("ec --curve secp256r1")

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 from click.testing import Result
-from conftest import PASSWORDS
 
 from bridge.cli.cloudhsm_cli.line_editor import History, completions, may_hold_a_secret
 from support.cli.command import ALICE, refusal, run
 from support.cli.pseudo_terminal import converse
+from support.users import PASSWORDS
 
 LOGIN = f"login --username alice --role crypto-user --password {PASSWORDS['alice'].decode()}"
 

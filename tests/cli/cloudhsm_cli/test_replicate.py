@@ -8,18 +8,18 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.cluster import Cluster
 from bridge.engine.model.profiles import HsmType
 from bridge.production.report import Use, collect
 from bridge.store import create_home, read_audit
 from cli.cloudhsm_cli.shapes import user
-from cli.cloudhsm_cli.test_quorum import PASSWORD, approvers, new_token
 from cli.dialogue import dialogue
+from cli.quorum_steps import PASSWORD, approvers, new_token
 from support.cli.command import ADMIN, ALICE, Cli
 from support.cli.pseudo_terminal import converse
 from support.server.daemon import Daemon, serving, short_home
+from support.users import PASSWORDS
 
 TO = "--source-cluster-id one --destination-cluster-id two"
 NEW_KEY = "key generate-symmetric aes --label k --key-length-bytes 32"

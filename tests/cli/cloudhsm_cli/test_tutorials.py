@@ -5,8 +5,6 @@ import re
 from pathlib import Path
 from typing import Any
 
-from conftest import PASSWORDS
-
 from cli.cloudhsm_cli.shapes import (
     AES,
     APP_USER,
@@ -23,9 +21,11 @@ from cli.cloudhsm_cli.shapes import (
     key,
     user,
 )
+from cli.cloudhsm_cli.tutorial_steps import PAIR, RSA
 from support.cli.approving import sign_own, write_keys
 from support.cli.command import run
 from support.cli.pseudo_terminal import converse
+from support.users import PASSWORDS
 
 PROMPT = "aws-cloudhsm >"
 PASSWORD = "Enter password:"
@@ -127,10 +127,6 @@ def test_the_second_factor_is_registered_and_used(home, tmp_path):
     compare(shown, [{"error_code": 0, "data": each} for each in data])
 
 
-WRITTEN = {"message": "Successfully generated key file"}
-
-PAIR = "--public-label {0}-pub --private-label {0}-priv --public-attributes verify=true --private-attributes sign=true"
-RSA = f"key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048 {PAIR.format('rsa')}"
 RSA_PAIR = {
     "public_key": key(RSA_PUBLIC, "rsa-pub", {"verify": True}),
     "private_key": key(RSA_PRIVATE, "rsa-priv", {"sign": True}),

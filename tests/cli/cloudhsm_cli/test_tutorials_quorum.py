@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS
 
 from cli.cloudhsm_cli.shapes import (
     AES,
@@ -25,12 +24,12 @@ from cli.cloudhsm_cli.shapes import (
     key,
     user,
 )
-from cli.cloudhsm_cli.test_tutorials import RSA
-from cli.cloudhsm_cli.test_tutorials_wrap import HASH, UNWRAPPED, WRAPPED, unwrap_outside
+from cli.cloudhsm_cli.tutorial_steps import HASH, RSA, UNWRAPPED, WRAPPED, unwrap_outside
 from cli.dialogue import Dialogue, dialogue
 from support.cli.approving import approve, sign_own, write_keys
 from support.cli.command import ADMIN, answer, run
 from support.cli.openssl import openssl
+from support.users import PASSWORDS
 
 PASSWORD = "a password of 8"
 RECORD = struct.Struct(">HHIQ16s32sQQ")

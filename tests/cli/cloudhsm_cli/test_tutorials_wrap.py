@@ -5,33 +5,14 @@ import stat
 from pathlib import Path
 
 import pytest
-from Cryptodome.Cipher import AES as CIPHER
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from cli.cloudhsm_cli.shapes import AES, BASE64, IV, REFERENCE, RSA_PRIVATE, RSA_PUBLIC, Attributes, Tutorial, key
-from cli.cloudhsm_cli.test_tutorials import WRITTEN
+from cli.cloudhsm_cli.shapes import AES, BASE64, IV, RSA_PRIVATE, RSA_PUBLIC, Attributes, Tutorial, key
+from cli.cloudhsm_cli.tutorial_steps import _WRAPPING, HASH, KEK, OAEP, UNWRAPPED, WRAPPED, WRITTEN, unwrap_outside
 from support.cli.approving import write_keys
 from support.cli.openssl import openssl
 
-KEK = bytes(range(32))
-OAEP = ["-pkeyopt", "rsa_padding_mode:oaep", "-pkeyopt", "rsa_oaep_md:sha256", "-pkeyopt", "rsa_mgf1_md:sha256"]
-_WRAPPING = {"payload_key_reference": REFERENCE, "wrapping_key_reference": REFERENCE}
-WRAPPED = {**_WRAPPING, "wrapped_key_data": BASE64}
 WRAPPED_WITH_IV = {**_WRAPPING, "iv": IV, "wrapped_key_data": BASE64}
-UNWRAPPED: Attributes = {"local": False, "always-sensitive": False}
 GCM = " --tag-length-bits 128 --aad 0x10ff"
-HASH = " --hash-function sha256 --mgf mgf1-sha256"
-
-
-def unwrap_outside(kind: str, data: bytes, iv: bytes, own: Path) -> bytes:
-    """Unwrap a key without the HSM."""
-    if kind in ("aes-gcm", "cloudhsm-aes-gcm"):
-        return AESGCM(KEK).decrypt((iv + data)[:12], (iv + data)[12:], b"\x10\xff")
-    if kind.startswith("aes-"):
-        plain = CIPHER.new(KEK, CIPHER.MODE_KWP if kind == "aes-zero-pad" else CIPHER.MODE_KW).unseal(data)
-        return plain[: -plain[-1]] if kind == "aes-pkcs5-pad" else plain
-    secret = openssl("pkeyutl", "-decrypt", "-inkey", own, *([] if kind == "rsa-pkcs" else OAEP), data=data[:256])
-    return CIPHER.new(secret, CIPHER.MODE_KWP).unseal(data[256:]) if kind == "rsa-aes" else secret
 
 
 def check_value(secret: bytes) -> str:

@@ -8,7 +8,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.cluster import Cluster
 from bridge.engine import Role, Session, SessionRules
@@ -17,6 +16,7 @@ from cli.dialogue import dialogue
 from support.cli.approving import sign_own, write_keys
 from support.cli.command import ADMIN, Cli
 from support.engine.approvers import key_of, pem, register, signed
+from support.users import PASSWORDS, log_in
 
 ALICE = "--username alice --role crypto-user"
 CREATE_CAROL = "user create --username Carol --role crypto-user --password carols-password"

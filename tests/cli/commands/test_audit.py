@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.audit import Event, Opcode, Record
@@ -20,6 +19,7 @@ from support import forking
 from support.cli.command import ADMIN, ALICE, answer, clean_environment, refusal, run
 from support.engine.samples import new_aes, new_pair
 from support.tampering import execute
+from support.users import PASSWORDS, log_in
 
 ALICE_RECORD = Record(2, 0xE8, Event(Opcode.LOGIN, 1513717277174902, 0x1004001, user=Actor(Role.CRYPTO_USER, "alice")))
 

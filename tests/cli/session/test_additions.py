@@ -4,7 +4,6 @@ import shutil
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_private_key
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
@@ -14,6 +13,7 @@ from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import FOLDER, clear_uses, read_uses
 from support.cli.command import ADMIN, ALICE, answer, refusal, run
 from support.server.daemon import running
+from support.users import PASSWORDS
 
 PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 STRICT = {"HSMBRIDGE_AS_AWS": "true"}

@@ -5,10 +5,9 @@ from typing import Any
 
 import pytest
 from click.testing import Result
-from server.conftest import door as door
 
-from cli.cloudhsm_cli.test_quorum import log_in, register
 from cli.dialogue import dialogue
+from cli.quorum_steps import log_in, register
 from support.cli.command import ADMIN, ALICE, answer, refusal, run
 from support.server.door import Door, make_certificate
 

@@ -7,7 +7,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.aws.core.records import Place, Records
 from bridge.cluster.identifiers import cluster_identifier
@@ -16,6 +15,7 @@ from bridge.server.home_lock import AlreadyServed
 from bridge.store import create_home, create_unactivated_home, default_home, open_home
 from bridge.store.disk.layout import CUSTOMER_CA
 from support.cli.command import ADMIN, ALICE, BOB, answer, clean_environment, process, refusal, run
+from support.users import PASSWORDS
 
 
 @pytest.fixture

@@ -1,12 +1,12 @@
 """How a command logs in and connects."""
 
 import pytest
-from conftest import PASSWORDS, set_old_password
 
 from bridge.engine import Session
 from support.cli.command import ADMIN, ALICE, BOB, answer, refusal, run
 from support.cli.pseudo_terminal import converse
 from support.engine.samples import new_aes
+from support.users import PASSWORDS, set_old_password
 
 PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 LIST = ("key", "list")

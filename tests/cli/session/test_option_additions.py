@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_public_key
 
 from bridge.engine.additions.table import ADDITIONS, DOORS
@@ -16,6 +15,7 @@ from cli.dialogue import dialogue
 from support.cli.command import Cli, run
 from support.cli.stock import shell
 from support.server.daemon import running
+from support.users import PASSWORDS
 
 ALICE = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{PASSWORDS['admin'].decode()}"}

@@ -7,30 +7,15 @@ import sys
 from pathlib import Path
 from typing import Any
 
-import click
 import pytest
 
 from bridge import __version__
-from bridge.cli import cli
 from bridge.cli.formats.mechanisms.signing import SIGNINGS
 from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS
 from bridge.cli.terminal.verbs import VERBS
 from bridge.engine.mechanisms.gcm import GCM_WRAP_TAG_BITS
+from cli.terminal.commands import ALL
 from support.cli.command import ADMIN, ALICE, answer, run
-
-
-def commands(group: click.Group = cli) -> list[tuple[str, ...]]:
-    """Return the words of every command and group."""
-    context = click.Context(group)
-    found: list[tuple[str, ...]] = []
-    for name in group.list_commands(context):
-        command = group.get_command(context, name)
-        inner = commands(command) if isinstance(command, click.Group) else []
-        found += [(name,), *((name, *words) for words in inner)]
-    return found
-
-
-ALL = commands()
 
 
 @pytest.mark.parametrize("command", ALL, ids=" ".join)

@@ -13,7 +13,7 @@ import click
 import pytest
 
 from bridge.cli import cli
-from cli.terminal.test_help import ALL
+from cli.terminal.commands import ALL
 from support.cli.command import ADMIN, ALICE, run
 from support.docs.reader import Reader, reader
 

@@ -3,7 +3,6 @@
 from collections import defaultdict
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.additions.table import ADDITIONS
@@ -35,6 +34,7 @@ from support.engine.samples import (
     refused,
     software_rsa,
 )
+from support.users import PASSWORDS, log_in
 
 M = MechanismType
 

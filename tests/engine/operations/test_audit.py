@@ -5,13 +5,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.model.audit import CommandType, Event, LogType, Opcode, Record
 from bridge.engine.model.users import Actor
 from bridge.store import open_home, read_audit, verify_audit
 from support.engine.samples import AES_KEY, NO_PAD, code_of, import_secret, in_threads, new_aes, new_pair, refused
+from support.users import PASSWORDS, log_in
 
 ALICE = Actor(Role.CRYPTO_USER, "alice")
 BOB = Actor(Role.CRYPTO_USER, "bob")

@@ -9,7 +9,6 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import mldsa
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session
@@ -20,6 +19,7 @@ from bridge.store import create_home, open_home
 from support.engine.calls import Use, import_template, new_key, prepare
 from support.engine.memory import Memory, in_memory
 from support.engine.samples import NO_PAD, P256, Template, in_threads, new_aes, new_pair, private_info, refused
+from support.users import PASSWORDS, log_in
 
 SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=6, asymmetric_keys=4)
 PUBLIC = {**import_template(KeyType.EC, ObjectClass.PUBLIC_KEY), Attribute.TOKEN: True}

@@ -1,12 +1,12 @@
 """Certificates that programs keep in the HSM."""
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import ReturnCode
 from bridge.engine.limits import MAX_CERTIFICATES
 from bridge.engine.model.objects import Certificate
 from support.engine.samples import refused
+from support.users import log_in
 
 NEW = Certificate(0, b"value", b"subject", label="first", id=b"\x01")
 

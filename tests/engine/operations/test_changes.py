@@ -3,12 +3,11 @@
 from functools import partial
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Session, SessionRules
 from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES, Change
-from engine.operations.test_new_keys import one_of_each
-from support.engine.samples import expect_code, new_aes, new_pair, refused
+from support.engine.samples import expect_code, new_aes, new_pair, one_of_each, refused
+from support.users import log_in
 
 # spec/jce.md, section 3.3, column "Change later", and the PKCS#11 view below it.
 CHANGES = {

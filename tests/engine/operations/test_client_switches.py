@@ -1,11 +1,11 @@
 """The switches that a client brings along: they replace the HSM's, and give out no more than wrapping would."""
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
 from bridge.engine.model.settings import ClientSwitches
 from support.engine.samples import refused
+from support.users import log_in
 
 _CLEAR = SessionRules(switches=ClientSwitches(clear_extraction=True))
 

@@ -1,12 +1,11 @@
 """What all uses of keys share: the check in advance, the limits of data and IVs, and the order of refusals."""
 
-from conftest import PASSWORDS, log_in
-
 from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.limits import MAX_DATA_BYTES, MAX_UNUSED_IVS
 from bridge.engine.mechanisms.parameters import Gcm
 from support.engine.calls import derived_template, parameter_of
 from support.engine.samples import new_aes, refused
+from support.users import PASSWORDS, log_in
 
 M = MechanismType
 

@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 import pytest
-from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
@@ -13,6 +12,7 @@ from bridge.engine.model.profiles import Mode
 from support.engine.calls import SECRET, Use, derived_template, new_key, parameter_of, perform, prepare, uses
 from support.engine.memory import initialized
 from support.engine.samples import NO_PAD, import_both, new_pair, private_info, refused, software_rsa
+from support.users import log_in
 
 RSA_PKCS = MechanismType.RSA_PKCS
 

@@ -4,19 +4,10 @@ import math
 import random
 
 import pytest
-from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric import dsa, ec, ed448, ed25519, padding, rsa, x25519
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat, PublicFormat
 
-from bridge.engine import (
-    Attribute,
-    HsmError,
-    KeyType,
-    MechanismType,
-    ObjectClass,
-    ReturnCode,
-    SessionRules,
-)
+from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, SessionRules
 from support.engine.calls import import_template, parameter_of, perform, uses
 from support.engine.odd_encodings import NULL, RSA, der, integer, pkcs1, pkcs8
 from support.engine.samples import (
@@ -32,6 +23,7 @@ from support.engine.samples import (
     refused,
     software_rsa,
 )
+from support.users import log_in
 
 PRIVATE = Attribute.PRIVATE_KEY_INFO
 PUBLIC = Attribute.PUBLIC_KEY_INFO

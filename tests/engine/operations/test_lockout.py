@@ -5,14 +5,14 @@ from contextlib import contextmanager
 from functools import partial
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.operations import lockout
-from engine.operations.test_login import guess
+from engine.operations.guessing import guess
 from support.engine.memory import Memory
 from support.engine.samples import refused, run_after
+from support.users import log_in
 
 
 @contextmanager

@@ -3,7 +3,6 @@
 from collections.abc import Callable
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import ReturnCode, Role, Session
 from bridge.engine.model.audit import Opcode
@@ -12,6 +11,7 @@ from bridge.engine.model.users import Actor
 from bridge.store import read_audit
 from support.engine.approvers import approved, log_in_as, require_two, set_mfa
 from support.engine.samples import refused
+from support.users import PASSWORDS, log_in
 
 NEW = b"new-password"
 ADMIN = Role.ADMIN

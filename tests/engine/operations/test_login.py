@@ -4,29 +4,22 @@ from functools import partial
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS, log_in, set_old_password
 
-from bridge.engine import Hsm, ReturnCode, Role
+from bridge.engine import ReturnCode, Role
 from bridge.engine.model import passwords
 from bridge.engine.model.passwords import PasswordHash
 from bridge.engine.operations import login
+from engine.operations.guessing import CU, guess
 from support.engine.approvers import log_in_as
 from support.engine.samples import import_secret, in_threads, new_aes, new_pair, refused, run_after
+from support.users import PASSWORDS, log_in, set_old_password
 
-CU = Role.CRYPTO_USER
 ADMIN = Role.ADMIN
 
 
 @pytest.fixture(autouse=True)
 def empty_password_cache(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(passwords, "_cached_passwords", {})
-
-
-def guess(hsm: Hsm, times: int, name: str = "alice", role: Role = CU) -> None:
-    for _ in range(times):
-        with refused(ReturnCode.PIN_INCORRECT, repr(name)) as refusal:
-            hsm.open_session().login(role, name, b"wrong-password")
-        assert "wrong-password" not in refusal.message
 
 
 def test_the_right_password_logs_in(hsm):

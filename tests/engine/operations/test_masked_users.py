@@ -2,13 +2,12 @@
 
 from dataclasses import replace
 
-from conftest import log_in
-
 from bridge.engine import ReturnCode, Role
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.model.quorum import Service
 from support.engine.approvers import approved, log_in_as, require_two, set_mfa
 from support.engine.samples import refused
+from support.users import log_in
 
 CRYPTO_USER = Role.CRYPTO_USER
 ADMIN = Role.ADMIN

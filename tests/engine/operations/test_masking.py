@@ -4,7 +4,6 @@ import base64
 from dataclasses import replace
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.model.audit import LogType, Opcode
@@ -16,6 +15,7 @@ from bridge.store import read_audit
 from support.engine.approvers import approved, log_in_as, register
 from support.engine.calls import GIVEN_FLAGS, PRIVATE, PUBLIC, SECRET, new_key, parameter_of, perform, prepare, uses
 from support.engine.samples import ZERO_PAD, code_of, flipped, import_secret, new_aes, new_pair, refused
+from support.users import PASSWORDS, log_in
 
 CRYPTO_USER = Role.CRYPTO_USER
 ADMIN = Role.ADMIN

@@ -1,12 +1,9 @@
 """Trust anchors and the enforcement of mutual TLS, as policy of the HSM."""
 
-import datetime
 import ssl
 
-from conftest import log_in
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from bridge.engine import ReturnCode, Role, SessionRules
@@ -15,16 +12,8 @@ from bridge.engine.model.settings import ClientSwitches, MtlsEnforcement
 from bridge.engine.operations.doors import Door
 from support.engine import odd_encodings
 from support.engine.approvers import PASSWORD, approved, log_in_as, require_two
-from support.engine.samples import public_info, refused
-
-
-def authority(name: str) -> bytes:
-    key = ec.generate_private_key(ec.SECP256R1())
-    subject = x509.Name.from_rfc4514_string(f"CN={name}")
-    now = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC)
-    builder = x509.CertificateBuilder().subject_name(subject).issuer_name(subject).public_key(key.public_key())
-    builder = builder.serial_number(x509.random_serial_number()).not_valid_before(now)
-    return builder.not_valid_after(now.replace(year=2036)).sign(key, SHA256()).public_bytes(Encoding.PEM)
+from support.engine.samples import authority, public_info, refused
+from support.users import log_in
 
 
 def test_at_most_two_anchors_are_registered(hsm, admin):

@@ -1,13 +1,23 @@
 """Attributes of new keys: the defaults that the JCE documents, and the values that a caller may give."""
 
 import pytest
-from conftest import log_in
 
-from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session, SessionRules
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, SessionRules
 from bridge.engine.keys.attribute_rules import RULES, SECRET_VALUES, Origin
 from bridge.engine.keys.attributes import Value, number
 from support.engine.calls import PRIVATE, PUBLIC, import_template, new_key
-from support.engine.samples import P256, Template, import_both, new_aes, new_pair, refused, software_rsa
+from support.engine.samples import (
+    CLASSES,
+    P256,
+    Template,
+    import_both,
+    new_aes,
+    new_pair,
+    one_of_each,
+    refused,
+    software_rsa,
+)
+from support.users import log_in
 
 # spec/jce.md, section 3.2 and 3.4; None: the class has no such attribute.
 DEFAULTS: dict[str, tuple[Value | None, Value | None, Value | None]] = {
@@ -33,12 +43,6 @@ DEFAULTS: dict[str, tuple[Value | None, Value | None, Value | None]] = {
     "UNWRAP_TEMPLATE": ((), None, ()),
     "DERIVE_TEMPLATE": ((), None, ()),
 }
-CLASSES = (ObjectClass.SECRET_KEY, ObjectClass.PUBLIC_KEY, ObjectClass.PRIVATE_KEY)
-
-
-def one_of_each(session: Session, **given: Value) -> dict[ObjectClass, int]:
-    public, private = new_pair(session, **given)
-    return dict(zip(CLASSES, (new_aes(session, **given), public, private), strict=True))
 
 
 def test_generated_and_imported_keys_have_the_documented_defaults(session):

@@ -3,10 +3,10 @@
 from collections.abc import Callable
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Session
 from support.engine.samples import NO_PAD, new_aes, new_pair, refused
+from support.users import log_in
 
 ECDSA = MechanismType.ECDSA
 NOWHERE = 0x7FFF_FFFF_FFFF_FFFF

@@ -6,7 +6,6 @@ from contextlib import closing
 from functools import partial
 
 import pytest
-from conftest import PASSWORDS
 
 from bridge.engine import Hsm, ReturnCode, Role, Session
 from bridge.engine.limits import MAX_TOKENS
@@ -26,6 +25,7 @@ from support.engine.approvers import (
     signed_by_openssl,
 )
 from support.engine.samples import refused
+from support.users import PASSWORDS
 
 ADMIN = Role.ADMIN
 CRYPTO_USER = Role.CRYPTO_USER

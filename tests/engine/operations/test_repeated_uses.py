@@ -8,7 +8,6 @@ from typing import NamedTuple
 from weakref import ref
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Session
 from bridge.engine.limits import MAX_DATA_BYTES
@@ -16,6 +15,7 @@ from bridge.engine.mechanisms.parameters import Iv, Pss
 from bridge.engine.operations import crypto
 from bridge.store import read_audit
 from support.engine.samples import in_threads, new_aes, new_pair, refused
+from support.users import log_in
 
 M = MechanismType
 DIGEST = bytes(range(32))

@@ -6,7 +6,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, Hsm, KeyType, ReturnCode, Session, SessionRules
 from bridge.engine.model.profiles import PROFILES, HsmType
@@ -15,6 +14,7 @@ from bridge.store import open_home
 from bridge.store.home.use_counts import Uses, read_uses
 from support.engine.calls import PUBLIC, import_template
 from support.engine.samples import new_aes, new_pair, refused
+from support.users import log_in
 
 SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=6, asymmetric_keys=4)
 LIMITS = SessionRules(as_aws=Strictness.LIMITS, min_hsms=1)

@@ -3,7 +3,6 @@
 from functools import partial
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.mechanisms.parameters import CounterKdf, Iv, Oaep
@@ -13,6 +12,7 @@ from bridge.engine.state.session import SessionState
 from bridge.store import read_audit
 from support.engine.approvers import PASSWORD, approval, approved, approvers, log_in_as
 from support.engine.samples import AES_KEY, P256, ZERO_PAD, Template, new_aes, new_pair, refused, run_after
+from support.users import PASSWORDS, log_in
 
 CRYPTO_USER = Role.CRYPTO_USER
 TOKEN: Template = {Attribute.TOKEN: True}

@@ -5,7 +5,6 @@ from dataclasses import replace
 from functools import partial
 
 import pytest
-from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine import HsmError, ReturnCode, Role
@@ -14,6 +13,7 @@ from bridge.store import create_unactivated_home, open_home
 from support.engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_openssl
 from support.engine.memory import Memory, in_memory
 from support.engine.samples import new_aes, public_info, refused, software_rsa
+from support.users import PASSWORDS, log_in
 
 NEW = b"new-password"
 CRYPTO_USER = Role.CRYPTO_USER

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from conftest import log_in
 
+from provider.accounts import PASSWORD, Jvm
 from provider.cipher.ciphers import (
     AES_WRAP,
     DECRYPT,
@@ -31,9 +31,9 @@ from provider.cipher.ciphers import (
     oaep,
     secret,
 )
-from provider.conftest import PASSWORD, Jvm
 from provider.jca import INVALID_KEY, INVALID_PARAMETER, api_exception, instance, java, pin, refused
 from provider.maps import all_keys, attributes
+from support.users import log_in
 
 pytestmark = pytest.mark.usefixtures("jvm")
 SOME = [*SOME_BLOCKS, GCM, AES_WRAP[0], RSA[0], RSA[2], RSA_AES_WRAP[0]]

@@ -7,18 +7,18 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
-from jvm.conftest import environment_of
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError
 from bridge.jvm import find_jdk, host, start
 from bridge.store import create_home
-from provider.conftest import daemon_if_needed
+from provider.accounts import daemon_if_needed
 from support import forking
+from support.jvm.runner import environment_of
 from support.server.daemon import short_home
 from support.short_lived import QUICK_START
 from support.transport import over_socket
+from support.users import PASSWORDS
 
 PROGRAM = """
 import jpype

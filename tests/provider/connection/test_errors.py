@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from provider.conftest import Jvm
+from provider.accounts import Jvm
 from provider.jca import EXCEPTIONS, SIGNATURE_ERROR, java
 
 REMOVED = 0x32

@@ -7,7 +7,7 @@ import pytest
 
 from bridge.engine import Role
 from bridge.engine.model.users import new_user
-from provider.conftest import PASSWORD, Jvm, load_store, new_provider
+from provider.accounts import PASSWORD, Jvm, load_store, new_provider
 from provider.jca import (
     DATA,
     EXCEPTIONS,

@@ -7,7 +7,7 @@ from typing import Any
 import jpype
 import pytest
 
-from provider.conftest import PASSWORD, Jvm, new_provider
+from provider.accounts import PASSWORD, Jvm, new_provider
 from provider.jca import DATA, EXCEPTIONS, INVALID_KEY, generate, instance, java, pin, refused, sign, verifies
 from support.transport import over_socket
 

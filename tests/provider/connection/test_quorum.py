@@ -5,23 +5,17 @@ import json
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing
-from dataclasses import dataclass
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
-import jpype
 import pytest
-from conftest import log_in
 
 from bridge import text
-from bridge.engine import Attribute, MechanismType, Role
+from bridge.engine import Attribute, MechanismType
 from bridge.engine.keys.attributes import Attributes
-from bridge.engine.model.quorum import KeyQuorum
-from provider.conftest import Account, Jvm
 from provider.jca import (
     DATA,
     EXCEPTIONS,
@@ -37,71 +31,10 @@ from provider.jca import (
     sign,
     verifies,
 )
-from provider.maps import PROVIDER, open_store
+from provider.quorum_keys import ALGORITHM, LABEL, NAMES, QUORUM, TWO, Handler, approval_by, key_by_handle
 from support.cli.approving import write_keys
-from support.engine.approvers import approvers, key_of, signed
-from support.engine.samples import P256
-
-QUORUM = "io.hsmbridge.quorum"
-NAMES = ("approver1", "approver2", "approver3")
-LABEL = "needs approval"
-ALGORITHM = "SHA256withECDSA"
-TWO = KeyQuorum(2, 2)
-
-Handler = Callable[[Any], Any]
-
-
-@dataclass(frozen=True)
-class QuorumKey:
-    """A key pair whose private half signs if two of three approvers say so."""
-
-    account: Account
-    public: Any
-    private: Any
-    handle: int
-
-    def set_handler(self, handler: Handler | None) -> None:
-        """Set the handler of the account's provider."""
-        proxy = None if handler is None else jpype.JProxy(f"{QUORUM}.ApprovalHandler", dict={"approve": handler})
-        java(f"{QUORUM}.QuorumApprovals").setHandler(self.account.provider, proxy)
-
-    def use_file(self, file: Path) -> None:
-        """Wait for approvals in a token file."""
-        handler = java(f"{QUORUM}.TokenFileHandler")(java("java.nio.file.Path").of(str(file)))
-        java(f"{QUORUM}.QuorumApprovals").setHandler(self.account.provider, handler)
-
-    def sign(self) -> bytes:
-        """Sign DATA."""
-        return sign(ALGORITHM, self.private, provider=self.account.provider)
-
-    def check(self, signature: bytes) -> None:
-        """Fail if a signature of DATA is wrong."""
-        assert verifies(ALGORITHM, self.public, DATA, signature, self.account.provider)
-
-
-@pytest.fixture
-def quorum_key(jvm: Jvm, account: Account) -> Iterator[QuorumKey]:
-    """A key that the account owns, and three approvers with registered keys."""
-    approvers(jvm.hsm, Role.CRYPTO_USER, *NAMES)
-    common: Attributes = {Attribute.LABEL: LABEL, Attribute.TOKEN: True}
-    public, private = account.session.generate_key_pair(
-        MechanismType.EC_KEY_PAIR_GEN, {**common, Attribute.EC_PARAMS: P256}, common, NAMES, TWO
-    )
-    yield QuorumKey(account, key_by_handle(account, public), key_by_handle(account, private), private)
-    account.session.destroy(private)
-
-
-def key_by_handle(account: Account, handle: int) -> Any:
-    """Return a key by its handle, as the account's provider sees it."""
-    return open_store(account.provider).getKey(java(f"{PROVIDER}.attributes.KeyReferenceSpec").getInstance(handle))
-
-
-def approval_by(request: Any, *names: str) -> Any:
-    """Return a request's approval, signed by so many."""
-    approval = request.approval()
-    for name in names:
-        approval = approval.signedBy(name, signed(key_of(name), bytes(request.token())))
-    return approval
+from support.engine.approvers import key_of, signed
+from support.users import log_in
 
 
 def test_handler_supplies_the_approvals(quorum_key):

@@ -3,12 +3,12 @@
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
-from jvm.conftest import Runner, environment_of
 
 from bridge.engine import Attribute, Hsm
 from bridge.jvm import find_jdk
+from support.jvm.runner import Runner, environment_of
 from support.transport import over_socket
+from support.users import PASSWORDS, log_in
 
 EXPLICIT = "java.lang.IllegalStateException: Explict login unavailable using system credentials."
 FAILED = (

@@ -5,7 +5,6 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
-from wycheproof.own.signatures import HASHES
 
 from provider.jca import (
     EXCEPTIONS,
@@ -14,6 +13,7 @@ from provider.jca import (
     INVALID_KEY,
     INVALID_PARAMETER,
     NO_ALGORITHM,
+    agreement,
     generate,
     instance,
     java,
@@ -23,7 +23,7 @@ from provider.jca import (
     refused,
 )
 from provider.maps import PROVIDER, all_keys, attributes, clear_extraction, ecdh_without_kdf, jbytes, null
-from support.engine.samples import private_info, public_info
+from support.engine.samples import HASHES, private_info, public_info
 
 CURVES: dict[str, ec.EllipticCurve] = {
     "P-224": ec.SECP224R1(),
@@ -34,13 +34,6 @@ CURVES: dict[str, ec.EllipticCurve] = {
 }
 
 OURS, THEIRS = (ec.generate_private_key(ec.SECP256R1()) for _ in range(2))
-
-
-def agreement(algorithm: str, *init: Any, provider: Any = HSM) -> Any:
-    one = instance("KeyAgreement", algorithm, provider)
-    if init:
-        one.init(*init)
-    return one
 
 
 def hsm_key(key: ec.EllipticCurvePrivateKey, provider: Any = HSM, **given: Any) -> Any:

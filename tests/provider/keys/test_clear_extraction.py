@@ -7,8 +7,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import load_der_private_key
 
+from provider.accounts import PASSWORD, Account, Jvm
 from provider.cipher.ciphers import export_by_wrap
-from provider.conftest import PASSWORD, Account, Jvm
 from provider.jca import generate, instance, java, pin, refused
 from provider.maps import attributes, clear_extraction, new_ec_pair, new_secret, open_store
 from support.engine.samples import public_info

@@ -6,7 +6,7 @@ import pytest
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.engine import Attribute
-from provider.conftest import Account, Jvm
+from provider.accounts import Account, Jvm
 from provider.jca import DATA, EXCEPTIONS, HSM, INVALID_PARAMETER, INVALID_SIZE, instance, java, refused, sign, verifies
 from provider.maps import all_keys, attributes, choice, clear_extraction, curve, null, pair_attributes
 

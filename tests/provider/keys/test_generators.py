@@ -5,7 +5,7 @@ from typing import Any
 import jpype
 import pytest
 
-from provider.conftest import Account
+from provider.accounts import Account
 from provider.jca import DATA, INVALID_PARAMETER, INVALID_SIZE, generate, instance, java, refused, sign, verifies
 from provider.maps import clear_extraction
 

@@ -10,11 +10,11 @@ from cryptography.hazmat.primitives.ciphers.algorithms import AES
 from cryptography.hazmat.primitives.cmac import CMAC
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.kdf.kbkdf import KBKDFHMAC, CounterLocation, Mode
-from wycheproof.own.signatures import HASHES
 
-from provider.conftest import Jvm
+from provider.accounts import Jvm
 from provider.jca import DATA, HSM, INVALID_SPEC, instance, java, refused
 from provider.maps import PROVIDER, all_keys, attributes, choice, clear_extraction, jbytes, secret_key
+from support.engine.samples import HASHES
 
 BASE = bytes(range(32))
 

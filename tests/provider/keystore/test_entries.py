@@ -10,8 +10,8 @@ import pytest
 
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
 from bridge.engine.keys.attributes import ObjectClass
+from provider.accounts import PASSWORD, Account
 from provider.certificates import authority, chain_for, java_certificate
-from provider.conftest import PASSWORD, Account
 from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, public_key, refused, sign
 from provider.maps import new_ec_pair
 from support.cli import command

@@ -4,8 +4,8 @@ import pytest
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, NoEncryption, pkcs12
 
 from bridge.engine import Attribute
+from provider.accounts import STORE_PASSWORD, Account, write
 from provider.certificates import authority, chain_for, java_certificate
-from provider.conftest import STORE_PASSWORD, Account, write
 from provider.jca import (
     DATA,
     IO_ERROR,

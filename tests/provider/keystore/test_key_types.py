@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from provider.accounts import STORE_PASSWORD, Account, write
 from provider.certificates import authority, chain_for, java_certificate
-from provider.conftest import STORE_PASSWORD, Account, write
 from provider.jca import DATA, KEYSTORE_ERROR, chars, instance, java, refused, sign, verifies
 from provider.maps import attributes, curve, pair_attributes
 from support.engine.samples import new_pair

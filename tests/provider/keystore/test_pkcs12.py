@@ -11,8 +11,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import load_der_private_key
 
+from provider.accounts import STORE_PASSWORD, Account, write
 from provider.certificates import authority, chain_for, java_certificate, namesake
-from provider.conftest import STORE_PASSWORD, Account, write
 from provider.jca import DATA, IO_ERROR, chars, generate, java, refused, sign, verifies
 from support.engine.samples import public_info
 from support.examples.projects import libraries

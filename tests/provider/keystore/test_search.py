@@ -5,7 +5,7 @@ from typing import Any
 import jpype
 import pytest
 
-from provider.conftest import Account, new_provider
+from provider.accounts import Account, new_provider
 from provider.jca import EXCEPTIONS, HSM, INVALID_SPEC, KEYSTORE_ERROR, generate, instance, java, new_helper, refused
 from provider.maps import PROVIDER, attributes, choice, open_store
 from support.engine.samples import new_aes

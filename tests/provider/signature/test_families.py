@@ -3,9 +3,8 @@
 from typing import Any
 
 import pytest
-from jvm.conftest import Runner, environment_of
 
-from provider.conftest import Jvm
+from provider.accounts import Jvm
 from provider.jca import (
     DATA,
     HSM,
@@ -23,6 +22,7 @@ from provider.jca import (
 )
 from provider.maps import jbytes
 from support.jdk_choice import jdks
+from support.jvm.runner import Runner, environment_of
 from support.needs import needs
 
 MLDSA = ("ML-DSA-44", "ML-DSA-65", "ML-DSA-87")

@@ -5,10 +5,10 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from wycheproof.own.signatures import HASHES
 
 from provider.jca import DATA, HSM, INVALID_KEY, INVALID_PARAMETER, SIGNATURE_ERROR, java, refused, signature
 from provider.maps import jbytes, null
+from support.engine.samples import HASHES
 
 NAMED = {f"{name.replace('-', '')}with{kind}": name for name in HASHES for kind in ("RSA/PSS", "RSAandMGF1")}
 

@@ -11,13 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
 from cryptography import x509
-from cryptography.hazmat.primitives.serialization import (
-    BestAvailableEncryption,
-    load_pem_private_key,
-    pkcs12,
-)
+from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, load_pem_private_key, pkcs12
 
 from bridge.engine import ReturnCode
 from server.calls import AES, IV, SIGNATURES, M, right_calls
@@ -28,6 +23,7 @@ from support.needs import needs
 from support.server.daemon import changed_settings, sockets, until
 from support.server.door import Door
 from support.server.java_shell import Shell, shell
+from support.users import PASSWORDS
 
 
 def log_in(client: Shell, where: Path | dict[str, object], **options: object) -> None:

@@ -9,7 +9,6 @@ from itertools import islice
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import ReturnCode, Session
 from bridge.engine.model.audit import Opcode
@@ -17,6 +16,7 @@ from bridge.store import read_audit, verify_audit
 from store.processes import processes
 from support.engine.samples import new_aes, refused
 from support.tampering import WRONG_VALUES, assert_home_is_refused, execute, flip_bit, opened, tampered
+from support.users import log_in
 
 
 def verify(home: Path) -> int:

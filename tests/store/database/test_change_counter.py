@@ -5,7 +5,6 @@ from contextlib import closing
 from unittest.mock import patch
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, HsmError, ReturnCode
 from bridge.store.database.change_counter import ChangeCounter
@@ -13,6 +12,7 @@ from bridge.store.database.database import Database
 from support import forking
 from support.engine.samples import in_threads, new_aes, refused
 from support.tampering import execute, opened
+from support.users import log_in
 
 
 def test_a_link_is_not_followed(home, tmp_path):

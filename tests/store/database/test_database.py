@@ -12,31 +12,8 @@ from pathlib import Path
 import pytest
 
 from bridge.store.database.database import _GATES, Database, _ForkGate
-from bridge.store.disk.sqlite import connect
+from store.database.connections import COUNT, INSERT, Connections
 from support.engine.samples import in_threads
-
-COUNT = "SELECT count(*) FROM numbers"
-INSERT = "INSERT INTO numbers VALUES (?)"
-
-
-class Connections:
-    """Opens connections, and remembers them."""
-
-    def __init__(self) -> None:
-        self.opened: list[sqlite3.Connection] = []
-
-    def __call__(self, path: Path) -> sqlite3.Connection:
-        self.opened.append(connect(path))
-        return self.opened[-1]
-
-    def still_open(self) -> list[sqlite3.Connection]:
-        return [connection for connection in self.opened if is_open(connection)]
-
-
-def is_open(connection: sqlite3.Connection) -> bool:
-    with suppress(sqlite3.ProgrammingError):
-        return connection.in_transaction is not None
-    return False
 
 
 def count(connection: sqlite3.Connection) -> int:
@@ -141,7 +118,7 @@ from pathlib import Path
 # Simulate another thread that holds the lock at the fork: these hooks run last before it, and first after it.
 os.register_at_fork(before=lambda: database._lock.acquire(), after_in_parent=lambda: database._lock.release())
 
-from store.database.test_database import COUNT, INSERT, Connections
+from store.database.connections import COUNT, INSERT, Connections
 import bridge.store.database.database
 from bridge.store.database.database import Database
 

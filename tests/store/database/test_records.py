@@ -3,11 +3,10 @@
 from collections.abc import Callable
 from typing import Any
 
-from conftest import log_in
-
 from bridge.engine import Role
 from bridge.store.formats.sealer import Sealer
 from support.engine.samples import new_aes
+from support.users import log_in
 
 
 def test_cost_of_a_change_does_not_depend_on_the_number_of_records(hsm, admin, monkeypatch):

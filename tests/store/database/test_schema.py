@@ -6,7 +6,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute
 from bridge.engine.model.audit import Opcode
@@ -15,6 +14,7 @@ from bridge.store import open_home, read_audit, verify_audit
 from bridge.store.database import schema
 from support.engine.samples import new_aes
 from support.tampering import assert_home_is_refused, execute, opened, tampered
+from support.users import log_in
 
 OLD = Path(__file__).with_name("schema_1")
 CATALOG = "SELECT name, sql FROM sqlite_master WHERE type = 'table' ORDER BY rowid"

@@ -4,7 +4,6 @@ import random
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import HsmError, MechanismType, ReturnCode
 from support.engine.samples import expect_code, refused
@@ -19,6 +18,7 @@ from support.tampering import (
     opened,
     tampered,
 )
+from support.users import log_in
 
 
 def blob(text: str) -> str:

@@ -1,7 +1,6 @@
 """A key's record that was changed behind the HSM's back."""
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.store import open_home
@@ -9,6 +8,7 @@ from bridge.store.formats.records import object_name
 from support import tampering
 from support.engine.samples import code_of, new_pair, refused
 from support.tampering import DIGEST, Stock, assert_home_is_refused, assert_unusable, execute, opened, tampered
+from support.users import log_in
 
 COLUMNS = {"readable": 2, "sealed": 3}
 REPLACE = "INSERT OR REPLACE INTO records VALUES (?, ?, ?, ?)"

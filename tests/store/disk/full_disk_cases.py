@@ -7,7 +7,6 @@ from itertools import count
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.cluster import Cluster, backups
 from bridge.engine import Attribute, ReturnCode, Role
@@ -16,6 +15,7 @@ from bridge.store.home.use_counts import read_uses
 from support.cli.command import ALICE, process, run
 from support.engine.samples import code_of, new_aes, refused
 from support.tampering import new_home
+from support.users import PASSWORDS, log_in
 
 
 @pytest.fixture

@@ -7,7 +7,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
@@ -15,9 +14,10 @@ from bridge.server.daemon_startup import Service, serve_in_background
 from bridge.server.home_lock import is_served
 from bridge.store import open_home, read_audit, verify_audit
 from bridge.store.database import read_only
-from store.disk.test_file_modes import mount_with_fs_group
+from store.disk.modes import mount_with_fs_group
 from support.engine.samples import new_aes, refused
 from support.tampering import guess_password, opened
+from support.users import PASSWORDS, log_in
 
 
 @pytest.fixture

@@ -1,13 +1,11 @@
 """Secret files that others can read: their owner makes them private, and a Kubernetes Secret is accepted."""
 
 import os
-import stat
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
-from locate.conftest import short_copy
 
 from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder
@@ -15,11 +13,9 @@ from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 from bridge.store import open_home
 from bridge.store.disk.private_files import require_private
+from store.disk.modes import mode, mount_with_fs_group
 from support.engine.samples import refused
-
-
-def mode(path: Path) -> int:
-    return stat.S_IMODE(path.stat().st_mode)
+from support.jvm.probe import short_copy
 
 
 def write_secret(path: Path, mode: int = 0o600) -> Path:
@@ -27,13 +23,6 @@ def write_secret(path: Path, mode: int = 0o600) -> Path:
     path.write_text("secret")
     path.chmod(mode)
     return path
-
-
-def mount_with_fs_group(volume: Path) -> None:
-    """Change modes as Kubernetes does."""
-    for path in (volume, *volume.rglob("*")):
-        if not path.is_symlink():
-            path.chmod(mode(path) | (0o2770 if path.is_dir() else 0o660))
 
 
 def open_to_others(folder: Path) -> list[Path]:

@@ -10,13 +10,13 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store import open_home
 from bridge.store.home import master_key
 from support.engine.samples import expect_code, new_aes, refused
 from support.tampering import assert_home_is_refused, flip_bit, new_home
+from support.users import log_in
 
 
 @pytest.fixture(autouse=True)

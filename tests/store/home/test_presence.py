@@ -8,13 +8,13 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 
 from bridge.engine import ReturnCode, Role, Session
 from bridge.store.home.presence import LOGINS
 from store.processes import Process, processes
 from support.engine.samples import code_of, refused
 from support.server.daemon import is_alive, until
+from support.users import PASSWORDS, log_in
 
 BUSY = ReturnCode.USER_ALREADY_LOGGED_IN
 ALICE = Role.CRYPTO_USER, "alice", PASSWORDS["alice"]

@@ -9,7 +9,6 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import log_in
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store import create_home, default_home, open_home
@@ -18,6 +17,7 @@ from support import forking
 from support.engine.samples import refused
 from support.needs import needs
 from support.tampering import assert_home_is_refused, execute, new_home, opened
+from support.users import log_in
 
 FILES = "master.key", "hsm.db", "generation"
 

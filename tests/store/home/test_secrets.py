@@ -6,7 +6,6 @@ from functools import partial
 from itertools import product
 
 import pytest
-from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
@@ -14,6 +13,7 @@ from bridge.engine.keys.attribute_rules import parse
 from bridge.engine.keys.attributes import Value
 from support.engine.samples import private_info, public_info, refused, software_rsa
 from support.tampering import opened
+from support.users import PASSWORDS, log_in
 
 RSA_KEY = software_rsa()
 EC_KEY = ec.derive_private_key(0xC0FFEE1234567890ABCDEF00112233445566778899AABBCCDDEEFF0123456789, ec.SECP256R1())

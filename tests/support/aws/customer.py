@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
 
-from conftest import PASSWORDS, log_in
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
@@ -32,6 +31,7 @@ from bridge.engine import Role, Session
 from bridge.engine.model.profiles import HsmType
 from bridge.store import Passphrase
 from support.aws.account import REGION, Account, Clock
+from support.users import PASSWORDS, log_in
 
 _BEGIN = datetime(2020, 1, 1, tzinfo=UTC)
 _END = datetime(2060, 1, 1, tzinfo=UTC)

@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Any
 
 from click.testing import CliRunner, Result
-from conftest import PASSWORDS
 
 from bridge.cli import cli
 from support import forking
+from support.users import PASSWORDS
 
 ALICE = {"HSM_USER": "alice", "HSM_PASSWORD": PASSWORDS["alice"].decode()}
 BOB = {"HSM_USER": "bob", "HSM_PASSWORD": PASSWORDS["bob"].decode()}

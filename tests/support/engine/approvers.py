@@ -4,7 +4,6 @@ import hashlib
 from functools import cache
 from pathlib import Path
 
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
 from cryptography.hazmat.primitives.hashes import SHA256
@@ -14,6 +13,7 @@ from bridge.engine import Hsm, Role, Session
 from bridge.engine.model.quorum import Approval, Service, Signature
 from bridge.engine.model.users import UserInfo
 from support.engine.samples import openssl, private_info
+from support.users import PASSWORDS
 
 PASSWORD = b"approver-password"
 

@@ -9,8 +9,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple, Self
 
-from conftest import PASSWORDS
-
 from bridge.engine import Hsm
 from bridge.engine.model.audit import Event
 from bridge.engine.model.objects import Certificate, HsmObject
@@ -21,6 +19,7 @@ from bridge.engine.model.users import Actor, Role, User
 from bridge.engine.state.session import Presence
 from bridge.engine.state.storage import Changes, Record, Storage, Transaction
 from bridge.store.formats.masked_objects import MaskingKey
+from support.users import PASSWORDS
 
 
 class MemoryKey(NamedTuple):

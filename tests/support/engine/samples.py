@@ -1,5 +1,6 @@
 """Keys, assertions and small helpers that many tests use."""
 
+import datetime
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
@@ -10,7 +11,9 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from cryptography.hazmat.primitives.asymmetric import rsa
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.keywrap import aes_key_unwrap_with_padding
 from cryptography.hazmat.primitives.serialization import (
     Encoding,
@@ -26,6 +29,14 @@ from bridge.engine.keys.curves import curve_named
 from bridge.engine.keys.material import PrivateKey, PublicKey
 
 P256 = curve_named("secp256r1").params
+CLASSES = (ObjectClass.SECRET_KEY, ObjectClass.PUBLIC_KEY, ObjectClass.PRIVATE_KEY)
+HASHES: dict[str, hashes.HashAlgorithm] = {
+    "SHA-1": hashes.SHA1(),  # noqa: S303 - the HSM has it
+    "SHA-224": hashes.SHA224(),
+    "SHA-256": hashes.SHA256(),
+    "SHA-384": hashes.SHA384(),
+    "SHA-512": hashes.SHA512(),
+}
 Template = dict[Attribute, Value]
 _RSA_KEYS = Path(__file__).with_name("rsa")
 AES_KEY: Template = {Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.KEY_TYPE: KeyType.AES}
@@ -159,3 +170,18 @@ def run_after(monkeypatch: pytest.MonkeyPatch, owner: object, name: str, *action
         return result
 
     monkeypatch.setattr(owner, name, patched)
+
+
+def one_of_each(session: Session, **given: Value) -> dict[ObjectClass, int]:
+    public, private = new_pair(session, **given)
+    return dict(zip(CLASSES, (new_aes(session, **given), public, private), strict=True))
+
+
+def authority(name: str) -> bytes:
+    """Return a new self-signed certificate in PEM."""
+    key = ec.generate_private_key(ec.SECP256R1())
+    subject = x509.Name.from_rfc4514_string(f"CN={name}")
+    now = datetime.datetime(2026, 1, 1, tzinfo=datetime.UTC)
+    builder = x509.CertificateBuilder().subject_name(subject).issuer_name(subject).public_key(key.public_key())
+    builder = builder.serial_number(x509.random_serial_number()).not_valid_before(now)
+    return builder.not_valid_after(now.replace(year=2036)).sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)

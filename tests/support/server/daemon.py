@@ -12,14 +12,13 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from conftest import PASSWORDS, log_in
-
 from bridge.engine import Session
 from bridge.store import open_home
 from support import forking
 from support.cli.command import clean_environment
 from support.server.peer import Ended, Peer
 from support.short_folder import short_folder
+from support.users import PASSWORDS, log_in
 
 PATIENCE = 20.0  # seconds for a daemon to start, stop or recover
 MAIN = "import runpy; runpy.run_module('bridge.cli', run_name='__main__')"

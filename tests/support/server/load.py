@@ -13,16 +13,18 @@ from itertools import accumulate
 from pathlib import Path
 from typing import Any
 
-from jvm.conftest import environment_of
-
 from bridge.jvm import jar_path
+from support.jvm.runner import environment_of
 from support.paths import TESTS
 from support.server.daemon import Daemon, until
+from support.short_lived import QUICK_START
 
 PROGRAMS = TESTS / "soak/java"
 START_SECONDS = 60.0
 END_SECONDS = 90.0
 STOCK = [f"stock {name}" for name in ("AES", "EC", "EC", "RSA", "RSA")]
+# With the whole heap touched at the start, the process grows only outside it.
+QUICK = {"JDK_JAVA_OPTIONS": f"{QUICK_START[0]} -XX:+AlwaysPreTouch", "LOAD_PAUSE_MS": "20"}
 
 
 @dataclass
@@ -158,3 +160,11 @@ def quantile(chapter: Mapping[str, Any], share: float) -> float:
     counts = sorted((int(nanoseconds), count) for nanoseconds, count in chapter["latencies"].items())
     totals = zip(counts, accumulate(count for _, count in counts), strict=True)
     return next((bound / 1e6 for (bound, _), total in totals if total >= share * chapter["actions"]), 0)
+
+
+def restart(daemon: Daemon) -> None:
+    daemon.stop()
+    daemon.start()
+
+
+DISTURBANCES = (Daemon.kill_server, restart, Daemon.kill_and_start)

@@ -8,10 +8,10 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
-from support.engine.samples import flipped, public_info
+from support.engine.samples import HASHES, flipped, public_info
 from wycheproof.der import ec_public_info
 from wycheproof.own.build import OwnFile
-from wycheproof.own.signatures import CURVES, HASHES
+from wycheproof.own.signatures import CURVES
 
 _JWK_CURVES = {"secp256r1": "P-256", "secp256k1": "P-256K", "secp384r1": "P-384", "secp521r1": "P-521"}
 

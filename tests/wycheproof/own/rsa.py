@@ -5,9 +5,9 @@ from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 
-from support.engine.samples import flipped, private_info, public_info, software_rsa
+from support.engine.samples import HASHES, flipped, private_info, public_info, software_rsa
 from wycheproof.own.build import OwnFile
-from wycheproof.own.signatures import HASHES, MESSAGE
+from wycheproof.own.signatures import MESSAGE
 
 _Fields = dict[str, Any]
 

@@ -7,7 +7,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, mldsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 
-from support.engine.samples import flipped, private_info, public_info
+from support.engine.samples import HASHES, flipped, private_info, public_info
 from wycheproof.own.build import OwnFile
 
 CURVES: dict[str, ec.EllipticCurve] = {
@@ -16,13 +16,6 @@ CURVES: dict[str, ec.EllipticCurve] = {
     "secp256k1": ec.SECP256K1(),
     "secp384r1": ec.SECP384R1(),
     "secp521r1": ec.SECP521R1(),
-}
-HASHES: dict[str, hashes.HashAlgorithm] = {
-    "SHA-1": hashes.SHA1(),  # noqa: S303 - the HSM has it
-    "SHA-224": hashes.SHA224(),
-    "SHA-256": hashes.SHA256(),
-    "SHA-384": hashes.SHA384(),
-    "SHA-512": hashes.SHA512(),
 }
 MESSAGE = b"a message for every signature"
 _ML_DSA = {"44": mldsa.MLDSA44PrivateKey, "65": mldsa.MLDSA65PrivateKey, "87": mldsa.MLDSA87PrivateKey}

@@ -1,0 +1,19 @@
+"""Run a user's tests with pytest."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+from support.machine import Machine
+
+
+def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
+    """Run tests and return pytest's output. They must leave nothing in the temporary folder."""
+    (folder / "test_it.py").write_text(tests)
+    # Hypothesis takes half a second to load. The warning concerns only editable installations.
+    quiet = ["-p", "no:cacheprovider", "-p", "no:hypothesispytest", "-W", "ignore:Module already imported"]
+    command = [sys.executable, "-m", "pytest", *quiet, f"--basetemp={folder / 'pytest'}", *options]
+    ran = subprocess.run(command, cwd=folder, env=machine.environment, capture_output=True, text=True, timeout=200)
+    assert ran.stderr == ""
+    assert list(machine.temporary.iterdir()) == []
+    return ran.stdout
