@@ -25,12 +25,14 @@ SOCKET_TESTS := $(addprefix tests/provider/, \
 	test_additions.py::test_mistyped_strictness_is_refused \
 	test_additions.py::test_availability_check_is_on_unless_the_program_switches_it_off)
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools tests/contract tests/store
-C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] bridge/pkcs11/native/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/client/*.c tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
+C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] bridge/pkcs11/native/*/*.[ch] tests/*/programs/*.[ch] tests/client/*.c tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
 # The engine's checks of keys, users and quorums.
 MUTATE ?= $(patsubst %,bridge/engine/model/%.py,objects passwords quorum templates users) \
 	$(patsubst %,bridge/engine/operations/%.py,approvals availability changes context crypto deletion doors generation \
 		importing lockout login masking new_keys quorum search sharing usage users wrapping)
 MUTANT_TESTS ?= tests/engine tests/matrix tests/cluster/test_availability_at_use.py tests/cluster/test_session.py
+# The files of tests/benchmarks but those that need moto, Maven or an earlier release.
+BENCH ?= provider pkcs11 client_tree heavy_work xks growth further_tests twin first_test
 ENGINE ?= docker
 WYCHEPROOF_DIR ?= tests/vectors/wycheproof
 
@@ -83,15 +85,14 @@ mutants: .venv/.tools ready
 wycheproof: ready
 	@$(BIN)/python tests/wycheproof/run.py "$(WYCHEPROOF_DIR)"
 
+# A missed limit does not stop the other benchmarks.
 bench: .venv/.tools ready
-	@$(BIN)/hsmbridge speed --limits
-	@$(BIN)/python tests/pkcs11/speed.py
-	@cd tests && ../$(BIN)/python -m client.speed
-	@$(BIN)/python tests/server/beside.py
-	@$(BIN)/python tests/growth.py
-	@$(BIN)/python tests/testing/speed.py
-	@$(BIN)/python tests/twin/speed.py
-	@cd tests && ../$(BIN)/python -m runtime.speed
+	@failed=; for name in $(BENCH); do \
+		printf '\n== %s\n' $$name; \
+		PATH="$(CURDIR)/$(BIN):$$PATH" PYTHONPATH=tests python -P -m benchmarks.$$name $(BENCH_ARGS) \
+			|| failed="$$failed $$name"; \
+	done; \
+	test -z "$$failed" || { echo "These failed or missed a limit:$$failed" >&2; exit 1; }
 
 # A Maven repository in dist/maven, with the runtime of this machine alone.
 repository: .venv/.gradle

@@ -1,4 +1,4 @@
-"""What each further test costs: ``python tests/testing/speed.py [--command HSMBRIDGE --jar JAR]``.
+"""What each further test costs: ``make bench BENCH=further_tests BENCH_ARGS="[--command HSMBRIDGE --jar JAR]"``.
 
 A test gets an HSM, generates a P-256 key, signs once, and ends. Each contender is a JVM or a pytest that stays alive,
 and they take turns at running a batch of tests. A batch's time includes the work that its tests leave to other
@@ -168,8 +168,8 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         jar = Path(bridge.jvm.__file__).with_name("hsmbridge.jar")
-        subprocess.run(["javac", "-cp", jar, "-d", folder, HERE / "loops" / "FurtherTests.java"], check=True)
-        (folder / "further_tests.py").write_bytes((HERE / "loops" / "further_tests.py").read_bytes())
+        subprocess.run(["javac", "-cp", jar, "-d", folder, HERE / "programs" / "FurtherTests.java"], check=True)
+        (folder / "further_tests.py").write_bytes((HERE / "programs" / "further_tests.py").read_bytes())
         (folder / "conftest.py").write_text("from further_tests import pytest_runtestloop\n")
         twins = {keys: write_twin(folder / f"{keys}.json", keys) for keys in given.keys}
         kept = [compare(door, folder, earlier, twins) for door in given.doors]

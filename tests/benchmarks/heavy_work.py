@@ -1,6 +1,8 @@
 """The slowest of 1,000 P-256 signatures beside each kind of heavy work, in milliseconds.
 
-`python tests/server/beside.py [HSMBRIDGE …]` measures this checkout, in turns with the commands of other ones.
+    make bench BENCH=heavy_work BENCH_ARGS="[HSMBRIDGE …]"
+
+This measures this checkout, in turns with the commands of other ones.
 """
 
 import multiprocessing

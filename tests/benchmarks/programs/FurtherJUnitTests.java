@@ -11,7 +11,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-/** Runs a class with a first test and as many further ones as each line of the input says; see ../speed.py. */
+/** Runs a class with a first test and as many further ones as each line of the input says. */
 public final class FurtherJUnitTests {
 
   private static int tests;

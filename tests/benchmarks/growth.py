@@ -1,6 +1,6 @@
 """Measure how the processor time of commands and AWS calls grows with ten times as many keys, users or HSMs.
 
-    python tests/growth.py
+    make bench BENCH=growth
 
 Each row is common work that returns no more data and writes to no more HSMs in the larger setup. A command is measured
 from start to end, a call in the server only.
@@ -8,15 +8,12 @@ from start to end, a call in the server only.
 
 import resource
 import subprocess
-import sys
 import tempfile
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
-
-sys.path.insert(0, str(Path(__file__).parent))
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role

@@ -1,6 +1,6 @@
-"""What each further test of a class with ``@CloudHsmTest`` costs: ``python -m junit.speed``, in ``tests/``.
+"""What each further test of a class with ``@CloudHsmTest`` costs: ``make bench BENCH=further_junit_tests``.
 
-The test and the method are those of ``testing.speed``. Each batch is one class, whose first test is not timed.
+The test and the method are those of ``further_tests``. Each batch is one class, whose first test is not timed.
 Maven fetches JUnit.
 """
 
@@ -12,11 +12,10 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from testing import speed
-
+from benchmarks import further_tests
 from bridge.jvm import jar_path
 from support.examples.projects import libraries
-from support.paths import ROOT
+from support.paths import ROOT, TESTS
 from support.short_lived import compile_java
 
 HERE = Path(__file__).parent
@@ -25,9 +24,9 @@ TWIN_SIZES = (300, 3000)
 
 def compile_loops(folder: Path) -> str:
     """Return the class path of the loops, without the provider's jar."""
-    jars = libraries(HERE / "libraries" / "compiled", os.environ)
+    jars = libraries(TESTS / "junit/libraries/compiled", os.environ)
     extension = (ROOT / "java" / "junit" / "src" / "main").rglob("*.java")
-    loops = [HERE / "loops" / "FurtherJUnitTests.java", speed.HERE / "loops" / "FurtherTests.java"]
+    loops = [HERE / "programs" / "FurtherJUnitTests.java", HERE / "programs" / "FurtherTests.java"]
     compile_java([*extension, *loops], folder, "--release", "17", libraries=jars)
     return os.pathsep.join(map(str, [folder, *jars]))
 
@@ -37,33 +36,33 @@ def main() -> None:
     parser.add_argument("command", type=Path, help="the hsmbridge in an earlier release's virtual environment")
     parser.add_argument("jar", type=Path, help="that release's jar")
     given = parser.parse_args()
-    earlier = speed.Release(given.command.absolute(), given.jar.absolute())
-    this = speed.Release(Path(sys.executable).with_name("hsmbridge"), jar_path())
+    earlier = further_tests.Release(given.command.absolute(), given.jar.absolute())
+    this = further_tests.Release(Path(sys.executable).with_name("hsmbridge"), jar_path())
 
     with tempfile.TemporaryDirectory() as name, ExitStack() as stack:
         folder = Path(name)
         java = ["java", "-cp", f"{this.jar}{os.pathsep}{compile_loops(folder)}", "FurtherJUnitTests"]
-        before = speed.start(stack, speed.java(earlier, folder, ["--as-aws=true"]), earlier, folder)
-        empty = speed.start(stack, [*java, "Empty"], this, folder)
+        before = further_tests.start(stack, further_tests.java(earlier, folder, ["--as-aws=true"]), earlier, folder)
+        empty = further_tests.start(stack, [*java, "Empty"], this, folder)
 
         twins = {}
         for keys in TWIN_SIZES:
             project = folder / str(keys)
             project.mkdir()
-            speed.write_twin(project / "twin.json", keys)
-            twins[keys] = speed.start(stack, [*java, "Twin"], this, project)
+            further_tests.write_twin(project / "twin.json", keys)
+            twins[keys] = further_tests.start(stack, [*java, "Twin"], this, project)
 
         contenders = [before, empty, *twins.values()]
         for contender in contenders:
             contender.warm_up()
-        for _ in range(speed.ROUNDS):
+        for _ in range(further_tests.ROUNDS):
             for contender in contenders:
                 contender.measure()
 
     milliseconds = statistics.median(empty.times) * 1000
-    print(f"empty HSM: {milliseconds:.1f} ms, {speed.ratio(empty, before):.2f} of the earlier TemporaryHsm")
+    print(f"empty HSM: {milliseconds:.1f} ms, {further_tests.ratio(empty, before):.2f} of the earlier TemporaryHsm")
     for keys, twin in twins.items():
-        print(f"{keys} keys: {speed.ratio(twin, empty):.2f} of an empty HSM")
+        print(f"{keys} keys: {further_tests.ratio(twin, empty):.2f} of an empty HSM")
 
 
 if __name__ == "__main__":

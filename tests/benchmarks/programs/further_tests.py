@@ -1,4 +1,4 @@
-"""A test with the fixture ``cloudhsm``, which pytest runs as often as each line of the input says; see ../speed.py."""
+"""A test with the fixture ``cloudhsm``, which pytest runs as often as each line of the input says."""
 
 import sys
 import time

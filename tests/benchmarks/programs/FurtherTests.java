@@ -6,7 +6,7 @@ import java.security.Provider;
 import java.security.Signature;
 import java.security.spec.ECGenParameterSpec;
 
-/** Runs a test as often as each line of the input says; see ../speed.py. */
+/** Runs a test as often as each line of the input says. */
 public final class FurtherTests {
 
   public static void main(String[] options) throws Exception {

@@ -8,8 +8,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from statistics import median
 
-from pkcs11.speed import Program, compile_signer, softhsm2_signer
-
+from benchmarks.pkcs11 import Program, compile_signer, softhsm2_signer
 from bridge.pkcs11 import build
 from bridge.speed.measured_hsm import run_program
 from support.client_trees import PIN, Cluster, Tree, running_cluster

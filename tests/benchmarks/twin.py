@@ -1,4 +1,4 @@
-"""How the time of ``hsmbridge init --twin`` grows with the keys: ``python tests/twin/speed.py``.
+"""How the time of ``hsmbridge init --twin`` grows with the keys: ``make bench BENCH=twin``.
 
 The exit code is 1 if ten times the keys take more than twelve times as long.
 """

@@ -1,7 +1,7 @@
 """Measure the rate of KMS Encrypt for 1 KiB, in turns with moto's server.
 
     pip install 'moto[server]'
-    python tests/aws/kms/speed.py [ROUNDS]
+    make bench BENCH=kms BENCH_ARGS="[ROUNDS]"
 
 Eight threads of one process send requests over persistent connections. Servers and clients share the processors.
 """
@@ -21,8 +21,6 @@ from http.client import HTTPConnection
 from pathlib import Path
 from statistics import median
 from urllib.parse import urlsplit
-
-sys.path.insert(0, str(Path(__file__).parents[2]))
 
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest

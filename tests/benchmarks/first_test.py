@@ -1,6 +1,6 @@
 """Measure a first test with the runtime on the class path, and with the installed command.
 
-    cd tests && python -m runtime.speed
+    make bench BENCH=first_test
 
 A run is a new JVM, from its start to its end: it makes an HSM, signs, and closes it. The two ways take turns.
 """

@@ -1,6 +1,6 @@
 """Measure the latency of the external key store proxy under load.
 
-    python tests/aws/xks/speed.py [REQUESTS_PER_SECOND [SECONDS]]
+    make bench BENCH=xks BENCH_ARGS="[REQUESTS_PER_SECOND [SECONDS]]"
 
 Half of the requests encrypt a data key, with the integrity check, and half decrypt it, over persistent connections.
 Each time counts from when the request was due, so that queueing counts too.
@@ -14,8 +14,6 @@ import time
 from base64 import b64encode
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).parents[2]))
 
 from botocore.credentials import Credentials
 from httpx2 import Client

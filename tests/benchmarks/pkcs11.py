@@ -10,6 +10,7 @@ from statistics import median
 
 from bridge.pkcs11 import build
 from bridge.speed.measured_hsm import COMMAND, measured_hsm, softhsm2_token
+from support.pkcs11.module import PROGRAMS
 
 _ROUNDS = 25
 _SECONDS = 0.2
@@ -39,7 +40,8 @@ def compile_signer(folder: Path) -> Path:
     program = folder / "speed"
     source = Path(__file__).parent / "programs/speed.c"
     compiler = build.compiler() or ["cc"]
-    subprocess.run([*compiler, "-O2", f"-I{build.HEADERS}", source, "-o", program, "-ldl", "-pthread"], check=True)
+    headers = [f"-I{build.HEADERS}", f"-I{PROGRAMS}"]
+    subprocess.run([*compiler, "-O2", *headers, source, "-o", program, "-ldl", "-pthread"], check=True)
     return program
 
 
