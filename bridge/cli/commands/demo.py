@@ -1,4 +1,4 @@
-"""``hsmbridge demo``: make an HSM and sign a jar, with each command as a user would type it."""
+"""``hsmbridge demo``: sign a jar, run a program and print the report, with each command as a user would type it."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from bridge.jvm.jdk import readable_locale
 from bridge.quoting import for_shell, printable
 from bridge.store.disk.layout import LOGIN
 
-_HELLO = Path(__file__).parent / "hello" / "Hello.java"
+_PROGRAMS = Path(__file__).with_name("demo_programs")
 
 _STORE = "-keystore demo.p12 -storetype CloudHSM -storepass:env KEYSTORE_PASSWORD"
 _CA = "-keystore ca.p12 -storepass:env CA_PASSWORD"
@@ -50,39 +50,49 @@ hsmbridge keytool -importcert -noprompt -alias ca -file ca.pem \
     {_STORE}
 """
 
+# AWS does not support EC keys in keytool and jarsigner.
 _SIGN = rf"""
 # The HSM generates a key pair, and the CA issues a certificate for it.
-hsmbridge keytool -genkeypair -alias {{key}} {{kind}} -dname CN={{key}} \
+hsmbridge keytool -genkeypair -alias rsa-signer -keyalg RSA -keysize 2048 -dname CN=rsa-signer \
     -keypass:env KEYSTORE_PASSWORD {_STORE}
-hsmbridge keytool -certreq -alias {{key}} \
+hsmbridge keytool -certreq -alias rsa-signer \
         {_STORE} \
     | keytool -gencert -rfc -alias ca -validity 730 -ext KU:critical=digitalSignature -ext EKU=codeSigning \
         {_CA} \
-    | hsmbridge keytool -importcert -alias {{key}} \
+    | hsmbridge keytool -importcert -alias rsa-signer \
         {_STORE}
 
 # The HSM signs the jar.
-hsmbridge jarsigner -sigalg {{algorithm}} -signedjar {{key}}.jar \
-    {_STORE} hello.jar {{key}}
+hsmbridge jarsigner -sigalg SHA256withRSA -signedjar rsa-signer.jar \
+    {_STORE} hello.jar rsa-signer
 
 # Somebody else verifies it, with a plain JDK and the CA's certificate.
-jarsigner -verify -strict -keystore ca-trust.p12 -storepass:env CA_PASSWORD {{key}}.jar
+jarsigner -verify -strict -keystore ca-trust.p12 -storepass:env CA_PASSWORD rsa-signer.jar
 """
 
-# AWS does not support EC keys in keytool and jarsigner.
-_KEYS = (
-    ("rsa-signer", "-keyalg RSA -keysize 2048", "SHA256withRSA"),
-    ("rsa-3072-signer", "-keyalg RSA -keysize 3072", "SHA384withRSA"),
-)
+_PROGRAM = """
+# A program for AWS's JCE provider. As in production, the key's attributes decide what the HSM allows.
+cat Vault.java
+hsmbridge java Vault.java
+"""
+
+_REPORT = """
+# The keys in the HSM.
+hsmbridge keys
+
+# The program has run to its end here. Would it in production?
+hsmbridge report
+"""
 
 
 @click.command(epilog=environment("JAVA_HOME"))
 @file_option("--keep", metavar="DIR", text="Work in DIR, which must be new or empty, and keep everything there.")
 def demo(keep: Path | None) -> None:
-    """Make an HSM, sign jars with its keys, and verify them with the plain JDK.
+    """Sign a jar and run a Java program with a new HSM, and see what would fail in production.
 
-    You see every command as you would type it. keytool generates two RSA key pairs inside the HSM, a small CA issues
-    their certificates, and jarsigner signs a jar with each. The demo works in a temporary folder with its own HSM and
+    You see every command as you would type it. keytool generates a key pair inside the HSM, and jarsigner signs a jar
+    with it. A Java program creates a key with JCE attributes, and the HSM refuses to export it. The report then names
+    the line that would fail with AWS, and the remedy. The demo works in a temporary folder with its own HSM and
     passwords.
 
     Example:
@@ -90,14 +100,16 @@ def demo(keep: Path | None) -> None:
       hsmbridge demo --keep /tmp/demo
     """
     with exit_on_signals(), _folder(keep) as folder:
-        shutil.copyfile(_HELLO, folder / "Hello.java")
+        for source in _PROGRAMS.glob("*.java"):
+            shutil.copyfile(source, folder / source.name)
+
         walk = Walkthrough(folder, {"HSM_USER": "alice"})
         walk.set_secrets("HSMBRIDGE_ADMIN_PASSWORD", "HSM_PASSWORD", "KEYSTORE_PASSWORD", "CA_PASSWORD")
 
         walk.run(_PREPARE)
-        for key, kind, algorithm in _KEYS:
-            walk.run(_SIGN.format(key=key, kind=kind, algorithm=algorithm), expected_line="jar verified.")
-        walk.run("\n# The keys in the HSM.\nhsmbridge keys")
+        walk.run(_SIGN, expected_line="jar verified.")
+        walk.run(_PROGRAM, expected_line="The HSM refuses to export the key:")
+        walk.run(_REPORT, expected_line="hsmbridge: This would fail in production.")
 
         if keep:
             write_login(folder / LOGIN, walk.variables)
@@ -105,7 +117,8 @@ def demo(keep: Path | None) -> None:
                 f"\nEverything is in {printable(folder)}. To continue there: `cd {for_shell(folder)} && . ./env.sh`"
             )
 
-    click.echo("\nBoth jars were signed inside the HSM and verified outside.")
+    click.echo("\nThe demo has worked: the report names the line of Vault.java that AWS would refuse, and the remedy.")
+    click.echo("Next, try your own code: in a JUnit test (docs/testing.md), or by hand (docs/getting-started.md).")
 
 
 @contextmanager
@@ -146,8 +159,8 @@ class Walkthrough:
     def run(self, script: str, *, expected_line: str = "") -> None:
         """Run one command per line.
 
-        ``hsmbridge`` is this program; all others are the JDK's. A backslash continues a line, and ``#`` starts a
-        comment.
+        ``hsmbridge`` is this program. The JDK's tools come before those on the PATH. A backslash continues a line, and
+        ``#`` starts a comment.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if a command fails, or the last one does not print ``expected_line``.
@@ -204,4 +217,4 @@ class Walkthrough:
     def _command_line(self, program: str, *arguments: str) -> list[str]:
         if program == "hsmbridge":
             return [sys.executable, "-m", "bridge.cli", *arguments]
-        return [str(self._jdk / "bin" / program), *arguments]
+        return [shutil.which(program, path=self._jdk / "bin") or program, *arguments]

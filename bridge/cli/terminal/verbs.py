@@ -59,7 +59,7 @@ VERBS = {
     "fault": Verb("commands.fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
     "temporary": Verb("commands.temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
     "speed": Verb("commands.speed:speed", "Benchmark hsmbridge and its alternatives."),
-    "demo": Verb("commands.demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
+    "demo": Verb("commands.demo:demo", "Sign a jar, and see what would fail in production."),
 }
 
 _SERVERS = ("aws", "serve")

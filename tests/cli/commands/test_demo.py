@@ -1,6 +1,7 @@
 """``hsmbridge demo``."""
 
 import os
+import re
 import stat
 
 import pytest
@@ -8,25 +9,49 @@ import pytest
 from bridge.cli.commands.demo import Walkthrough
 from bridge.engine import HsmError
 from support.cli.command import run
+from support.examples.findings import objections
 
 
-def test_keep_saves_the_files_and_the_login(tmp_path, monkeypatch):
-    """This runs a shortened script; CI runs the whole demo."""
-    monkeypatch.setattr("bridge.cli.commands.demo._KEYS", ())
-    monkeypatch.setattr("bridge.cli.commands.demo._PREPARE", "hsmbridge init")
-    folder = tmp_path / "kept"
-    result = run(tmp_path / "unused", {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "demo", "--keep", folder)
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    return tmp_path_factory.mktemp("demo") / "kept"
 
+
+@pytest.fixture(scope="module")
+def output(folder):
+    """What the whole demo prints in a terminal that is logged in to another HSM."""
+    result = run(folder.with_name("unused"), {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "demo", "--keep", folder)
     assert result.exit_code == 0, result.output
-    assert f"Everything is in {folder}. " in result.stdout
+    return result.stdout
+
+
+def test_the_export_is_refused_after_the_jar_is_verified(output):
+    after_the_jar = output.partition("\njar verified.\n")[2]
+
+    assert "\nThe key's bytes: null\n" in after_the_jar
+    assert re.search(r"The attribute EXTRACTABLE of key 'vault' \S+ is false", after_the_jar)
+
+
+def test_the_report_has_one_finding_with_its_line_and_remedy(folder, output):
+    lines = (folder / "Vault.java").read_text().splitlines()
+    (number,) = (number for number, line in enumerate(lines, 1) if "P1363" in line)
+    report = output.partition("$ hsmbridge report\n")[2]
+
+    assert list(objections(folder / "hsm")) == ["ecdsa-p1363"]
+    assert f"at Vault.main(Vault.java:{number})" in report
+    assert "Use `…withECDSA`, and convert its DER." in report
+
+
+def test_keep_saves_the_files_and_the_login(folder, output):
+    assert f"Everything is in {folder}. " in output
     assert (folder / "hsm/hsm.db").exists()
-    assert not (tmp_path / "unused").exists()
+    assert not folder.with_name("unused").exists()
 
     environment = (folder / "env.sh").read_text(encoding="utf-8")
     assert stat.S_IMODE((folder / "env.sh").stat().st_mode) == 0o600
     secrets = [line.partition("=")[2] for line in environment.splitlines() if "PASSWORD" in line]
     assert len(secrets) == 4
-    assert not [secret for secret in secrets if secret in result.stdout]
+    assert not [secret for secret in secrets if secret in output]
     again = run(folder / "hsm", {}, "demo", "--keep", folder)
     assert again.exit_code == 1
     assert "is not empty" in again.stderr
