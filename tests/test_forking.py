@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from support.server.daemon import is_alive, until
+from support.server.daemon import is_alive
+from support.waiting import PATIENCE, until
 
 _PROGRAM = """
 import os, signal, time
@@ -29,5 +30,5 @@ def test_forked_processes_end_with_the_test_process(number):
         left = [int(process.stdout.readline()) for _ in range(3)]
         assert all(map(is_alive, left))
         process.send_signal(number)
-        assert process.wait(20) != 0
+        assert process.wait(PATIENCE) != 0
     until(lambda: not any(map(is_alive, left)), "all has ended")

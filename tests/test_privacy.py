@@ -18,9 +18,10 @@ from bridge.store import create_home, passphrase_from_environment
 from support.aws.customer import Customer
 from support.cli.command import ADMIN, ALICE, clean_environment
 from support.needs import needs
-from support.server.daemon import descendants, is_alive, until
+from support.server.daemon import descendants, is_alive
 from support.short_folder import short_folder
 from support.users import PASSWORDS
+from support.waiting import PATIENCE, until
 
 PASSPHRASE = "HSMBRIDGE_PASSPHRASE"
 SECRETS = {
@@ -145,7 +146,7 @@ def servers(home: Path) -> Iterator[set[int]]:
 
         ordinary = start("sleep", "60")
         started = {verb: start(sys.executable, "-m", "bridge.cli", *verb.split()) for verb in (*STARTERS, *SERVERS)}
-        assert [started[verb].wait(60) for verb in STARTERS] == [0] * len(STARTERS)
+        assert [started[verb].wait(PATIENCE) for verb in STARTERS] == [0] * len(STARTERS)
         until(lambda: all(list(home.glob(made)) for made in (STARTERS | SERVERS).values()), "all serve")
         until(lambda: can_be_opened(living()) == {ordinary.pid}, "none can be opened")
 

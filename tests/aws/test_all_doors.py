@@ -16,8 +16,8 @@ from bridge.server.client import connect
 from support.aws.customer import ADMIN_PASSWORD, Authority, session_in
 from support.aws.place import Place, served_cluster
 from support.engine.samples import refused
-from support.server.daemon import until
 from support.server.door import make_certificate
+from support.waiting import until
 
 DISCONNECTED = "its mutual TLS enforcement is `cluster`"
 CAROL = "carols-password"

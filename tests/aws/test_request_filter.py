@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import time
 from typing import Any
 
 import pytest
@@ -15,6 +14,7 @@ from bridge.aws.core.errors import AwsError
 from bridge.aws.core.models import service_model
 from bridge.aws.http.wire_formats import Cbor, Json, Query, parse_fields
 from bridge.aws.request_filter import BURST, RATE, RequestFilter, is_private
+from support.call_counts import at_most_calls
 
 
 def test_requests_above_the_rate_limit_are_throttled():
@@ -92,11 +92,9 @@ def test_throttling_error_is_readable_in_every_protocol(protocol, headers, code,
     ids=range(8),
 )
 def test_deeply_nested_or_broken_body_is_refused_quickly(form, body):
-    begun = time.process_time()
-    with pytest.raises(AwsError) as refusal:
+    with at_most_calls(100_000), pytest.raises(AwsError) as refusal:
         form.read(service_model("cloudhsmv2").operation_model("DescribeClusters"), body)
     assert refusal.value.code == "SerializationException"
-    assert time.process_time() - begun < 0.5
 
 
 @pytest.mark.parametrize("form", [Json(), Query()], ids=["JSON", "a form"])

@@ -37,7 +37,7 @@ from support import forking
 from support.aws.customer import services_of_server
 from support.aws.served import Served
 from support.cli.command import clean_environment, process, run
-from support.server.daemon import until
+from support.waiting import PATIENCE, until
 
 AUDITOR = policy({"Action": "logs:Describe*"})
 
@@ -261,7 +261,7 @@ def test_each_call_is_logged(served):
 
 def send(served: Served, body: bytes = b"", method: str = "POST", **headers: str) -> tuple[int, bytes]:
     """Send an unsigned request."""
-    with closing(http.client.HTTPConnection(urlsplit(served.url).netloc, timeout=10)) as connection:
+    with closing(http.client.HTTPConnection(urlsplit(served.url).netloc, timeout=PATIENCE)) as connection:
         connection.request(method, "/", body, {name.replace("_", "-"): value for name, value in headers.items()})
         answer = connection.getresponse()
         return answer.status, answer.read()
@@ -285,7 +285,7 @@ def test_requests_from_other_origins_are_refused(served, headers):
 
 
 def test_oversized_body_is_refused_before_it_is_read(served):
-    with socket.create_connection(tuple(urlsplit(served.url).netloc.split(":")), timeout=10) as connection:
+    with socket.create_connection(tuple(urlsplit(served.url).netloc.split(":")), timeout=PATIENCE) as connection:
         head = f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {MAX_BODY_BYTES * 1000}\r\n\r\n"
         connection.sendall(head.encode())
         assert connection.recv(12) == b"HTTP/1.1 413"
@@ -318,7 +318,7 @@ def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path):
     assert Served(home).client("kms").list_keys()["Keys"] == []
     assert "already" in process(home, {}, "aws", "--foreground").stderr
     server.send_signal(signal.SIGTERM)
-    assert server.wait(20) == 0, (tmp_path / "errors").read_text()
+    assert server.wait(PATIENCE) == 0, (tmp_path / "errors").read_text()
     assert "Traceback" not in (tmp_path / "errors").read_text()
     assert not (home / "aws/serve.json").exists()
 
@@ -336,7 +336,7 @@ def test_only_a_terminal_gets_the_console_link(served):
     try:
         arguments = ["-m", "bridge.cli", "aws"]
         environment = clean_environment(served.home, {})
-        assert forking.start(arguments, environment, stdout=theirs, stderr=theirs).wait(20) == 0
+        assert forking.start(arguments, environment, stdout=theirs, stderr=theirs).wait(PATIENCE) == 0
         assert f"The console is at {served.url}/console/login?code=" in os.read(ours, 1 << 16).decode()
     finally:
         os.close(ours)

@@ -9,6 +9,7 @@ from typing import Any, TextIO
 
 from support.cli.command import clean_environment
 from support.forking import start
+from support.waiting import PATIENCE
 
 
 class Dialogue:
@@ -58,4 +59,4 @@ def dialogue(home: Path, environment: Mapping[str, str] | None = None) -> Iterat
             yield Dialogue(stdin, output)
             stdin.write("quit\n")
         output.read()
-    assert process.wait(60) == 0
+    assert process.wait(PATIENCE) == 0

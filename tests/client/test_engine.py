@@ -16,8 +16,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 
 from support.client_trees import PIN, Ran, Tree
 from support.needs import needs
-from support.server.daemon import until
 from support.server.tls_server import free_port
+from support.waiting import until
 
 _KINDS = {
     "rsa": "rsa --modulus-size-bits 2048 --public-exponent 65537 --private-attributes sign=true decrypt=true",

@@ -11,8 +11,8 @@ from bridge.cluster import Cluster, Clusters, home_of
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import ReturnCode
 from support.engine.samples import code_of, new_aes, refused
-from support.server.daemon import until
 from support.users import log_in
+from support.waiting import until
 
 
 @pytest.fixture

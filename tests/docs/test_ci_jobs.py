@@ -5,14 +5,14 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 import yaml
 
 from bridge.jvm import find_jdk
-from support.docs.pages import ANY_TEXT, block
+from support.docs.pages import block
 from support.examples.builds import Project
 from support.examples.debian import Debian, install
 from support.examples.projects import REPOSITORY, copy_of, exclusive, output_of
@@ -39,13 +39,6 @@ def new_project(parent: Path) -> Project:
     return Project(folder)
 
 
-def assert_has_the_shown_lines(log: str) -> None:
-    """Maven reads the two lines from different streams, so their order is not certain."""
-    shown = block("ci-log")
-    for line in shown.text.split(ANY_TEXT):
-        replace(shown, text=line).assert_part_of(log)
-
-
 @dataclass(frozen=True)
 class Runner:
     """A project with a clone of hsmbridge in it, and the variables of a job."""
@@ -56,7 +49,7 @@ class Runner:
     def run(self, *commands: str) -> subprocess.CompletedProcess[str]:
         shell = ["bash", "-ec", "\n".join(commands)]
         return subprocess.run(
-            shell, cwd=self.project.folder, env=self.variables, input="", capture_output=True, text=True, timeout=200
+            shell, cwd=self.project.folder, env=self.variables, input="", capture_output=True, text=True
         )
 
 
@@ -93,9 +86,10 @@ def test_the_job_for_gitlab_signs_with_a_fips_twin(runner):
     report = GITLAB["variables"]["HSMBRIDGE_REPORT"].replace("$CI_PROJECT_DIR", str(folder))
     runner.variables.update(HSMBRIDGE_REPORT=report, CI_PIPELINE_ID="1")
 
-    log = output_of(runner.run("exec 2>&1", *GITLAB["script"], *GITLAB["after_script"]))
+    log = output_of(runner.run(*GITLAB["script"]))
+    output_of(runner.run(*GITLAB["after_script"]))
 
-    assert_has_the_shown_lines(log.partition("BUILD SUCCESS")[0])
+    block("ci-log").assert_lines_in(log)
     assert (folder / GITLAB["artifacts"]["paths"][0]).read_text().startswith(PASSES)
     assert len(list(folder.glob(GITLAB["artifacts"]["reports"]["junit"]))) == 1
 
@@ -147,5 +141,5 @@ def test_the_whole_job_for_gitlab_passes_in_a_new_debian(debian):
     job = [*start, *GITLAB["before_script"], *GITLAB["script"], *GITLAB["after_script"]]
     log = output_of(debian.as_root("\n".join(job)))
 
-    assert_has_the_shown_lines(log)
+    block("ci-log").assert_lines_in(log)
     assert (project.folder / "hsm.md").read_text().startswith(PASSES)

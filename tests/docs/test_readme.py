@@ -34,7 +34,7 @@ def test_the_junit_test_fails_with_its_finding(tmp_path_factory):
     log = output_of(project.maven("test"), exit_code=1)
 
     assert project.outcomes() == ["failure"]
-    block("readme-finding").assert_part_of(log)
+    block("readme-finding").assert_lines_in(log)
 
 
 def test_keytool_and_jarsigner_need_only_a_new_hsm():

@@ -64,7 +64,7 @@ def test_the_maven_plugin_signs_without_a_password_in_its_arguments(follower):
 
     log = type_maven(follower, block("jarsigner-plugin-build"), "-X")
 
-    block("jarsigner-plugin-output").assert_part_of(log)
+    block("jarsigner-plugin-output").assert_lines_in(log)
     assert "jar verified." in follower.types("jarsigner -verify target/*.jar")
     (command,) = (line for line in log.splitlines() if "Executing:" in line)
     assert [word for word in command.split("'") if word.startswith(("-storepass", "-keypass"))] == ["-storepass:env"]

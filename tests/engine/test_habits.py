@@ -183,7 +183,6 @@ def test_a_client_cannot_withdraw_a_refusal(cluster):
 
 
 @pytest.mark.soak
-@pytest.mark.timeout(900)
 def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     session = client(cluster)
     key = new_aes(session)

@@ -20,7 +20,7 @@ from support.examples.projects import EXAMPLES, commands_in, copy_of, output_of
 from support.needs import needs
 from support.paths import ROOT
 
-pytestmark = [needs("root", "mount", "debootstrap"), pytest.mark.timeout(1500)]
+pytestmark = needs("root", "mount", "debootstrap")
 
 SOURCE = "src/test/java/SigningTest.java"
 ALGORITHM = '"SHA256withECDSA"'

@@ -1,7 +1,6 @@
 """A new project that has nothing but the blocks of testing.md or pytest.md."""
 
 import os
-import re
 import subprocess
 import sys
 
@@ -17,8 +16,6 @@ from support.paths import ROOT
 
 CLONE = "/path/to/hsmbridge"
 SOURCE = "src/test/java/SigningTest.java"
-TASK_HEADING = re.compile(r"(?m)^> Task :.*$")
-"""Gradle prints a task's output in batches, so a heading can come between any two lines of a message."""
 
 
 def new_project(build_file: str, shown: Block, factory: pytest.TempPathFactory) -> Project:
@@ -31,13 +28,20 @@ def new_project(build_file: str, shown: Block, factory: pytest.TempPathFactory) 
     return project
 
 
+def assert_fails_as_shown(project: Project, log: str) -> None:
+    shown = block("first-test-failure")
+    (case,) = project.cases()
+    shown.assert_part_of(case.trace)
+    shown.assert_lines_in(log)
+
+
 @needs("mvn")
 def test_maven_fails_as_the_page_shows(tmp_path_factory):
     project = new_project("pom.xml", block("first-pom"), tmp_path_factory)
 
-    ran = project.build_as(block("first-test-run"))
+    log = output_of(project.build_as(block("first-test-run")), exit_code=1)
 
-    block("first-test-failure").assert_part_of(output_of(ran, exit_code=1))
+    assert_fails_as_shown(project, log)
 
 
 @needs("mvn")
@@ -46,7 +50,7 @@ def test_gradle_fails_as_the_page_shows(tmp_path_factory):
 
     log = output_of(project.gradle("test"), exit_code=1)
 
-    block("first-test-failure").assert_part_of(TASK_HEADING.sub("", log))
+    assert_fails_as_shown(project, log)
 
 
 def test_the_remedy_gives_the_example_that_passes():
@@ -56,7 +60,6 @@ def test_the_remedy_gives_the_example_that_passes():
 
 
 @pytest.mark.soak
-@pytest.mark.timeout(900)
 def test_the_page_on_pytest_needs_only_what_it_installs(tmp_path):
     subprocess.run([sys.executable, "-m", "venv", tmp_path / "venv"], check=True)
     install = block("install-for-pytest").text.replace(CLONE, str(ROOT))

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from bridge.jvm import find_jdk, jar_path
 from support.machine import TWIN
-from support.server.daemon import until
 from support.short_lived import QUICK_START
+from support.waiting import until
 
 HERE = Path(__file__).parent
 
@@ -60,9 +60,7 @@ class JUnit:
         with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as temporary:
             path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
             environment = {"PATH": path, "HOME": str(self.project), "LANG": "C.UTF-8", "TMPDIR": temporary}
-            ran = subprocess.run(
-                command, cwd=self.project, env=environment, input="", capture_output=True, text=True, timeout=250
-            )
+            ran = subprocess.run(command, cwd=self.project, env=environment, input="", capture_output=True, text=True)
             until(lambda: not os.listdir(temporary), "nothing is left in the temporary folder")
 
         assert ran.returncode == 0, ran.stderr

@@ -10,6 +10,7 @@ from bridge.jvm import jar_path
 from bridge.jvm.jdk import release
 from support.forking import run
 from support.short_lived import QUICK_START
+from support.waiting import PATIENCE
 
 
 @pytest.mark.parametrize("ending", ["exit", "late-failure", "handler", "self input deep open hook thread-throws"])
@@ -72,7 +73,7 @@ def test_signal_runs_the_hooks_and_sets_the_exit_code(runner, classes, number, w
         assert output.readline() == "ready\n"
         time.sleep(0.1)
         process.send_signal(number)
-        assert process.wait(30) == 128 + number
+        assert process.wait(PATIENCE) == 128 + number
         assert output.read() == "hook\n"
 
 

@@ -8,6 +8,7 @@ from subprocess import PIPE, CompletedProcess, Popen
 import pytest
 
 from support.jvm.runner import Runner, default_signals
+from support.waiting import PATIENCE
 
 PROGRAM = """
 import atexit, os, signal, sys, threading, time
@@ -43,7 +44,7 @@ def signal_program(runner: Runner, number: int, body: str, before: str = "") -> 
             assert child.stdout.readline() == "ready\n", child.communicate()
             time.sleep(0.3)  # lets the signal meet the body's next call; the result is the same if it comes earlier
             child.send_signal(number)
-            output, errors = child.communicate(timeout=30)
+            output, errors = child.communicate(timeout=PATIENCE)
         finally:
             child.kill()
     assert "Error" not in errors
@@ -76,10 +77,12 @@ _Signals._interrupt_java = interrupt_and_collect"""
 @pytest.mark.parametrize(
     ("number", "body", "before", "code"),
     [
-        pytest.param(signal.SIGINT, "ready(); Thread.sleep(60_000)", "", -signal.SIGINT, id="waiting in Java"),
+        pytest.param(signal.SIGINT, "ready(); Thread.sleep(600_000)", "", -signal.SIGINT, id="waiting in Java"),
         pytest.param(signal.SIGINT, "ready(); generate()", "", -signal.SIGINT, id="busy in Java"),
-        pytest.param(signal.SIGTERM, "ready(); Thread.sleep(60_000)", MANY_FILES, 143, id="many open files"),
-        pytest.param(signal.SIGTERM, "ready(); Thread.sleep(60_000)", COLLECTING_WATCHER, 143, id="collecting watcher"),
+        pytest.param(signal.SIGTERM, "ready(); Thread.sleep(600_000)", MANY_FILES, 143, id="many open files"),
+        pytest.param(
+            signal.SIGTERM, "ready(); Thread.sleep(600_000)", COLLECTING_WATCHER, 143, id="collecting watcher"
+        ),
         pytest.param(signal.SIGUSR1, "ready(); threading.Event().wait()", TO_OTHER_THREAD, 143, id="to another thread"),
     ],
 )
@@ -89,7 +92,7 @@ def test_signal_ends_a_program_after_its_clean_up(runner, number, body, before, 
 
 def test_own_handler_runs_while_java_waits(runner):
     own = 'signal.signal(signal.SIGTERM, lambda *_: (print("own"), sys.exit(7)))'
-    body = "ready(); Thread.sleep(60_000)"
+    body = "ready(); Thread.sleep(600_000)"
     assert signal_program(runner, signal.SIGTERM, body, own) == (7, ["own", "finally", "atexit"])
 
 
@@ -105,8 +108,8 @@ _Signals._interrupt_java = delayed(_Signals._interrupt_java, 0.15)"""
 @pytest.mark.parametrize(
     ("wait", "before"),
     [
-        pytest.param("time.sleep(60)", "", id="waiting in Python"),
-        pytest.param("time.sleep(60)", LATE_WATCHER, id="late watcher"),
+        pytest.param("time.sleep(600)", "", id="waiting in Python"),
+        pytest.param("time.sleep(600)", LATE_WATCHER, id="late watcher"),
         pytest.param('jpype.JClass("java.util.concurrent.locks.LockSupport").park()', "", id="parked in Java"),
     ],
 )
@@ -130,7 +133,7 @@ def test_busy_threads_neither_crash_nor_delay_the_exit(runner):
     for _ in range(2):
         busy.acquire()
     ready()
-    time.sleep(60)"""
+    time.sleep(600)"""
     code, lines = signal_program(runner, signal.SIGINT, body)
     assert code == 128 + signal.SIGINT
     assert lines[0] == "finally"
@@ -199,8 +202,8 @@ def show(kind, target):
     queue = context.Queue()
     process = context.Process(target=target, args=[queue])
     process.start()
-    print(queue.get(timeout=20))
-    process.join(20)
+    print(queue.get())
+    process.join()
     assert process.exitcode == 0, process.exitcode
 
 if __name__ == "__main__":
@@ -212,7 +215,7 @@ if __name__ == "__main__":
     idle = multiprocessing.get_context("fork").Process(target=time.sleep, args=[60])
     idle.start()
     idle.terminate()
-    idle.join(20)
+    idle.join()
     print(idle.exitcode, provider.getName())
 """
 
@@ -287,7 +290,7 @@ if __name__ == "__main__":
     with multiprocessing.get_context("forkserver").Pool(1) as pool:
         for call in (start, (None, "alice", "a-wrong-one")), (generate, [7]):
             try:
-                pool.apply_async(*call).get(50)
+                pool.apply_async(*call).get()
             except HsmError as error:
                 print(error.code.name, error)
 """

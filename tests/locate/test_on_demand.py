@@ -3,7 +3,6 @@
 import os
 import shutil
 import signal
-import time
 from pathlib import Path
 
 import pytest
@@ -13,7 +12,7 @@ from support.cli.command import ADMIN, ALICE, answer, run
 from support.jdk_choice import jdks
 from support.jvm.probe import HSMBRIDGE, IO_EXCEPTION, Probe
 from support.needs import needs
-from support.server.daemon import Daemon, serving
+from support.server.daemon import Daemon, is_alive, serving
 
 
 def autostart(probe: Probe, home: Path, command: Path) -> None:
@@ -143,11 +142,12 @@ def test_failed_start_is_reported_and_not_repeated_at_once(probe, short_home, tm
 
 
 def test_child_that_keeps_standard_error_open_does_not_block(probe, short_home, tmp_path):
-    autostart(probe, short_home, script(tmp_path / "command", "sleep 20 & echo $! >&2; exit 1"))
-    begin = time.monotonic()
+    autostart(probe, short_home, script(tmp_path / "command", "sleep 600 & echo $! >&2; exit 1"))
     message = probe.refuses("default")
-    assert time.monotonic() - begin < 10
-    os.kill(int(message.partition("exit code 1: ")[2]), signal.SIGTERM)
+    child = int(message.partition("exit code 1: ")[2])
+
+    assert is_alive(child)
+    os.kill(child, signal.SIGTERM)
 
 
 def test_many_threads_start_one_new_daemon(new_probe, short_home, tmp_path):
@@ -164,9 +164,7 @@ def test_first_provider_restarts_its_daemon(new_probe, short_home):
     probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(HSMBRIDGE))
     with serving(Daemon(short_home)):
         assert probe("first") == "1"
-    begin = time.monotonic()
     assert probe("random") != probe("random")
-    assert time.monotonic() - begin < 20
 
 
 def test_interrupt_does_not_stop_the_start(probe, short_home, tmp_path):

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from support.jvm.probe import Probe
-from support.server.daemon import until
+from support.waiting import until
 
 
 def is_kept_alive(port: int, peer: int) -> bool:

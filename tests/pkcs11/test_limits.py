@@ -1,6 +1,5 @@
 """The door's limits on work and memory, and its return codes in FIPS mode; without the native module."""
 
-import time
 from collections.abc import Iterator
 from contextlib import closing
 
@@ -43,11 +42,10 @@ def private_key(size: int) -> tuple[object, ...]:
     return ((CLASS, long_bytes(3)), (KEY_TYPE, long_bytes(0)), *numbers.items())
 
 
-def test_an_oversized_key_is_refused_quickly(calls):
-    begun = time.process_time()
+def test_an_oversized_key_is_refused_quickly(calls, monkeypatch):
+    monkeypatch.setattr("bridge.pkcs11.key_components.rsa_key", lambda *_: pytest.fail("it looks for the primes"))
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID):
         calls.create_object(1, private_key(1100))
-    assert time.process_time() - begun < 0.5
 
 
 def test_key_components_are_not_processed_before_login(calls, session, monkeypatch):

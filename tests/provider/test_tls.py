@@ -24,6 +24,7 @@ from support.jvm.runner import Runner, environment_of
 from support.server.daemon import short_home
 from support.transport import java_command
 from support.users import log_in
+from support.waiting import PATIENCE
 
 PROTOCOLS = {"TLSv1.2": "-tls1_2", "TLSv1.3": "-tls1_3"}
 
@@ -42,7 +43,7 @@ class Program:
 
     def line(self) -> str:
         assert self.process.stdout is not None
-        ready, _, _ = select.select([self.process.stdout], [], [], 20)
+        ready, _, _ = select.select([self.process.stdout], [], [], PATIENCE)
         assert ready, "the program prints nothing"
         return self.process.stdout.readline().strip()
 
@@ -71,7 +72,7 @@ def run_program(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *pl
         runner = Runner(jdk, environment_of(home, jdk))
         process = start(runner, "-cp", str(classes), "Tls", str(folder), *place)
         yield Program(process, folder)
-        out, err = process.communicate(timeout=30)
+        out, err = process.communicate(timeout=PATIENCE)
         assert process.returncode == 0, err
         assert out == ""
         assert err == ""
@@ -104,7 +105,7 @@ def test_openssl_talks_to_java(program, protocol, server):
         program, "s_client", "-connect", f"127.0.0.1:{program.line()}", "-verify_ip", "127.0.0.1",
         "-cert", "EC-peer.pem", "-key", "EC-peer.pem", PROTOCOLS[protocol], "-ign_eof",
     )  # fmt: skip
-    output, _ = client.communicate("hello\n", timeout=30)
+    output, _ = client.communicate("hello\n", timeout=PATIENCE)
     assert program.line() == f"{protocol} CN=EC-peer"
     assert client.returncode == 0, output
     assert "Verify return code: 0 (ok)" in output
@@ -122,7 +123,7 @@ def test_java_talks_to_openssl(program, protocol, client):
     assert server.stdout is not None
     port = next(line for line in server.stdout if line.startswith("ACCEPT")).strip().rpartition(":")[2]
     assert program.ask("connect", protocol, f"{client}-client", port) == f"olleh {protocol} CN=RSA-peer"
-    output, _ = server.communicate(timeout=30)
+    output, _ = server.communicate(timeout=PATIENCE)
     assert server.returncode == 0, output
     assert f"depth=0 CN={client}-client" in output
 
@@ -148,7 +149,7 @@ def test_tls_leaves_no_other_keys_in_the_hsm_if_the_provider_comes_first(jdk, pr
                             program, "s_client", "-connect", f"127.0.0.1:{program.line()}",
                             "-cert", "EC-peer.pem", "-key", "EC-peer.pem", PROTOCOLS[protocol], *choice, "-ign_eof",
                         )  # fmt: skip
-                        output, _ = client.communicate("hello\n", timeout=30)
+                        output, _ = client.communicate("hello\n", timeout=PATIENCE)
                         served = (program.line(), client.returncode)
                         if served == (f"{protocol} CN=EC-peer", 0):
                             break

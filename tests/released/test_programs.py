@@ -13,8 +13,9 @@ from bridge import __version__
 from bridge.store.database.schema import VERSION
 from support.cli.command import ADMIN, ALICE, answer, clean_environment, process, refusal, run
 from support.conformance import RUN
-from support.server.daemon import PATIENCE, Daemon, serving
+from support.server.daemon import Daemon, serving
 from support.tampering import execute
+from support.waiting import PATIENCE
 
 COMMAND = "import sys; from bridge.cli import main; sys.argv[0] = 'hsmbridge'; sys.exit(main())"
 CLIENT = """

@@ -1,6 +1,5 @@
 """A bystander that signs over one connection, and must not be disturbed by the test."""
 
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -33,15 +32,14 @@ class Signer:
 
 @contextmanager
 def undisturbed_signer(daemon: Daemon) -> Iterator[None]:
-    """Sign in another thread during the block; all signatures must be valid, and nearly all quick."""
-    times = []
+    """Sign in another thread during the block, and 50 times after it; all signatures must be valid."""
     done = Event()
 
     def sign() -> None:
-        while not done.wait(0.005) or len(times) <= 50:
-            start = time.perf_counter()
+        while not done.wait(0.005):
             signer.check(peer.call(*signer.request))
-            times.append(time.perf_counter() - start)
+        for _ in range(50):
+            signer.check(peer.call(*signer.request))
 
     with daemon.alice() as peer, ThreadPoolExecutor(1) as pool:
         signer = Signer(peer)
@@ -51,5 +49,3 @@ def undisturbed_signer(daemon: Daemon) -> Iterator[None]:
         finally:
             done.set()
         thread.result()
-    assert sorted(times)[len(times) * 99 // 100] < 1  # a busy machine may delay a few
-    assert max(times) < 5

@@ -1,10 +1,11 @@
 """One client's load, silence or sudden end does not hold up the others."""
 
+import fcntl
 import select
 import socket
 import sqlite3
 import struct
-import time
+import termios
 from contextlib import ExitStack, closing, suppress
 
 import pytest
@@ -13,8 +14,9 @@ from bridge.engine import ReturnCode
 from bridge.store.disk.sqlite import DATABASE
 from server.calls import PAIR, M
 from server.signer import undisturbed_signer
-from support.server.daemon import Daemon, memory, running, until
+from support.server.daemon import Daemon, memory, running
 from support.server.peer import Peer, frame
+from support.waiting import until
 
 
 @pytest.fixture(scope="module")
@@ -25,18 +27,27 @@ def slow_key(shared: Daemon) -> int:
         return int(key)
 
 
+def unread_bytes(peer: Peer) -> int:
+    (count,) = struct.unpack("i", fcntl.ioctl(peer.socket, termios.FIONREAD, bytes(4)))
+    return count
+
+
 def test_a_long_pipeline_does_not_starve_others(shared, slow_key):
-    with shared.alice() as greedy, shared.alice() as other:
-        many = 150
-        began = time.perf_counter()
+    """An unfair daemon never lets the other client overtake. On a busy machine, this one may need several tries."""
+    many = 150
+
+    def overtakes() -> bool:
         greedy.socket.sendall(frame(1, "sign", slow_key, M.RSA_PKCS, None, bytes(32)) * many)
         # In turns, each of ours waits for one signature or two; otherwise the first one waits for all.
         for _ in range(20):
             other.call("info")
-        in_time = time.perf_counter() - began
-        for _ in range(many):
-            assert greedy.receive()[1] == 0
-        assert in_time < (time.perf_counter() - began) / 2
+        answered = unread_bytes(greedy)
+
+        signatures = [greedy.result(1) for _ in range(many)]
+        return 0 < answered < sum(map(len, signatures)) / 2
+
+    with shared.alice() as greedy, shared.alice() as other:
+        until(overtakes, "the other client overtakes the pipeline")
 
 
 def test_a_client_that_does_not_read_is_not_read_from(daemon):
@@ -50,16 +61,20 @@ def test_a_client_that_does_not_read_is_not_read_from(daemon):
 
 
 def test_key_generation_does_not_block_others(shared):
-    with ExitStack() as stack:
-        makers = [stack.enter_context(shared.alice()) for _ in range(6)]
+    def overtakes() -> bool:
         for maker in makers:
             maker.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 2048}, {})
-        began = time.perf_counter()
-        stack.enter_context(shared.alice()).call("find", {})
-        in_time = time.perf_counter() - began
+        with shared.alice() as other:
+            other.call("find", {})
+        answered = [maker for maker in makers if unread_bytes(maker)]
+
         for maker in makers:
             assert maker.receive()[1] == 0
-        assert in_time < (time.perf_counter() - began) / 2
+        return len(answered) < len(makers) / 2
+
+    with ExitStack() as stack:
+        makers = [stack.enter_context(shared.alice()) for _ in range(6)]
+        until(overtakes, "the other client overtakes most generations")
 
 
 def test_a_refusal_that_cannot_be_recorded_does_not_block_others(shared):
@@ -120,9 +135,9 @@ def test_half_open_connections_time_out(pristine_home):
                 stalled[-1].receive()
                 dripping.append(stack.enter_context(daemon.peer()))
                 dripping[-1].socket.sendall(struct.pack(">I", 16_000) + bytes(8_000))
-            until(lambda: slow_reader.socket.recv(20) and not any([*map(drip, dripping)]), "they time out", 10)
+            # Without the option, they would time out after 30 s.
+            until(lambda: slow_reader.socket.recv(20) and not any([*map(drip, dripping)]), "they time out", 25)
         for peer in stalled:
-            peer.socket.settimeout(2)
             assert peer.is_ended()
         assert sum(map(len, iter(lambda: slow_reader.socket.recv(1 << 16), b""))) < 900_000
         assert idle.call("random", 1), "there is no time-out between requests"

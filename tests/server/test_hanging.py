@@ -13,7 +13,8 @@ from bridge.server.client import connect
 from bridge.server.supervisor import Health
 from support.cli.command import ALICE, process
 from support.engine.samples import refused
-from support.server.daemon import is_alive, until, with_constants
+from support.server.daemon import is_alive, with_constants
+from support.waiting import PATIENCE, until
 
 
 def test_a_suspended_serving_process_is_replaced(pristine_home):
@@ -32,7 +33,7 @@ def test_a_suspended_daemon_can_be_stopped(daemon):
     pids = daemon.pids()
     daemon.process.send_signal(signal.SIGSTOP)
     assert process(daemon.home, ALICE, "serve", "--stop").returncode == 0
-    assert daemon.process.wait(1) == 0
+    assert daemon.process.wait(PATIENCE) == 0
     daemon.process = None
     until(lambda: not any(map(is_alive, pids)), "the serving process ends")
 
@@ -45,7 +46,7 @@ def test_a_busy_process_does_not_count_as_hanging():
                 assert not health.hangs()
                 time.sleep(0.25)
             spinning.send_signal(signal.SIGSTOP)
-            time.sleep(0.1)
+            os.waitpid(spinning.pid, os.WUNTRACED)
             assert [health.hangs() for _ in range(4)][-1]
         finally:
             spinning.kill()

@@ -18,12 +18,15 @@ from support.engine.samples import refused
 from support.needs import needs
 from support.server.peer import frame, with_length
 from support.users import PASSWORDS
+from support.waiting import PATIENCE
 
 MIB = 1 << 20
 
 
 @contextmanager
-def scripted_link(answer: bytes, *, ends: bool = True, timeout: float = 10.0, where: str = "nowhere") -> Iterator[Link]:
+def scripted_link(
+    answer: bytes, *, ends: bool = True, timeout: float = PATIENCE, where: str = "nowhere"
+) -> Iterator[Link]:
     """Yield a link whose daemon answers the first request with these bytes, then ends it or stays silent."""
     inner, outer = socket.socketpair()
 
@@ -92,7 +95,7 @@ def test_a_request_times_out():
 )
 def test_a_failed_hello_mentions_tls_only_if_that_may_be_the_cause(where, ends, why):
     with (
-        scripted_link(b"", ends=ends, timeout=10 if ends else 0.1, where=where) as link,
+        scripted_link(b"", ends=ends, timeout=PATIENCE if ends else 0.1, where=where) as link,
         refused(ReturnCode.DEVICE_REMOVED, where, why),
     ):
         link.call("hello")

@@ -11,6 +11,7 @@ from support.cli.command import process
 from support.needs import needs
 from support.server.daemon import open_files, short_home
 from support.server.peer import frame
+from support.waiting import PATIENCE
 
 BECOME_NOBODY = """
 import os, pwd, socket, sys
@@ -33,7 +34,7 @@ NOBODY = pwd.getpwnam("nobody")
 def hello_as_nobody(socket: Path, **options: object) -> subprocess.CompletedProcess[bytes]:
     """Send hello as the user nobody; the answer is on standard output."""
     command = [sys.executable, "-I", "-c", BECOME_NOBODY, socket, frame(1, "hello", [1], options).hex()]
-    return subprocess.run(command, capture_output=True, timeout=30)
+    return subprocess.run(command, capture_output=True, timeout=PATIENCE)
 
 
 def test_all_files_are_private(shared):

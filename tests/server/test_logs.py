@@ -5,7 +5,6 @@ import logging
 import os
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from contextlib import closing
 from datetime import UTC, datetime
@@ -17,6 +16,7 @@ import pytest
 from bridge.server.daemon_log import JsonLines, RateLimit
 from bridge.server.log_rotation import SharedFile
 from support import forking
+from support.waiting import PATIENCE
 
 
 @pytest.fixture
@@ -46,7 +46,7 @@ def test_a_line_has_time_level_message_and_extras(log, path):
     (line,) = lines(path)
     assert line["ts"].endswith("Z")
     assert len(line["ts"]) == len("2026-03-01T12:00:00.123Z")
-    assert abs((datetime.fromisoformat(line["ts"]) - before).total_seconds()) < 5
+    assert abs((datetime.fromisoformat(line["ts"]) - before).total_seconds()) < PATIENCE
     expected = {"level": "WARNING", "message": "worker 3 ended", "pid": os.getpid(), "slot": 0, "where": "/x"}
     assert list(line.items())[1:] == [*expected.items(), ("level_", "mine")]
 
@@ -103,7 +103,7 @@ for number in range(1000):
 def test_parallel_processes_neither_lose_nor_mix_lines(path):
     writers = [forking.start(["-c", _WRITER, str(path), name], os.environ) for name in "abcd"]
     for writer in writers:
-        assert writer.wait(60) == 0
+        assert writer.wait(PATIENCE) == 0
     seen = sorted((line["writer"], line["number"]) for line in lines(*path.parent.iterdir()))
     assert len(list(path.parent.iterdir())) > 10
     assert seen == [(name, number) for name in "abcd" for number in range(1000)]
@@ -127,12 +127,18 @@ def test_a_process_logs_to_standard_error_or_to_a_file(path):
 
 
 def test_repeated_warnings_are_rate_limited(log, path):
-    log.handlers[0].addFilter(RateLimit(max_count=3, seconds=0.2))
+    def set_time(record):
+        record.created = now
+        return True
+
+    now = 1000.0
+    log.handlers[0].addFilter(set_time)
+    log.handlers[0].addFilter(RateLimit(max_count=3, seconds=10))
     for number in range(10):
         log.warning("refused", extra={"number": number})
         log.info("served")
     log.warning("another")
-    time.sleep(0.25)
+    now += 10
     log.warning("refused", extra={"number": 10})
     written = lines(path)
     assert [line["number"] for line in written if line["message"] == "refused"] == [0, 1, 2, 10]

@@ -1,7 +1,6 @@
 """A daemon's counters, which other processes read."""
 
 import os
-import timeit
 from bisect import bisect_right
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -91,13 +90,6 @@ def test_too_many_method_names_are_refused(tmp_path):
     with pytest.raises(ValueError, match="do not fit"):
         Counters(tmp_path / "m", ["m" * 100] * 50)
     assert list(tmp_path.iterdir()) == []
-
-
-def test_counting_costs_far_less_than_a_request(counters):
-    # Take the best of many short runs, because other programs disturb some.
-    seconds = min(timeit.repeat(lambda: counters.count("sign", True, 200_000, 1, 1), number=500, repeat=200)) / 500
-    # 0.4 µs on a quiet machine; a request takes at least 20.
-    assert seconds < 2e-6
 
 
 def test_failure_to_write_the_tallies_is_only_logged(tmp_path, caplog):

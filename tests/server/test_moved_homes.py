@@ -8,7 +8,8 @@ import pytest
 
 from bridge.server.log_rotation import SharedFile
 from support.cli.command import process
-from support.server.daemon import is_alive, until, with_constants
+from support.server.daemon import is_alive, with_constants
+from support.waiting import PATIENCE, until
 
 
 def move(home: Path) -> None:
@@ -32,7 +33,7 @@ def test_the_daemon_exits(pristine_home, trouble):
         pids = daemon.pids()
         with daemon.errors.open() as errors, daemon.alice():
             trouble(daemon.home)
-            assert daemon.process.wait(5) == 0, errors.read()
+            assert daemon.process.wait(PATIENCE) == 0, errors.read()
             log = errors.read()
         daemon.process = None
         until(lambda: not any(map(is_alive, pids)), "its workers end")

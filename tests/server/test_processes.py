@@ -19,8 +19,9 @@ from bridge.server.home_lock import LOCK, LOG
 from server.calls import AES, PAIR, M
 from support.cli.command import process
 from support.engine.samples import refused
-from support.server.daemon import Daemon, descendants, is_alive, running, short_home, until, with_constants
+from support.server.daemon import Daemon, descendants, is_alive, running, short_home, with_constants
 from support.server.peer import Peer, frame
+from support.waiting import PATIENCE, until
 
 
 def test_there_are_two_processes_whatever_workers_is(pristine_home):
@@ -81,7 +82,7 @@ def test_pending_requests_are_answered_before_a_stop(daemon):
         assert len(working.result(sent)) == 2
         assert idle.is_ended()
         assert working.is_ended()
-    assert daemon.process.wait(10) == 0
+    assert daemon.process.wait(PATIENCE) == 0
     assert not (daemon.home / "serve.json").exists()
 
 
@@ -138,7 +139,7 @@ def test_a_start_waits_for_a_stopping_daemon(daemon):
         ran = process(daemon.home, {}, "serve", "--on-demand")
     assert ran.returncode == 0
     assert ran.stderr == ""
-    assert daemon.process.wait(1) == 0
+    assert daemon.process.wait(PATIENCE) == 0
     daemon.assert_serves()
     assert process(daemon.home, {}, "serve", "--stop").returncode == 0
 
@@ -198,5 +199,5 @@ def test_an_idle_daemon_exits(pristine_home):
             time.sleep(1.2)
             pids = daemon.pids()
             assert daemon.process.poll() is None
-        assert daemon.process.wait(10) == 0
+        assert daemon.process.wait(PATIENCE) == 0
         assert not any(map(is_alive, pids))

@@ -12,8 +12,9 @@ import pytest
 from bridge.engine import HsmError, ReturnCode
 from server.calls import AES, IV, PAIR, M
 from support.engine.samples import refused
-from support.server.daemon import Daemon, running, short_home, until
+from support.server.daemon import Daemon, running, short_home
 from support.server.peer import Ended, Peer, frame, with_length
+from support.waiting import until
 
 MIB = 1 << 20
 BEFORE_LOGIN = 16_384

@@ -9,7 +9,8 @@ from bridge.contract.released_daemons import lacks_arguments, lacks_method
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.endpoint import dial
 from bridge.server.link import HELLO, Link
-from support.server.daemon import PATIENCE, Daemon
+from support.server.daemon import Daemon
+from support.waiting import PATIENCE
 
 
 def refusal_of(daemon: Daemon, method: str, *arguments: object) -> HsmError:

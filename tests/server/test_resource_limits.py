@@ -16,8 +16,9 @@ from bridge.server.control import stop
 from server.calls import PAIR, M
 from support.cli.command import clean_environment
 from support.engine.samples import refused
-from support.server.daemon import Daemon, short_home, until
+from support.server.daemon import Daemon, short_home
 from support.server.peer import Ended
+from support.waiting import until
 
 MB = 1_000_000
 # The command, with thread stacks of a fixed size that glibc does not cache.

@@ -10,9 +10,10 @@ from bridge.engine import HsmError, ReturnCode, Role
 from server.calls import AES, CLEAR, M
 from support.engine.approvers import key_of, pem, signed
 from support.engine.samples import refused
-from support.server.daemon import Daemon, admin_session, changed_settings, until
+from support.server.daemon import Daemon, admin_session, changed_settings
 from support.server.peer import Ended, Peer
 from support.users import PASSWORDS
+from support.waiting import until
 
 
 @contextmanager

@@ -15,8 +15,9 @@ from bridge.cli import cli
 from support import forking
 from support.cli.command import clean_environment
 from support.needs import needs
-from support.server.daemon import MAIN, PATIENCE, descendants, running, short_home
+from support.server.daemon import MAIN, descendants, running, short_home
 from support.server.peer import Peer
+from support.waiting import PATIENCE
 
 UNITS = Path(__file__).parents[2] / "examples" / "systemd"
 KINDS = ["", "user"]

@@ -15,7 +15,7 @@ import pytest
 from support.cli.command import ADMIN
 from support.docs.pages import Block, block
 from support.examples.terminal import Terminal, terminal_for
-from support.server.daemon import until
+from support.waiting import until
 
 STAND_INS = """
 pipx() { :; }

@@ -22,6 +22,7 @@ from support.server.daemon import admin_session
 from support.server.door import Door, context_in, listening, make_certificate
 from support.server.peer import Peer, frame
 from support.users import PASSWORDS
+from support.waiting import PATIENCE
 
 
 @pytest.fixture(scope="module")
@@ -152,7 +153,7 @@ def test_half_open_handshakes_time_out(door, known):
         client = context_in(known)
         with undisturbed_signer(door.daemon):
             for number in range(100):
-                connection = stack.enter_context(socket.create_connection(door.address, 20))
+                connection = stack.enter_context(socket.create_connection(door.address, PATIENCE))
                 match number % 4:
                     case 0:
                         connection.sendall(b"\x16\x03\x01\x02\x00\x01\x00")
@@ -164,7 +165,6 @@ def test_half_open_handshakes_time_out(door, known):
                         connection.sendall(frame(1, "hello", [1], {})[:-1])
                 others.append(Peer(connection))
             for peer in others:
-                peer.socket.settimeout(12)
                 assert peer.is_ended()
 
 
@@ -176,7 +176,7 @@ def test_garbage_instead_of_tls_does_no_harm(door, known):
         body = chance.randbytes(chance.choice((1, 5, 50, 500, 16_000)))
         header = (b"", bytes([chance.randint(20, 24), 3, chance.randint(0, 4)]) + struct.pack(">H", len(body)))
         # It may be ended before all is sent.
-        with Peer(socket.create_connection(door.address, 10)) as peer, suppress(OSError):
+        with Peer(socket.create_connection(door.address, PATIENCE)) as peer, suppress(OSError):
             peer.socket.sendall(header[number % 2] + body)
             if number % 3 == 1:  # port scanners and health checks reset their connections
                 peer.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -184,7 +184,7 @@ def test_garbage_instead_of_tls_does_no_harm(door, known):
                 peer.socket.shutdown(socket.SHUT_WR)
                 while peer.socket.recv(1000):
                     pass
-    with Peer(socket.create_connection(door.address, 10)) as plain:
+    with Peer(socket.create_connection(door.address, PATIENCE)) as plain:
         plain.send("hello", [1], {})
         assert plain.is_ended()
     assert door.daemon.server() == server

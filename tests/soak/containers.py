@@ -4,13 +4,14 @@ import os
 import re
 import shutil
 import subprocess
+import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from support.docs.pages import block
 from support.paths import ROOT
-from support.server.daemon import until
+from support.waiting import until
 
 BASE = "docker.io/library/debian:trixie-slim"
 NAME = "hsmbridge-test"
@@ -146,3 +147,18 @@ def network() -> Iterator[Network]:
         for process in (host, container):
             process.kill()
             process.wait()
+
+
+def start(cable: Network, image: str, *options: str) -> float:
+    """Start a container with a read-only root; return how long it takes until it answers another machine."""
+    hardened = ("--read-only", "--cap-drop=all", "--security-opt=no-new-privileges", f"--volume={NAME}:/data")
+    podman("create", "--name", NAME, "--pull=never", cable.option, *hardened, *options, image, "--test-credentials")
+    return begin(cable)
+
+
+def begin(cable: Network) -> float:
+    begun = time.monotonic()
+    podman("start", NAME)
+    asked = f"curl -fs --noproxy '*' http://{CONTAINER}:4566/console/login"
+    cable.outside(f'timeout 60 sh -c "until {asked}; do sleep 0.05; done"')
+    return time.monotonic() - begun

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from soak.containers import docker
-from support.server.daemon import until
+from support.waiting import until
 
 FOR_BRIDGES = ("aardvark-dns", "iptables", "netavark", "slirp4netns")
 """What a test needs for such a machine, beside the image."""

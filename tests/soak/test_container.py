@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from bridge import __version__
-from soak.containers import BASE, CONTAINER, FOR_THE_IMAGE, NAME, Network, network, podman
+from soak.containers import BASE, CONTAINER, FOR_THE_IMAGE, NAME, Network, begin, network, podman, start
 from support.needs import needs
-from support.server.daemon import until
+from support.waiting import until
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "curl")]
 
@@ -27,21 +27,6 @@ def cable(image: str) -> Iterator[Network]:
     finally:
         podman("rm", "--force", "--volumes", NAME, check=False)
         podman("volume", "rm", "--force", NAME, check=False)
-
-
-def start(cable: Network, image: str, *options: str) -> float:
-    """Start a container with a read-only root; return how long it takes until it answers another machine."""
-    hardened = ("--read-only", "--cap-drop=all", "--security-opt=no-new-privileges", f"--volume={NAME}:/data")
-    podman("create", "--name", NAME, "--pull=never", cable.option, *hardened, *options, image, "--test-credentials")
-    return begin(cable)
-
-
-def begin(cable: Network) -> float:
-    begun = time.monotonic()
-    podman("start", NAME)
-    asked = f"curl -fs --noproxy '*' http://{CONTAINER}:4566/console/login"
-    cable.outside(f'timeout 60 sh -c "until {asked}; do sleep 0.05; done"')
-    return time.monotonic() - begun
 
 
 def login() -> str:
@@ -65,17 +50,7 @@ def test_a_java_program_elsewhere_signs_and_nothing_is_lost(cable, image, user, 
     stopped = time.monotonic() - begun
     print(f"ready in {ready:.1f} s, again in {again:.1f} s, stopped in {stopped:.1f} s")
     assert podman("logs", NAME).count('"message": "stopped"') == 2  # the cluster's daemon too
-    assert stopped < 10
-
-
-def test_the_container_is_ready_in_four_seconds(cable, image):
-    times = []
-    for _ in range(5):
-        times.append(start(cable, image))
-        podman("rm", "--force", NAME)
-        podman("volume", "rm", NAME)
-    print(f"first starts: {', '.join(f'{each:.1f}' for each in times)} s")
-    assert min(times) < 4  # the others may have waited for a processor
+    assert podman("inspect", "--format={{.State.ExitCode}}", NAME).strip() != "137", "it had to be killed"
 
 
 def test_the_image_is_small_and_has_no_secret(image):

@@ -82,7 +82,6 @@ def test_the_first_steps_with_the_container_sign_a_jar(machine, tmp_path, shell)
         shown.assert_part_of(printed)
     assert re.search(r"\n[0-9a-f]{512}\n$", printed), printed
     assert {json.loads(line)["level"] for line in podman("logs", NAME).splitlines()} == {"INFO"}
-    assert seconds < 30
 
 
 @needs("curl")

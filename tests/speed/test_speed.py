@@ -23,8 +23,9 @@ from bridge.speed.measurement import Effort, measure
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case, buffer_sizes
 from bridge.speed.program_benchmarks import time_jarsigner, time_opening
 from support import forking
-from support.server.daemon import descendants, is_alive, until
+from support.server.daemon import descendants, is_alive
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
+from support.waiting import PATIENCE, until
 
 SPEED = ["-m", "bridge.cli", "speed"]
 ONCE = Effort(1, 0.005)
@@ -128,14 +129,14 @@ def contents(pattern: str) -> bytes:
 
 
 def test_sigterm_stops_the_jvm_and_the_daemon_at_once(environment):
-    process = forking.start([*SPEED, "p256-sign", "--transport", "socket", "--seconds", "60"], environment)
+    process = forking.start([*SPEED, "p256-sign", "--transport", "socket", "--seconds", "600"], environment)
     # The JVM starts a pool thread for its first batch.
     until(lambda: any(b"pool-" in contents(f"{pid}/task/*/comm") for pid in descendants(process.pid)), "it measures")
     (lock,) = Path(environment["TMPDIR"]).glob(f"hsmbridge-speed-*/hsm/{LOCK}")
     daemon = int(lock.read_text())
     assert is_alive(daemon)
     process.send_signal(signal.SIGTERM)
-    assert process.wait(30) == 128 + signal.SIGTERM
+    assert process.wait(PATIENCE) == 128 + signal.SIGTERM
     assert not is_alive(daemon)
     with pytest.raises(ProcessLookupError):
         os.killpg(process.pid, 0)
@@ -148,7 +149,7 @@ def interrupt(contender: Contender) -> None:
     timer.start()
     try:
         with pytest.raises(LookupError):
-            contender.rate(Case("p256-sign", 32, 2), 61)
+            contender.rate(Case("p256-sign", 32, 2), 601)
     finally:
         timer.join()
         signal.signal(signal.SIGUSR1, before)
@@ -156,10 +157,10 @@ def interrupt(contender: Contender) -> None:
 
 def test_an_interrupt_kills_the_contenders_processes():
     interrupt(OpenSsl(2))
-    until(lambda: b"-seconds\x0061\x00" not in contents("[0-9]*/cmdline"), "openssl has ended")
-    with closing(Jvm("deaf", ["sleep", "61"], {"PATH": "/usr/bin:/bin"})) as jvm:
+    until(lambda: b"-seconds\x00601\x00" not in contents("[0-9]*/cmdline"), "openssl has ended")
+    with closing(Jvm("deaf", ["sleep", "601"], {"PATH": "/usr/bin:/bin"})) as jvm:
         interrupt(jvm)
-        assert jvm._process.wait(5) == -signal.SIGKILL
+        assert jvm._process.wait(PATIENCE) == -signal.SIGKILL
 
 
 def test_opening_a_home_reports_keys_and_the_memory_of_the_child():
@@ -167,7 +168,7 @@ def test_opening_a_home_reports_keys_and_the_memory_of_the_child():
     with measured_hsm(keys=3) as hsm:
         (opened,) = time_opening(hsm, 1)
         assert opened.keys == 5
-        assert 0 < opened.seconds < 60
+        assert 0 < opened.seconds < PATIENCE
         assert 10 < opened.memory < len(ballast) / MIB
         with pytest.raises(HsmError, match="Wrong password"):
             time_opening(hsm._replace(environment={**hsm.environment, "HSM_USER": "nobody"}), 1)

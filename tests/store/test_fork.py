@@ -6,6 +6,7 @@ from bridge.store import verify_audit
 from store.processes import Process
 from support import forking
 from support.tampering import opened
+from support.waiting import PATIENCE
 
 _LOGGED_IN = """
 import json, os, signal, sys, threading
@@ -50,7 +51,7 @@ def test_writes_of_a_fork_survive_when_another_process_closes_the_home(home):
     """The last process to close a database copies its log into it and removes the log."""
     program = Process("-c", _LOGGED_IN + _FORKER, str(home))
     assert program.output.readline() == b"ready\n"
-    assert program.process.wait(60) == 0
+    assert program.process.wait(PATIENCE) == 0
     expected = {"before", "first"}
     for label in ("second", "third"):
         assert labels(home) == expected

@@ -16,7 +16,7 @@ from support.users import log_in
 ECDSA = MechanismType.ECDSA
 
 
-@pytest.mark.parametrize("seconds", [0.4, pytest.param(120, marks=[pytest.mark.soak, pytest.mark.timeout(600)])])
+@pytest.mark.parametrize("seconds", [0.4, pytest.param(120, marks=pytest.mark.soak)])
 def test_key_stays_usable_while_it_changes(hsm, fast_thread_switches, seconds):
     session = log_in(hsm, "alice")
     _, private = new_pair(session, TOKEN=True, LABEL="0")

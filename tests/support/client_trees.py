@@ -64,7 +64,7 @@ class Tree:
     def run(self, *command: object, stdin: str = "", **variables: str) -> Ran:
         words = [str(word) for word in command]
         streams = {"input": stdin, "capture_output": True, "text": True, "errors": "replace"}
-        return subprocess.run(words, env=self.environment(**variables), cwd=self.root.parent, timeout=100, **streams)
+        return subprocess.run(words, env=self.environment(**variables), cwd=self.root.parent, **streams)
 
     def ok(self, *command: object, stdin: str = "", **variables: str) -> str:
         ran = self.run(*command, stdin=stdin, **variables)

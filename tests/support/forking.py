@@ -32,6 +32,7 @@ from pathlib import Path
 from typing import Any, cast
 
 from support.paths import TESTS
+from support.waiting import PATIENCE
 
 _IMPORTS = """
     support.shortcuts bridge.cli.commands.aws.command bridge.cli.commands.import_ bridge.cli.commands.jdk_tools
@@ -135,7 +136,7 @@ def run(
     cwd: Path | None = None,
     text: str = "",
     together: bool = False,
-    timeout: float = 60,
+    timeout: float = PATIENCE,
 ) -> subprocess.CompletedProcess[str]:
     """Run a process until it and all children that hold its output have ended; see :func:`start`.
 

@@ -10,7 +10,7 @@ import pytest
 
 from bridge.jvm import find_jdk
 from support.machine import Machine
-from support.server.daemon import until
+from support.waiting import until
 
 
 @pytest.fixture

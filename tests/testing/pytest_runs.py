@@ -13,7 +13,7 @@ def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
     # Hypothesis takes half a second to load. The warning concerns only editable installations.
     quiet = ["-p", "no:cacheprovider", "-p", "no:hypothesispytest", "-W", "ignore:Module already imported"]
     command = [sys.executable, "-m", "pytest", *quiet, f"--basetemp={folder / 'pytest'}", *options]
-    ran = subprocess.run(command, cwd=folder, env=machine.environment, capture_output=True, text=True, timeout=200)
+    ran = subprocess.run(command, cwd=folder, env=machine.environment, capture_output=True, text=True)
     assert ran.stderr == ""
     assert list(machine.temporary.iterdir()) == []
     return ran.stdout

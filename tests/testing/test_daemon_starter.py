@@ -18,7 +18,8 @@ from bridge.server.home_lock import LOCK, is_served
 from bridge.server.listeners import SOCKET
 from support.engine.samples import refused
 from support.needs import needs
-from support.server.daemon import open_files, until
+from support.server.daemon import open_files
+from support.waiting import until
 
 PROGRAM = """
 from bridge.cli import main

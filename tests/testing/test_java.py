@@ -17,8 +17,9 @@ from support.cli.command import ALICE
 from support.examples.projects import libraries
 from support.machine import TWIN, Machine
 from support.needs import needs
-from support.server.daemon import is_alive, sockets, until
+from support.server.daemon import is_alive, sockets
 from support.short_lived import QUICK_START, compile_java
+from support.waiting import until
 
 HERE = Path(__file__).parent
 JAVA = str(find_jdk() / "bin" / "java")
@@ -33,7 +34,7 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     """Run a program to its end."""
     command = [JAVA, *QUICK_START, "-cp", classpath, *arguments]
-    return subprocess.run(command, env=machine.environment, input="", capture_output=True, text=True, timeout=100)
+    return subprocess.run(command, env=machine.environment, input="", capture_output=True, text=True)
 
 
 def assert_only_reports(ran: subprocess.CompletedProcess[str]) -> None:

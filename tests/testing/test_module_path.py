@@ -33,7 +33,7 @@ def test_a_module_signs_with_a_temporary_hsm(machine: Machine, program: Path, op
     java = [str(find_jdk() / "bin" / "java"), *QUICK_START, *options]
     command = [*java, "--module-path", f"{program}:{jar_path()}", "--module", "app/app.Main"]
 
-    ran = subprocess.run(command, env=machine.environment, input="", capture_output=True, text=True, timeout=100)
+    ran = subprocess.run(command, env=machine.environment, input="", capture_output=True, text=True)
 
     assert ran.returncode == 0, ran.stderr
     assert ran.stdout.splitlines() == PRINTED
@@ -47,6 +47,6 @@ def test_a_module_cannot_import_an_internal_class(tmp_path: Path) -> None:
     javac = [str(find_jdk() / "bin" / "javac"), *for_tool(*QUICK_START), "-XDrawDiagnostics"]
     command = [*javac, "--module-path", str(jar_path()), "-d", str(tmp_path / "out"), str(module), str(source)]
 
-    ran = subprocess.run(command, capture_output=True, text=True, timeout=100)
+    ran = subprocess.run(command, capture_output=True, text=True)
 
     assert "compiler.err.package.not.visible: io.hsmbridge.engine" in ran.stderr

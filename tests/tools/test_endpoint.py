@@ -21,6 +21,7 @@ from support.server.daemon import running
 from support.server.door import Door
 from support.short_lived import QUICK_START
 from support.users import PASSWORDS
+from support.waiting import PATIENCE
 
 PAIR = ("-genkeypair", "-dname", "CN=a", "-keypass", STOREPASS, "-keyalg", "EC", "-groupname", "secp256r1")
 SECRET = ("-genseckey", "-keypass", STOREPASS, "-keysize", "256", "-keyalg")
@@ -104,7 +105,7 @@ def test_program_survives_a_restart_of_the_daemon(laptop, pristine_home, classes
             daemon.start()
             os.close(writer)
             assert lines.read() == "0\n"
-            assert program.wait(60) == 0
+            assert program.wait(PATIENCE) == 0
 
 
 def test_unreachable_endpoint_is_named(laptop):

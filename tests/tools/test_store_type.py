@@ -10,6 +10,7 @@ from bridge.engine import Attribute
 from bridge.jvm.tools import _tool_command
 from support import forking
 from support.jvm.tools import EC_PAIR, NO_FILE, QUICK, STOREPASS
+from support.waiting import PATIENCE
 
 FILE = ("-keystore", "keys.p12", "-storepass", STOREPASS, "-keypass", STOREPASS)
 
@@ -60,7 +61,7 @@ def test_concurrent_generation_of_one_alias_creates_one_key(tools):
         return forking.start(command, tools.environment, cwd=tools.folder)
 
     running = [start(number) for number in range(2)]
-    assert sorted(process.wait(60) for process in running) == [0, 1]
+    assert sorted(process.wait(PATIENCE) for process in running) == [0, 1]
     assert len(tools.keys()) == 1
 
 

@@ -14,6 +14,7 @@ from support import forking
 from support.docs.pages import block
 from support.paths import ROOT
 from support.transport import transport
+from support.waiting import PATIENCE
 from wycheproof import own
 from wycheproof.policy import Expected, expected
 from wycheproof.vectors import Malformed, Test, read
@@ -60,7 +61,7 @@ class Run:
 
 
 def run(folder: Path) -> Run:
-    done = forking.run([str(RUNNER), "--transport", transport().value, str(folder)], os.environ, timeout=250)
+    done = forking.run([str(RUNNER), "--transport", transport().value, str(folder)], os.environ, timeout=5 * PATIENCE)
     return Run(done.returncode, done.stdout.splitlines(), done.stderr)
 
 

@@ -29,7 +29,7 @@ from support.aws.container import Container, free_ports
 from support.aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer
 from support.aws.served import REGION
 from support.cli.command import answer, clean_environment, process, run
-from support.server.daemon import until
+from support.waiting import PATIENCE, until
 
 
 def test_shell_on_another_machine_signs_and_finds_the_cluster(container, tmp_path):
@@ -179,7 +179,7 @@ def test_foreground_server_is_awaited_by_commands_and_logs_for_its_clusters(tmp_
         until(lambda: errors.read_text().count('"serving"') == 2, "both serve")
     finally:
         server.send_signal(signal.SIGTERM)
-    assert server.wait(20) == 0, errors.read_text()
+    assert server.wait(PATIENCE) == 0, errors.read_text()
     assert [json.loads(line)["message"] for line in errors.read_text().splitlines()].count("stopped") == 2
     assert not list(home.glob("clusters/*/serve.log"))
 

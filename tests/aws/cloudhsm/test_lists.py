@@ -1,7 +1,6 @@
 """CloudHSM's lists with pages and filters, tags, and backups shared with other accounts."""
 
 import json
-import time
 
 import pytest
 
@@ -10,6 +9,7 @@ from aws.kms.calls import OTHERS
 from bridge.aws.core.records import Place
 from bridge.aws.iam.identities import FIRST_ACCOUNT
 from support.aws.customer import NEW
+from support.call_counts import at_most_calls
 
 
 def test_clusters_are_listed_in_pages_newest_first(customer):
@@ -78,6 +78,5 @@ def test_many_resources_are_described_quickly(customer):
             records.put("backup", place, f"backup-{number}", backup | {"BackupId": f"backup-{number}"})
     for describe in (customer.cloudhsm.describe_clusters, customer.cloudhsm.describe_backups):
         describe()
-        begun = time.process_time()
-        describe()
-        assert time.process_time() - begun < 0.2
+        with at_most_calls(1_000_000):
+            describe()

@@ -16,7 +16,7 @@ from support.aws.account import REGION, code_of
 from support.aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer, activate, add_alice, session_in
 from support.aws.served import Served
 from support.cli.command import process, run
-from support.server.daemon import until
+from support.waiting import until
 
 WAITING = {"cluster-at-once", "hsm-at-once", "deleted-hsm-at-once", "users-while-hsm-starts"}
 

@@ -16,8 +16,9 @@ from bridge.server.client import connect
 from bridge.server.home_lock import HomeLock
 from support.aws.customer import Customer
 from support.engine.samples import new_aes
-from support.server.daemon import running, until
+from support.server.daemon import running
 from support.users import PASSWORDS, log_in
+from support.waiting import until
 
 HOUR = 3600
 

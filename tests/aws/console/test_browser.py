@@ -12,6 +12,7 @@ from bridge.store.disk.layout import SERVICE
 from bridge.store.home.use_counts import Uses
 from support.aws.customer import Authority
 from support.needs import find_chromium, needs
+from support.waiting import PATIENCE
 
 pytestmark = needs("chromium")
 
@@ -39,6 +40,7 @@ def require_room(page: Any) -> None:
 def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_path):
     context = browser.new_context(viewport={"width": 1280, "height": 800})
     page = context.new_page()
+    page.set_default_timeout(PATIENCE * 1000)
     complaints = list[str]()
     context.on("console", lambda message: complaints.append(message.text))
     context.on("weberror", lambda error: complaints.append(str(error.error)))
@@ -110,6 +112,7 @@ def test_long_report_and_key_fit_every_width(container, browser):
     login = dict(line.split("=", 1) for line in container.run("login", "--format", "env").splitlines())
 
     page = browser.new_page()
+    page.set_default_timeout(PATIENCE * 1000)
     page.goto(container.run("console").strip())
     expect(page.get_by_text("Strict mode: off")).to_be_in_viewport()
     page.get_by_role("link", name="Report").click()

@@ -19,6 +19,7 @@ from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 from support.aws.account import DAY, REGION
 from support.aws.customer import ADMIN_PASSWORD, Customer, session_in
+from support.call_counts import at_most_calls
 from support.engine.approvers import key_of, pem, signed
 from support.engine.samples import new_aes
 
@@ -131,9 +132,8 @@ def test_nested_form_of_a_stranger_is_handled_quickly(visitor):
     kind = {"Content-Type": "multipart/form-data; boundary=b0"}
     visitor.http.cookies.clear()
     for body, status in ((nested + "\n" * 100_000, 200), ("--b0\r\n" * 1000, 400)):
-        begun = time.process_time()
-        assert visitor.http.post("/console/", content=body, headers=kind).status_code == status
-        assert time.process_time() - begun < 0.5
+        with at_most_calls(100_000):
+            assert visitor.http.post("/console/", content=body, headers=kind).status_code == status
 
 
 def test_tags_are_added_and_removed(customer, visitor):

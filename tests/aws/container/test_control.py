@@ -23,7 +23,7 @@ from support.aws.container import Container
 from support.aws.customer import NEW, Customer, session_in
 from support.cli.command import ADMIN, ALICE, clean_environment
 from support.engine.samples import new_aes
-from support.server.daemon import until
+from support.waiting import until
 
 COMMAND = [sys.executable, "-m", "bridge.cli", "aws", "control"]
 

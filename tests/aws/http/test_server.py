@@ -19,11 +19,12 @@ from bridge.aws.http import app as http_app
 from bridge.aws.http import server as http_server
 from bridge.aws.http import wire_formats
 from bridge.aws.http.signatures import HttpRequest
+from support.waiting import PATIENCE
 
 
 @asynccontextmanager
 async def connected_to(app: ASGIApp) -> AsyncIterator[tuple[asyncio.StreamReader, asyncio.StreamWriter]]:
-    config = uvicorn.Config(app, ws="none", lifespan="off", log_config=None)
+    config = uvicorn.Config(app, ws="none", lifespan="off", log_config=None, timeout_keep_alive=3600)
     loop = asyncio.get_running_loop()
     server = await loop.create_server(lambda: http_server.Connection(config, ServerState(), {}), "127.0.0.1", 0)
     async with server:
@@ -40,7 +41,7 @@ def test_idle_connection_is_closed(sent, monkeypatch):
         async with connected_to(Starlette()) as (reader, writer):
             writer.write(sent)
             with suppress(ConnectionResetError):
-                await asyncio.wait_for(reader.read(), 3)  # shorter than uvicorn's keep-alive time-out
+                await asyncio.wait_for(reader.read(), PATIENCE)
 
     asyncio.run(wait_for_the_end())
 
@@ -82,14 +83,14 @@ def test_slow_requests_do_not_block_others():
         thread.start()
         end.callback(thread.join)
         end.callback(released.set)
-        assert ready.wait(30)
+        assert ready.wait(PATIENCE)
 
         def ask(body: bytes) -> HTTPConnection:
-            connection = end.enter_context(closing(HTTPConnection(*listener.getsockname(), timeout=30)))
+            connection = end.enter_context(closing(HTTPConnection(*listener.getsockname(), timeout=PATIENCE)))
             connection.request("POST", "/", body)
             return connection
 
         for _ in range(50):
             ask(b"slow")
-            assert begun.acquire(timeout=30)
+            assert begun.acquire(timeout=PATIENCE)
         assert ask(b"quick").getresponse().read() == b"quick"

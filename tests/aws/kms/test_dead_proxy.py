@@ -6,7 +6,6 @@ import signal
 import socket
 import ssl
 import threading
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -20,7 +19,7 @@ from bridge.server.home_lock import is_served
 from bridge.store.disk.layout import CA, CERTIFICATES, SERVER, SERVER_KEY
 from support.aws.customer import Customer
 from support.aws.xks_proxy import Running
-from support.server.daemon import until
+from support.waiting import until
 
 UNREACHABLE = "XksProxyUriUnreachableException"
 UNREADABLE = "XksProxyInvalidResponseException"
@@ -155,6 +154,6 @@ def test_the_store_connects_only_when_the_proxy_is_back(dead):
         assert connected() == "CONNECTED"
         assert dead.kms.decrypt(CiphertextBlob=dead.blob)["Plaintext"] == b"x"
     finally:
-        began = time.monotonic()
         proxy.run("--stop")
-    assert time.monotonic() - began < 5, "it waited for KMS to close its idle connection"
+    log = (dead.home / "xks/serve.log").read_text()
+    assert "timeout graceful shutdown exceeded" not in log, "it waited for KMS to close its idle connection"

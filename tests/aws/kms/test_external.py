@@ -25,6 +25,7 @@ from support.aws.account import DAY
 from support.aws.customer import Customer
 from support.aws.xks_proxy import Running
 from support.cli.command import ALICE, run
+from support.waiting import PATIENCE
 
 CONTEXT = {"Team": "blue"}
 
@@ -253,7 +254,7 @@ def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(region, kms, store, mo
     kms.disconnect_custom_key_store(CustomKeyStoreId=store)
     assert describe_store(kms, store)["ConnectionState"] == "DISCONNECTED"
     with ThreadPoolExecutor() as threads:
-        monkeypatch.setattr(Proxy, "check", lambda _: meanwhile.append(threads.submit(other.list_keys).result(5)))
+        monkeypatch.setattr(Proxy, "check", lambda _: meanwhile.append(threads.submit(other.list_keys).result(15)))
         assert connect_store(kms, store) == "CONNECTED"
     assert meanwhile
 
@@ -269,7 +270,7 @@ def test_connect_waits_for_the_timer_if_that_got_there_first(kms, store, monkeyp
     def update_after_the_timer(service: Any, call: Any, now: float, timeout: float) -> None:
         if call:
             timer.submit(service.run_due_tasks, now)
-            assert checking.wait(30)
+            assert checking.wait(PATIENCE)
         update(service, call, now, timeout)
 
     kms.disconnect_custom_key_store(CustomKeyStoreId=store)

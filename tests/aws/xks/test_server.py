@@ -13,7 +13,7 @@ from httpx2 import Client, TransportError
 
 from support.aws.xks_proxy import ENCRYPT, PLAINTEXT, Running
 from support.cli.command import ALICE, run
-from support.server.daemon import until
+from support.waiting import until
 
 HEALTH = {"requestMetadata": {"kmsOperation": "KmsHealthCheck", "kmsRequestId": "1124f4d6"}}
 

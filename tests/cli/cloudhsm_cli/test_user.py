@@ -17,6 +17,7 @@ from support.cli.approving import sign_own, write_keys
 from support.cli.command import ADMIN, Cli
 from support.engine.approvers import key_of, pem, register, signed
 from support.users import PASSWORDS, log_in
+from support.waiting import PATIENCE
 
 ALICE = "--username alice --role crypto-user"
 CREATE_CAROL = "user create --username Carol --role crypto-user --password carols-password"
@@ -96,7 +97,7 @@ def test_script_names_the_signed_files_on_its_next_lines(home, tmp_path):
 
 
 def wait_for(path: Path) -> None:
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + PATIENCE
     while not (path.exists() and path.read_text().endswith("}\n")):
         assert time.monotonic() < deadline, f"{path} was not written"
         time.sleep(0.01)

@@ -20,6 +20,7 @@ from support.cli.command import ADMIN, ALICE, answer, clean_environment, refusal
 from support.engine.samples import new_aes, new_pair
 from support.tampering import execute
 from support.users import PASSWORDS, log_in
+from support.waiting import PATIENCE
 
 ALICE_RECORD = Record(2, 0xE8, Event(Opcode.LOGIN, 1513717277174902, 0x1004001, user=Actor(Role.CRYPTO_USER, "alice")))
 
@@ -116,7 +117,7 @@ def test_json_has_all_fields(home, hsm):
     login, made = json_records(home, "--since", "5")
     assert login["user"] == {"username": "alice", "role": "crypto-user"}
     assert datetime.fromisoformat(made["time"]).timestamp() == pytest.approx(made["usecs"] / 1e6)
-    assert abs(datetime.now(UTC) - datetime.fromisoformat(made["time"])).total_seconds() < 60
+    assert abs(datetime.now(UTC) - datetime.fromisoformat(made["time"])).total_seconds() < PATIENCE
     assert made == {
         "time": made["time"],
         "usecs": made["usecs"],
@@ -199,5 +200,5 @@ def test_follow_prints_new_records_until_ctrl_c(home, hsm, tmp_path):
             log_in(hsm, "alice")
             assert json.loads(output.readline())["sequence-number"] == number
         follower.send_signal(signal.SIGINT)
-        assert follower.wait(20) == 0
+        assert follower.wait(PATIENCE) == 0
         assert (tmp_path / "errors").read_text() == ""

@@ -13,6 +13,7 @@ from bridge.engine.keys.curves import curve_named
 from support import forking
 from support.cli.command import ALICE, BOB, clean_environment, run
 from support.cli.openssl import openssl
+from support.waiting import PATIENCE
 
 STORE = {**ALICE, "HSMBRIDGE_KEYSTORE_PASSWORD": "store-password"}
 RSA: tuple[MechanismType, Attributes] = (MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048})
@@ -71,7 +72,7 @@ def test_standard_output_may_be_named_as_a_file(home, session, tmp_path):
     arguments = ["-m", "bridge.cli", "certificate", "request", "--label", "signer", "--out", "/dev/stdout"]
     output = tmp_path / "output"
     with output.open("wb") as file:
-        assert forking.start(arguments, clean_environment(home, ALICE), stdout=file.fileno()).wait(30) == 0
+        assert forking.start(arguments, clean_environment(home, ALICE), stdout=file.fileno()).wait(PATIENCE) == 0
     assert x509.load_pem_x509_csr(output.read_bytes()).is_signature_valid
     assert {path.name for path in tmp_path.iterdir()} == {"home", "output"}
 

@@ -22,8 +22,9 @@ from bridge import __version__
 from bridge.engine.errors import HsmError
 from bridge.store.formats.records import SETTINGS_NAME
 from support.cli.command import answer, run
-from support.server.daemon import Daemon, running, short_home, until
+from support.server.daemon import Daemon, running, short_home
 from support.tampering import execute
+from support.waiting import PATIENCE, until
 
 RUNNING = 0
 NOT_ANSWERING = 1
@@ -93,7 +94,7 @@ def test_json_has_the_daemon_and_its_counters(daemon):
     assert status["home"] == str(daemon.home)
     assert status["mode"] == "non-fips"
     assert {name: status[name] for name in facts} == facts
-    assert 0 < status["answered-after-seconds"] < 5
+    assert 0 < status["answered-after-seconds"] < PATIENCE
     assert status["requests"]["random"]["succeeded"] == 20
     assert status["requests"]["attributes"]["failed"] == 3
     assert status["requests"]["login"]["succeeded"] >= 1

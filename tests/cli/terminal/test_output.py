@@ -12,6 +12,7 @@ import pytest
 
 from support import forking
 from support.cli.command import ADMIN, ALICE, clean_environment
+from support.waiting import PATIENCE
 
 LINE = "hsmbridge: The output cannot be written (No space left on device). The command may have succeeded.\n"
 
@@ -30,7 +31,7 @@ def run_into(output: int, home: Path, line: str, errors: int | None = None) -> t
     with script.open() as stdin, log.open("w") as stderr:
         streams = {"stdin": stdin.fileno(), "stdout": output, "stderr": errors or stderr.fileno()}
         started = forking.start(["-m", "bridge.cli", *line.split()], clean_environment(home, ALICE | ADMIN), **streams)
-        return started.wait(60), log.read_text()
+        return started.wait(PATIENCE), log.read_text()
 
 
 def run_interpreter(

@@ -232,7 +232,6 @@ def test_hsm1_has_no_mutual_tls(hsm1):
 
 
 @pytest.mark.soak
-@pytest.mark.timeout(600)
 def test_full_hsm_holds_the_documented_number_of_keys(home):
     profile: Profile = PROFILES[HsmType.HSM2M_MEDIUM]
     hsm = open_home(home)

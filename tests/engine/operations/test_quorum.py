@@ -26,6 +26,7 @@ from support.engine.approvers import (
 )
 from support.engine.samples import refused
 from support.users import PASSWORDS
+from support.waiting import PATIENCE
 
 ADMIN = Role.ADMIN
 CRYPTO_USER = Role.CRYPTO_USER
@@ -154,7 +155,7 @@ def test_approval_data_has_the_layout_of_aws(hsm, officers):
     assert key == 0
     assert name.rstrip(b"\0") == b"officer1"
     assert zero == 0
-    assert abs(created - hsm.now_ms() // 1000) <= 2
+    assert abs(created - hsm.now_ms() // 1000) < PATIENCE
     assert number != 0
     assert nonce != bytes(16)
 

@@ -28,7 +28,7 @@ public class Ending {
       case "hook" -> Runtime.getRuntime().addShutdownHook(new Thread(() -> System.out.println("hook")));
       case "wait" -> {
         System.out.println("ready");
-        Thread.sleep(60_000);
+        Thread.sleep(600_000);
       }
       case "storm" -> storm();
       case "input" -> System.out.println(System.in.read());

@@ -35,6 +35,7 @@ from provider.quorum_keys import ALGORITHM, LABEL, NAMES, QUORUM, TWO, Handler, 
 from support.cli.approving import write_keys
 from support.engine.approvers import key_of, signed
 from support.users import log_in
+from support.waiting import PATIENCE
 
 
 def test_handler_supplies_the_approvals(quorum_key):
@@ -129,7 +130,7 @@ def test_threads_wait_for_each_others_approvals(quorum_key):
     for thread in threads:
         thread.start()
     for thread in threads:
-        thread.join(30)
+        thread.join(PATIENCE)
     assert len(signatures) == 4
     for signature in signatures:
         quorum_key.check(signature)
@@ -230,7 +231,7 @@ def test_approval_file_may_have_any_usual_encoding(quorum_key, tmp_path, capfd):
                 signature = base64.b64encode(signed(key_of(name), base64.b64decode(token["token"]))).decode()
                 token["signatures"].append({"username": name, "signature": signature})
             file.write_bytes(encode_token(token, form))
-            quorum_key.check(signing.result(30))
+            quorum_key.check(signing.result(PATIENCE))
         assert "still waiting" not in capfd.readouterr().err
 
         signing = pool.submit(quorum_key.sign)
@@ -239,7 +240,7 @@ def test_approval_file_may_have_any_usual_encoding(quorum_key, tmp_path, capfd):
         assert f'{file}, line 10: "signature" is not Base64.' in await_output(capfd, "is not Base64.", signing)
         file.write_bytes(encode_token({**unsigned, "approval_data": "AAAA"}, "utf-8"))
         with refused(SIGNATURE_ERROR, "holds another token now"):
-            signing.result(30)
+            signing.result(PATIENCE)
 
 
 def test_printed_command_signs_and_too_few_approvals_fail_when_the_token_expires(jvm, quorum_key, tmp_path, capfd):
@@ -260,7 +261,7 @@ def test_printed_command_signs_and_too_few_approvals_fail_when_the_token_expires
         assert base64.b64decode(signature) == signed(key_of(NAMES[0]), base64.b64decode(token["token"]))
         file.write_text(json.dumps({**token, "signatures": [{"username": NAMES[0], "signature": signature}]}))
         with refused(SIGNATURE_ERROR, "Too few signatures came within the ", "1 have signed, and 2 are needed"):
-            signing.result(30)
+            signing.result(PATIENCE)
 
 
 def test_file_that_is_not_a_token_is_not_overwritten(quorum_key, tmp_path):

@@ -19,11 +19,12 @@ from provider.drivers import count_sessions, finish, start_provider
 from provider.jca import HSM, java
 from provider.maps import all_keys
 from support.engine.samples import private_info, public_info, software_rsa
+from support.waiting import PATIENCE
 
 
 def count_leaks(sessions_before: int) -> dict[str, int]:
     """Count the keys and sessions that remain after Java has collected its garbage."""
-    end = time.monotonic() + 30
+    end = time.monotonic() + PATIENCE
     while True:
         java("java.lang.System").gc()
         time.sleep(0.1)
@@ -51,8 +52,9 @@ def main(classes: str, cases: str, seed: str) -> None:
     fuzz = java("Fuzz")(int(seed), [int(code) for code in ReturnCode if code is not ReturnCode.GENERAL_ERROR])
     fuzz.run(int(cases), *keys, certificate.public_bytes(Encoding.DER), files)
     problems = [str(problem) for problem in fuzz.problems]
+    slow = [str(case) for case in fuzz.slow]
     left = {} if problems else count_leaks(sessions_before)
-    finish({"cases": int(fuzz.cases), "refused": int(fuzz.refused), "problems": problems, "left": left})
+    finish({"cases": int(fuzz.cases), "refused": int(fuzz.refused), "problems": problems, "left": left, "slow": slow})
 
 
 main(*sys.argv[1:])

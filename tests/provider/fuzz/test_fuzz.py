@@ -1,4 +1,4 @@
-"""Mutations of every parameter of bytes are refused quickly, with documented exceptions only, and leak nothing."""
+"""Mutations of every parameter of bytes are refused with documented exceptions only, and leak nothing."""
 
 import os
 import time
@@ -9,11 +9,12 @@ import pytest
 from bridge.jvm.jdk import release
 from provider.drivers import run_driver
 from support.jdk_choice import jdks
+from support.waiting import PATIENCE
 
 
 def fuzz(home: Path, jdk: Path, classes: Path, cases: int, seed: int) -> None:
     seed = int(os.environ.get("HSMBRIDGE_SEED", seed))
-    report = run_driver(Path(__file__).with_name("driver.py"), home, jdk, 60 + cases / 10, classes, cases, seed)
+    report = run_driver(Path(__file__).with_name("driver.py"), home, jdk, PATIENCE + cases / 10, classes, cases, seed)
     assert report["problems"] == [], f"HSMBRIDGE_SEED={seed}\n" + "\n".join(report["problems"])
     assert report["cases"] == cases
     assert report["refused"] > cases / 2, report

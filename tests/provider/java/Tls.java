@@ -34,7 +34,7 @@ import javax.net.ssl.TrustManagerFactory;
  */
 public final class Tls {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-  private static final int PATIENCE = 10_000;
+  private static final int PATIENCE = 180_000;
 
   /** Of files with software keys. */
   private static final char[] PASSWORD = "changeit".toCharArray();

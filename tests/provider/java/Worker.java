@@ -11,7 +11,7 @@ final class Worker extends Thread {
     void run(Worker worker) throws Exception;
   }
 
-  private static final long HANGING_NANOS = 60_000_000_000L;
+  private static final long HANGING_NANOS = 180_000_000_000L;
 
   private final Job job;
   private final Collection<String> problems;

@@ -16,6 +16,7 @@ from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, 
 from provider.maps import new_ec_pair
 from support.cli import command
 from support.engine.samples import new_aes, new_pair
+from support.waiting import PATIENCE
 
 
 @pytest.fixture
@@ -70,7 +71,7 @@ def test_public_key_has_an_alias(account):
     assert store.getEntry("a public key", None) is not None
     assert store.getCertificate("a public key") is None
     assert store.getCertificateChain("a public key") is None
-    assert abs(store.getCreationDate("a public key").getTime() / 1000 - time.time()) < 60
+    assert abs(store.getCreationDate("a public key").getTime() / 1000 - time.time()) < PATIENCE
     for kind in ("PrivateKeyEntry", "SecretKeyEntry", "TrustedCertificateEntry"):
         assert not store.entryInstanceOf("a public key", entry_class(kind))
     store.deleteEntry("a public key")
@@ -145,7 +146,7 @@ def test_private_key_entry_has_key_chain_and_date(store, pair):
     assert store.getCertificate("signer").getPublicKey().equals(pair.getPublic())
     assert store.getKey("signer", None).equals(pair.getPrivate())
     assert store.getKey("signer", chars("any")).equals(pair.getPrivate())
-    assert abs(store.getCreationDate("signer").getTime() / 1000 - time.time()) < 60
+    assert abs(store.getCreationDate("signer").getTime() / 1000 - time.time()) < PATIENCE
     assert not store.isCertificateEntry("signer")
 
 

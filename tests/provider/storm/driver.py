@@ -13,6 +13,7 @@ from provider.drivers import count_sessions, finish, start_provider
 from provider.jca import HSM, java
 from provider.maps import all_keys
 from support.engine.samples import private_info, software_rsa
+from support.waiting import PATIENCE
 
 KEYS = "bridge.engine.model.objects.HsmObject"
 CONNECTION_PARTS = ("io.hsmbridge.engine.Message", "io.hsmbridge.socket.")
@@ -33,7 +34,7 @@ def count_objects() -> Counter[str]:
 
 def count_when(settled: Callable[[Counter[str], Counter[str]], bool]) -> Counter[str]:
     """Count until the last two counts meet a condition, or for 20 seconds; return the last."""
-    end = time.monotonic() + 20
+    end = time.monotonic() + PATIENCE
     previous = Counter[str]()
     latest = count_objects()
     while not settled(previous, latest) and time.monotonic() < end:

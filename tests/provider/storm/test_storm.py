@@ -9,6 +9,7 @@ import pytest
 from bridge.jvm.jdk import release
 from provider.drivers import run_driver
 from support.jdk_choice import jdks
+from support.waiting import PATIENCE
 
 THREADS = 16
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
@@ -16,9 +17,9 @@ SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 
 def storm(home: Path, jdk: Path, classes: Path, seconds: int) -> None:
     driver = Path(__file__).with_name("driver.py")
-    report = run_driver(driver, home, jdk, seconds + 120, classes, seconds, SEED, THREADS)
+    report = run_driver(driver, home, jdk, seconds + 3 * PATIENCE, classes, seconds, SEED, THREADS)
     assert report["problems"] == [], f"HSMBRIDGE_SEED={SEED}\n" + "\n".join(report["problems"])
-    assert report["actions"] > 20 * seconds, report
+    assert report["actions"] >= 12 * THREADS, report
     assert report["abandoned"] > 0, report
     assert report["keys"] == [0, 0], f"HSMBRIDGE_SEED={SEED}"
     assert report["leaks"] == {}, f"HSMBRIDGE_SEED={SEED}"

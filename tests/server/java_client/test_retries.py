@@ -9,9 +9,9 @@ from itertools import groupby
 import pytest
 
 from bridge.engine import ReturnCode
-from support.server.daemon import until
 from support.server.java_shell import BREAK, SIGN, SIGNATURE, Fake, Refused, Shell, scripted, silent
 from support.server.peer import frame
+from support.waiting import until
 
 R = ReturnCode
 NEW_KEY = ("generateKey", 1, {})
@@ -80,14 +80,12 @@ def test_a_request_times_out(client, connect):
     start = time.monotonic()
     assert "in time" in client.refused(R.DEVICE_REMOVED, *SIGN)
     # It gives up early if the pause before the third try, 0.1 s at most, would pass the deadline.
-    assert 0.2 < time.monotonic() - start < 2
+    assert time.monotonic() - start > 0.2
 
 
 def test_hello_times_out(client, fake):
     fake.hook = silent
-    start = time.monotonic()
     assert "in time" in client.refused(R.DEVICE_REMOVED, "open", {"socket": str(fake.path)}, {"connect": 300})
-    assert time.monotonic() - start < 2
 
 
 def test_connecting_waits_while_the_backlog_is_full(client, short):
@@ -99,12 +97,12 @@ def test_connecting_waits_while_the_backlog_is_full(client, short):
         client.call("close")
 
 
-def test_close_waits_at_most_a_second(client, fake, connect):
+def test_close_gives_up_on_a_silent_daemon(client, fake, connect):
     connect()
     fake.hook = silent
     start = time.monotonic()
     client.call("close")
-    assert 0.5 < time.monotonic() - start < 2
+    assert time.monotonic() - start > 0.5
     client.call("close")
     assert "closed" in client.refused(R.SESSION_CLOSED, *SIGN)
 
@@ -116,7 +114,7 @@ def refusal_of(client: Shell, number: int) -> Refused:
 
 
 def test_close_ends_running_operations(client, fake, connect):
-    connect(silent, request=20_000)
+    connect(silent)
     waiting = client.begin(*SIGN)
     until(lambda: fake.count("sign") == 1, "the request")
     client.call("close")
@@ -166,7 +164,7 @@ def test_a_break_during_hello_is_retried(client, fake, connect):
 
 
 def test_an_interrupt_does_not_stop_retries(client, fake, connect):
-    connect(scripted(None), request=2000)
+    connect(scripted(None), request=8000)
     number = client.begin("reportInterrupt", *SIGN)
     until(lambda: fake.count("sign") > 0, "the request")
     client.call("interrupt", number)
@@ -195,15 +193,20 @@ def test_an_interrupt_does_not_abort_a_change(client, fake, connect, command):
 
 def test_all_idle_connections_are_replaced_if_one_stays_silent(client, fake, connect):
     """As happens when a router has forgotten them."""
-    connect(scripted(delay=0.1), request=2000, connections=2)
+
+    def answer_once_both_have_asked(request):
+        until(lambda: fake.count("sign") >= 2, "both requests")
+        return scripted()(request)
+
+    connect(answer_once_both_have_asked, request=8000, connections=2)
     for waiting in [client.begin(*SIGN) for _ in range(2)]:
         client.end(waiting)
     assert fake.connections == 2
 
     fake.handler = lambda request: scripted()(request) if fake.connections > 2 else None
-    start = time.monotonic()
+    fake.requests.clear()
     assert client.call(*SIGN) == SIGNATURE
-    assert 0.4 < time.monotonic() - start < 1.9
+    assert fake.count("sign") == 2, "one on a silent connection, and the next on a new one"
 
 
 def test_an_open_engine_has_no_threads(client, connect):

@@ -12,9 +12,9 @@ import pytest
 
 from bridge.engine import ReturnCode
 from support.needs import needs
-from support.server.daemon import until
 from support.server.java_shell import BREAK, SIGN, SIGNATURE, Fake, Shell, scripted, silent
 from support.server.peer import frame, with_length
+from support.waiting import until
 
 R = ReturnCode
 
@@ -59,7 +59,7 @@ def test_a_locked_account_is_tried_again_after_a_pause(client, fake, connect):
     assert "unlock the account" in client.refused(R.PIN_LOCKED, *SIGN)
     assert len(passwords) == 1
     refusals.clear()
-    until(lambda: client.outcome(*SIGN) == "fine", "the next login", 5)
+    until(lambda: client.outcome(*SIGN) == "fine", "the next login", 25)  # a wrong password pauses for 30 s
 
 
 def test_a_refused_password_without_a_source_is_forgotten(client, fake, connect):
@@ -161,7 +161,7 @@ INVALID_ANSWERS: dict[str, Callable[[int], bytes]] = {
 
 @pytest.mark.parametrize("kind", INVALID_ANSWERS)
 def test_an_invalid_answer_ends_only_its_connection(client, fake, connect, kind):
-    connect(lambda request: INVALID_ANSWERS[kind](request[0]), retry=False, request=500)
+    connect(lambda request: INVALID_ANSWERS[kind](request[0]), retry=False, request=3000)
     client.refused(R.DEVICE_REMOVED, *SIGN)
     fake.handler = scripted()
     assert client.call(*SIGN) == SIGNATURE

@@ -20,10 +20,11 @@ from server.signer import Signer
 from support.cli.command import ALICE, clean_environment
 from support.jdk_choice import jdks
 from support.needs import needs
-from support.server.daemon import changed_settings, sockets, until
+from support.server.daemon import changed_settings, sockets
 from support.server.door import Door
 from support.server.java_shell import Shell, shell
 from support.users import PASSWORDS
+from support.waiting import until
 
 
 def log_in(client: Shell, where: Path | dict[str, object], **options: object) -> None:

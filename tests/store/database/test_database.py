@@ -14,6 +14,7 @@ import pytest
 from bridge.store.database.database import _GATES, Database, _ForkGate
 from store.database.connections import COUNT, INSERT, Connections
 from support.engine.samples import in_threads
+from support.waiting import PATIENCE
 
 
 def count(connection: sqlite3.Connection) -> int:
@@ -76,7 +77,7 @@ def test_failed_connect_leaves_the_pool_usable(tmp_path):
 
 
 def test_threads_have_a_connection_each_and_few_are_kept(database, connections):
-    barrier = threading.Barrier(20, timeout=60)
+    barrier = threading.Barrier(20, timeout=PATIENCE)
 
     def read() -> None:
         with database.read_transaction():
@@ -174,7 +175,7 @@ with database.read_transaction() as connection:
 def test_fork_neither_uses_nor_closes_its_parents_connections(path):
     command = [sys.executable, "-W", "ignore::DeprecationWarning", "-c", _FORKER, str(path)]
     tests = Path(__file__).parents[2]
-    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60, cwd=tests)
+    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=PATIENCE, cwd=tests)
     assert done.stdout == "0 0 3\n"
     assert done.stderr == ""
 

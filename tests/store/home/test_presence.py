@@ -13,8 +13,9 @@ from bridge.engine import ReturnCode, Role, Session
 from bridge.store.home.presence import LOGINS
 from store.processes import Process, processes
 from support.engine.samples import code_of, refused
-from support.server.daemon import is_alive, until
+from support.server.daemon import is_alive
 from support.users import PASSWORDS, log_in
+from support.waiting import until
 
 BUSY = ReturnCode.USER_ALREADY_LOGGED_IN
 ALICE = Role.CRYPTO_USER, "alice", PASSWORDS["alice"]

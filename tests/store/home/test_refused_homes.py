@@ -18,6 +18,7 @@ from support.engine.samples import refused
 from support.needs import needs
 from support.tampering import assert_home_is_refused, execute, new_home, opened
 from support.users import log_in
+from support.waiting import PATIENCE
 
 FILES = "master.key", "hsm.db", "generation"
 
@@ -92,7 +93,7 @@ def test_only_one_of_several_concurrent_creations_succeeds(tmp_path, configured)
     makers = [forking.start(["-c", program, str(home)], os.environ, stdin=closed, stderr=2) for _ in range(4)]
     os.close(closed)
     os.close(starter)
-    assert sorted(process.wait(60) for process in makers) == [0, *[ReturnCode.ACTION_PROHIBITED] * 3]
+    assert sorted(process.wait(PATIENCE) for process in makers) == [0, *[ReturnCode.ACTION_PROHIBITED] * 3]
     assert [path.name for path in tmp_path.iterdir()] == ["home"]
     with opened(home) as hsm:
         log_in(hsm, "alice")

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from support import forking
 from support.cli.command import clean_environment
+from support.waiting import PATIENCE
 
 
 def converse(
@@ -44,7 +45,7 @@ def in_terminal(
     while piece := _read(terminal):
         shown += piece
     os.close(terminal)
-    return process.wait(60), shown.decode()
+    return process.wait(PATIENCE), shown.decode()
 
 
 def _read(terminal: int) -> bytes:

@@ -38,9 +38,14 @@ class Block:
         assert matches(self.text, actual), f"{self.place} shows\n{self.text}\nbut it is\n{actual}"
 
     def assert_part_of(self, actual: str) -> None:
-        """Assert the same for a part of a longer text, such as a source file or the log of a build."""
+        """Assert the same for a part of a longer text, such as a source file or a stack trace."""
         excerpt = f"{ANY_TEXT}{self.text}{ANY_TEXT}"
         assert matches(excerpt, actual), f"{self.place} shows\n{self.text}\nwhich is not in\n{actual}"
+
+    def assert_lines_in(self, log: str) -> None:
+        """Assert that a build's log has each line, in any order. Builds mix several streams with lines of their own."""
+        missing = [line for line in self.text.splitlines() if not matches(f"{ANY_TEXT}{line}{ANY_TEXT}", log)]
+        assert missing == [], f"{self.place} shows lines that are not in\n{log}"
 
 
 def matches(shown: str, actual: str) -> bool:

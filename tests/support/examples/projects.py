@@ -20,6 +20,7 @@ from support.docs.pages import Block, block
 from support.once import make_once
 from support.paths import ROOT
 from support.short_lived import QUICK_START
+from support.waiting import PATIENCE
 
 EXAMPLES = ROOT / "examples"
 REPOSITORY = ROOT / "build" / "m2"  # kept between runs; no test writes to the user's own repository
@@ -73,7 +74,7 @@ def run_gradle(
 
 
 def _run(command: list[str], cwd: Path, environment: Mapping[str, str]) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(command, cwd=cwd, env=environment, input="", capture_output=True, text=True, timeout=200)
+    return subprocess.run(command, cwd=cwd, env=environment, input="", capture_output=True, text=True)
 
 
 def install_stand_in(factory: pytest.TempPathFactory) -> Path:
@@ -142,7 +143,7 @@ def running(command: list[str], cwd: Path, environment: Mapping[str, str], ready
             command, cwd=cwd, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT
         )
     try:
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + PATIENCE
         while (match := re.search(ready, log.read_text())) is None:
             assert server.poll() is None, log.read_text()
             assert time.monotonic() < deadline, log.read_text()
@@ -150,4 +151,4 @@ def running(command: list[str], cwd: Path, environment: Mapping[str, str], ready
         yield match
     finally:
         server.terminate()
-        server.wait(20)
+        server.wait(PATIENCE)

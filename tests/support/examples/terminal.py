@@ -33,7 +33,7 @@ class Terminal:
         """Run commands that may fail, and forget their changes to the shell."""
         shell = ["bash", "-euc", commands]
         streams = {"input": "", "capture_output": True, "text": True}
-        return subprocess.run(shell, cwd=self.folder, env=self.environment, timeout=200, **streams)
+        return subprocess.run(shell, cwd=self.folder, env=self.environment, **streams)
 
     def types(self, commands: str) -> str:
         """Run commands that must succeed, and return their standard output."""

@@ -17,6 +17,7 @@ from support.paths import TESTS
 from support.short_lived import QUICK_START, for_tool
 from support.transport import java_command
 from support.users import PASSWORDS
+from support.waiting import PATIENCE
 
 SOURCES = TESTS / "jvm/java"
 
@@ -49,7 +50,13 @@ class Runner:
 
     def run(self, command: Sequence[str], cwd: Path | None) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            command, cwd=cwd, env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60
+            command,
+            cwd=cwd,
+            env=self.environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=PATIENCE,
         )
 
     def python(self, program: str, **changes: str) -> subprocess.CompletedProcess[str]:

@@ -20,6 +20,7 @@ from support.jvm.authority import Authority, write_trust
 from support.jvm.runner import environment_of
 from support.short_lived import QUICK_KEYSTORES, QUICK_START, for_tool
 from support.users import PASSWORDS, log_in
+from support.waiting import PATIENCE
 
 STOREPASS = "store-password"
 SECRETS = (STOREPASS, "wrong-password", "another-password", *(password.decode() for password in PASSWORDS.values()))
@@ -56,7 +57,7 @@ class Tools:
         """Run a command, which must end with the exit code and print no secret."""
         streams = {"input": answers, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         return _output(
-            subprocess.run(command, cwd=self.folder, env=self.environment, text=True, timeout=60, **streams), code
+            subprocess.run(command, cwd=self.folder, env=self.environment, text=True, timeout=PATIENCE, **streams), code
         )
 
     def keys(self) -> dict[str, Attributes]:

@@ -9,6 +9,7 @@ from support.cli.command import clean_environment
 from support.paths import TESTS
 from support.server.daemon import Daemon
 from support.users import PASSWORDS
+from support.waiting import PATIENCE
 
 PIN = f"alice:{PASSWORDS['alice'].decode()}"
 PROGRAMS = TESTS / "pkcs11/programs"
@@ -34,7 +35,7 @@ class Module:
     def run(self, *words: str | Path, code: int = 0) -> str:
         """Run a program that must end with an exit code, and return its output."""
         ran = subprocess.run(
-            words, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60
+            words, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=PATIENCE
         )
         assert ran.returncode == code, ran.stdout
         return ran.stdout

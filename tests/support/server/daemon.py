@@ -7,7 +7,7 @@ import shutil
 import signal
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -19,17 +19,9 @@ from support.cli.command import clean_environment
 from support.server.peer import Ended, Peer
 from support.short_folder import short_folder
 from support.users import PASSWORDS, log_in
+from support.waiting import PATIENCE, until
 
-PATIENCE = 20.0  # seconds for a daemon to start, stop or recover
 MAIN = "import runpy; runpy.run_module('bridge.cli', run_name='__main__')"
-
-
-def until(condition: Callable[[], bool], what: str, seconds: float = PATIENCE) -> None:
-    """Wait for a condition; ``what`` describes it in the failure."""
-    end = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < end, f"not within {seconds} s: {what}"
-        time.sleep(0.02)
 
 
 class Daemon:

@@ -19,12 +19,12 @@ from bridge.jvm import jar_path
 from support.paths import TESTS
 from support.server.peer import frame
 from support.short_lived import QUICK_START
+from support.waiting import PATIENCE
 
 SOURCES = TESTS / "server/java_client/java"
 SIGN = ("sign", 1, 2, b"", b"data")  # a fake daemon answers it with SIGNATURE
 SIGNATURE = b"signature"
 BREAK = b""  # as an answer, ends the connection
-PATIENCE = 30.0  # seconds for any command
 
 
 class Refused(Exception):

@@ -16,12 +16,11 @@ from typing import Any
 from bridge.jvm import jar_path
 from support.jvm.runner import environment_of
 from support.paths import TESTS
-from support.server.daemon import Daemon, until
+from support.server.daemon import Daemon
 from support.short_lived import QUICK_START
+from support.waiting import PATIENCE, until
 
 PROGRAMS = TESTS / "soak/java"
-START_SECONDS = 60.0
-END_SECONDS = 90.0
 STOCK = [f"stock {name}" for name in ("AES", "EC", "EC", "RSA", "RSA")]
 # With the whole heap touched at the start, the process grows only outside it.
 QUICK = {"JDK_JAVA_OPTIONS": f"{QUICK_START[0]} -XX:+AlwaysPreTouch", "LOAD_PAUSE_MS": "20"}
@@ -70,7 +69,7 @@ class Load:
     def _ask(self, command: str) -> None:
         self.process.stdin.write(f"{command}\n")
         self.process.stdin.flush()
-        assert self._done.acquire(timeout=END_SECONDS), "the load does not go on"
+        assert self._done.acquire(timeout=PATIENCE), "the load does not go on"
 
     def kill(self) -> None:
         self.killed = True
@@ -114,12 +113,12 @@ def loading(
     listener = threading.Thread(target=load.listen)
     listener.start()
     try:
-        until(lambda: load.ready or process.poll() is not None, "the load begins", START_SECONDS)
+        until(lambda: load.ready or process.poll() is not None, "the load begins")
         assert load.ready, errors.read_text()
         yield load
         if not load.killed:
             process.stdin.close()
-        process.wait(END_SECONDS)
+        process.wait(PATIENCE)
     finally:
         process.kill()
         process.wait()

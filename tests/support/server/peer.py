@@ -13,8 +13,7 @@ from typing import Any
 import msgpack
 
 from bridge.engine import HsmError, ReturnCode
-
-TIMEOUT = 30.0  # seconds
+from support.waiting import PATIENCE
 
 
 def with_length(body: bytes) -> bytes:
@@ -48,7 +47,7 @@ class Peer:
     @classmethod
     def unix(cls, path: Path) -> Peer:
         connection = socket.socket(socket.AF_UNIX)
-        connection.settimeout(TIMEOUT)
+        connection.settimeout(PATIENCE)
         try:
             connection.connect(str(path))
         except OSError:
@@ -58,7 +57,7 @@ class Peer:
 
     @classmethod
     def tls(cls, address: tuple[str, int], context: ssl.SSLContext) -> Peer:
-        with socket.create_connection(address, TIMEOUT) as connection:  # wrap_socket takes over its descriptor
+        with socket.create_connection(address, PATIENCE) as connection:  # wrap_socket takes over its descriptor
             return cls(context.wrap_socket(connection, server_hostname=address[0]))
 
     def send(self, method: object, *arguments: object) -> int:

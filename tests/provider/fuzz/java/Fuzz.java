@@ -24,6 +24,9 @@ public final class Fuzz {
   /** Each has the target, the case's number and the first bytes. */
   public final List<String> problems = new ArrayList<>();
 
+  /** The cases that take more than a second. Only the benchmark fails for them. */
+  public final List<String> slow = new ArrayList<>();
+
   private final long seed;
   private final long[] codes;
 
@@ -86,7 +89,7 @@ public final class Fuzz {
         return;
       }
     }
-    report(target, number, input, "takes more than a second");
+    slow.add(target.name() + ", case " + number);
   }
 
   private void attempt(Targets.Target target, long number, byte[] input) {

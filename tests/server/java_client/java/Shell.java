@@ -171,9 +171,11 @@ public final class Shell {
 
   private static ClientOptions options(Map<String, Object> options) {
     ClientOptions usual = new ClientOptions(true, null, Map.of());
+    // Only the time-out that a test names can end a wait, so the test needs no clock to tell which one did.
+    Duration never = Duration.ofHours(1);
     return new ClientOptions(
-        options.get("connect") instanceof Long millis ? Duration.ofMillis(millis) : usual.connectTimeout(),
-        options.get("request") instanceof Long millis ? Duration.ofMillis(millis) : usual.requestTimeout(),
+        options.get("connect") instanceof Long millis ? Duration.ofMillis(millis) : never,
+        options.get("request") instanceof Long millis ? Duration.ofMillis(millis) : never,
         (Boolean) options.getOrDefault("retry", true),
         options.get("connections") instanceof Long count ? count.intValue() : usual.maxConnections(),
         null,
