@@ -5,7 +5,11 @@
 PYTHON ?= $(shell for name in python3 python3.14 python3.13 python3.12 python3.11; do \
 	"$$name" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && echo "$$name" && break; done)
 BIN := .venv/bin
-PIP_INSTALL := $(BIN)/python -m pip --disable-pip-version-check install
+# The versions to install. With `CONSTRAINTS=`, a new .venv gets the newest that pyproject.toml allows.
+CONSTRAINTS ?= constraints.txt
+# Older releases of pip apply the first variable to the tools that build a package too; newer ones need the second.
+PIP_INSTALL := $(if $(CONSTRAINTS),PIP_CONSTRAINT=$(CONSTRAINTS) PIP_BUILD_CONSTRAINT=$(CONSTRAINTS)) \
+	$(BIN)/python -m pip --disable-pip-version-check install
 # No daemon stays behind. The script fetches Gradle if the PATH has none that is new enough.
 GRADLE := $(BIN)/python java/gradle.py --no-daemon --quiet --console=plain
 PYTEST_ARGS ?=
@@ -45,7 +49,8 @@ CHANGED_JAVA := $(filter all %.java %.gradle,$(CHANGED))
 # A run of the tests starts Python hundreds of times; each start would compile the package and the tests anew.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: ready tools demo test soak mutants wycheproof bench repository packages image lint format clean
+.PHONY: ready tools demo test test-all test-programs test-builds coverage soak mutants wycheproof bench repository \
+	packages image lint format update-locks clean
 
 ready: .venv/.ready
 	@$(BIN)/python java/build_jar.py
@@ -129,12 +134,19 @@ format: .venv/.tools
 	@$(GRADLE) format
 	@$(BIN)/ruff check --quiet --fix .
 
+# Unlike pip, uv finds the versions for all platforms and Pythons at once.
+update-locks:
+	@"$(PYTHON)" -m venv build/uv
+	@build/uv/bin/python -m pip --disable-pip-version-check install --quiet 'uv>=0.13,<1'
+	@build/uv/bin/uv pip compile --quiet --upgrade --universal --python-version 3.11 --all-extras --group constraints \
+		--no-annotate --custom-compile-command "make update-locks" --output-file constraints.txt pyproject.toml
+
 clean:
 	@rm -rf .venv build dist .gradle java/*/build bridge/jvm/hsmbridge.jar bridge/speed/speed.jar .hypothesis .mypy_cache .pytest_cache .ruff_cache
 	@find bridge java tests -name __pycache__ -type d -prune -exec rm -rf {} +
 
 # Both files are gone while pip works, so that after an interruption .venv is made anew.
-.venv/.ready: pyproject.toml
+.venv/.ready: pyproject.toml $(CONSTRAINTS)
 	@test -n "$(PYTHON)" || { echo "hsmbridge needs Python 3.11 or newer: install it, or say PYTHON=/path/to/python3" >&2; exit 1; }
 	@sh java/prerequisites.sh "$(PYTHON)" $(PURPOSE)
 	@test -e $@ || { echo "Making .venv with $(PYTHON)"; rm -rf .venv; "$(PYTHON)" -m venv .venv; } || { rm -rf .venv; exit 1; }

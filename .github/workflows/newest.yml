@@ -1,0 +1,18 @@
+# Users get the newest releases that pyproject.toml allows, and not those of constraints.txt. This tries them.
+name: newest
+on:
+  schedule:
+    - cron: "17 4 * * 1"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.13"}
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: 21}
+      - run: make --keep-going demo lint test-all CONSTRAINTS=
