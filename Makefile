@@ -44,6 +44,7 @@ WYCHEPROOF_DIR ?= tests/vectors/wycheproof
 CHANGED ?= all
 CHANGED_PYTHON := $(if $(filter all,$(CHANGED)),.,$(filter %.py,$(CHANGED)))
 CHANGED_C := $(if $(filter all,$(CHANGED)),$(C_SOURCES),$(filter $(C_SOURCES),$(CHANGED)))
+CHANGED_PAGES_OR_TESTS := $(filter all %.md tests/%.py,$(CHANGED))
 CHANGED_JAVA := $(filter all %.java %.gradle,$(CHANGED))
 
 # A run of the tests starts Python hundreds of times; each start would compile the package and the tests anew.
@@ -120,6 +121,9 @@ lint: .venv/.tools
 ifneq ($(CHANGED_PYTHON),)
 	@$(BIN)/ruff check --quiet $(CHANGED_PYTHON)
 	@$(BIN)/mypy --no-error-summary
+endif
+ifneq ($(CHANGED_PAGES_OR_TESTS),)
+	@$(BIN)/pytest --quiet --noconftest -p no:cacheprovider tests/lint/*.py
 endif
 ifneq ($(CHANGED_JAVA),)
 	@$(GRADLE) lint -Pstrict
