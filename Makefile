@@ -13,21 +13,11 @@ PIP_INSTALL := $(if $(CONSTRAINTS),PIP_CONSTRAINT=$(CONSTRAINTS) PIP_BUILD_CONST
 # No daemon stays behind. The script fetches Gradle if the PATH has none that is new enough.
 GRADLE := $(BIN)/python java/gradle.py --no-daemon --quiet --console=plain
 PYTEST_ARGS ?=
-CHOSEN_FILES := $(filter tests tests/% ./tests/% $(CURDIR)/%,$(PYTEST_ARGS))
-CHOSEN_TESTS := $(CHOSEN_FILES)$(filter -k% -m% --lf --last-failed,$(PYTEST_ARGS))
+CHOSEN_TESTS := $(filter tests tests/% ./tests ./tests/% $(CURDIR)/% -k% -m% --lf --last-failed,$(PYTEST_ARGS))
 # One more than there are processors: a test often waits for something.
 TEST_WORKERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-SOCKET_TESTS := $(addprefix tests/provider/, \
-	connection/test_login.py \
-	connection/test_multi_provider.py \
-	connection/test_cluster_homes.py::test_identifiers_name_homes_in_the_environment \
-	connection/test_system_login.py::test_environment_logs_in_and_explicit_login_is_unavailable \
-	keystore/test_entries.py::test_changes_by_others_are_visible_at_once \
-	test_additions.py::test_use_is_sent_once_and_a_refusal_each_time \
-	test_additions.py::test_approvals_are_recorded_and_refused \
-	test_additions.py::test_strict_mode_applies_to_a_provider_with_a_server \
-	test_additions.py::test_mistyped_strictness_is_refused \
-	test_additions.py::test_availability_check_is_on_unless_the_program_switches_it_off)
+# tests/support/suites.py groups and sorts the tests for the workers.
+PYTEST = $(BIN)/pytest -n $(TEST_WORKERS) --dist loadgroup --no-loadscope-reorder --durations=10
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools tests/contract tests/store
 C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] bridge/pkcs11/native/*/*.[ch] tests/*/programs/*.[ch] tests/client/*.c tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
 # The engine's checks of keys, users and quorums.
@@ -50,8 +40,8 @@ CHANGED_JAVA := $(filter all %.java %.gradle,$(CHANGED))
 # A run of the tests starts Python hundreds of times; each start would compile the package and the tests anew.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: ready tools demo test test-all test-programs test-builds coverage soak mutants wycheproof bench repository \
-	packages image lint format update-locks clean
+.PHONY: ready tools demo test test-all test-programs test-builds test-junit test-socket coverage soak mutants \
+	wycheproof bench repository packages image lint format update-locks clean
 
 ready: .venv/.ready
 	@$(BIN)/python java/build_jar.py
@@ -61,27 +51,40 @@ tools: .venv/.tools
 demo: ready
 	@$(BIN)/hsmbridge demo
 
-# The tests that take longest begin first, as tests/conftest.py sorts them, and not those of the files with most tests.
-# Those of the provider that see logins, clusters and approvals also run through a daemon. That every operation
-# gets there, tests/server shows. They take little time, and a third worker would only start one more JVM and daemon.
-# `make soak` runs all of the provider's tests so.
-# If PYTEST_ARGS names files or folders, these run once. pytest ends with 5 if the other arguments choose none.
-# The whole suite runs last, so that its closing line, which says what the skipped tests need, ends the output.
+# If PYTEST_ARGS chooses tests, it chooses from all suites.
 test: .venv/.tools ready
-ifeq ($(CHOSEN_TESTS),)
+	@$(PYTEST) $(if $(CHOSEN_TESTS),,-m quick) $(PYTEST_ARGS)
+
+# The large run comes last, so that its closing line, which says what the skipped tests need, ends the output.
+test-all: .venv/.tools ready $(if $(CHOSEN_TESTS),,test-junit test-socket)
+	@$(PYTEST) -m "not soak" $(PYTEST_ARGS)
+
+# With `test`, the next two run the same tests as `test-all`.
+test-programs: .venv/.tools ready $(if $(CHOSEN_TESTS),,test-socket)
+	@$(PYTEST) -m "not (quick or builds or soak)" $(PYTEST_ARGS)
+
+test-builds: .venv/.tools ready $(if $(CHOSEN_TESTS),,test-junit)
+	@$(PYTEST) -n 0 -m "builds and not soak" $(PYTEST_ARGS)
+
+test-junit: .venv/.tools
 	@echo "Running the JUnit tests"
 	@$(GRADLE) test
-endif
-ifeq ($(CHOSEN_FILES),)
-	@$(BIN)/pytest -m "not soak" -n 2 --dist loadfile --no-loadscope-reorder --transport socket $(PYTEST_ARGS) $(SOCKET_TESTS) \
-		|| { status=$$?; test $$status -eq 5 && test -n "$$PYTEST_ARGS" || exit $$status; }
-endif
-	@$(BIN)/pytest -m "not soak" -n $(TEST_WORKERS) --dist loadfile --no-loadscope-reorder $(PYTEST_ARGS)
+
+# tests/server shows that every operation gets through a daemon. A third worker would only start one more JVM.
+test-socket: .venv/.tools ready
+	@$(PYTEST) -n 2 -m "both_transports and not soak" --transport socket $(PYTEST_ARGS) tests/provider
+
+coverage: .venv/.tools ready
+	@rm -rf build/coverage
+	@$(BIN)/coverage run $(PYTEST) $(if $(CHOSEN_TESTS),,-m quick) $(PYTEST_ARGS)
+	@$(BIN)/coverage combine --quiet
+	@$(BIN)/coverage report
+	@$(BIN)/coverage html
 
 soak: .venv/.tools ready
 	@$(BIN)/pytest -m soak $(PYTEST_ARGS)
-	@$(BIN)/pytest -m "not soak" -n $(TEST_WORKERS) --dist loadfile --every-jdk $(JDK_TESTS)
-	@$(BIN)/pytest -m "not soak" -n $(TEST_WORKERS) --dist loadfile --transport socket tests/provider
+	@$(PYTEST) -m "not soak" --every-jdk $(JDK_TESTS)
+	@$(PYTEST) -m "not soak" --transport socket tests/provider
 
 # Not the tests with random input: they would spend their time on shrinking each failure.
 mutants: .venv/.tools ready

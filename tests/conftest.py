@@ -24,19 +24,7 @@ from support.shortcuts import take_shortcuts
 from support.transport import Transport, choose, over_socket
 from support.users import PASSWORDS, log_in
 
-pytest_plugins = ["support.needs_plugin"]
-
-_SHORT = (
-    "tests/engine/",
-    "tests/provider/cipher/",
-    "tests/provider/connection/",
-    "tests/provider/keys/",
-    "tests/provider/keystore/",
-    "tests/provider/signature/",
-    "tests/provider/test_",
-    "tests/store/",
-)
-"""Folders whose files take a few seconds at most."""
+pytest_plugins = ["support.needs_plugin", "support.suites"]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -89,15 +77,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         deselect(set(tests_for_other_jdks(items)))
     if not config.option.markexpr and os.environ.get("HSMBRIDGE_SOAK") != "1":
         deselect({item for item in items if item.get_closest_marker("soak")})
-
-    # Builds share Maven's local repository, so a test may wait for those of all other workers.
-    for item in items:
-        uses_maven = any("mvn" in mark.args for mark in item.iter_markers("needs"))
-        if uses_maven and not item.get_closest_marker("timeout"):
-            item.add_marker(pytest.mark.timeout(900))
-
-    # A long file that begins late would run alone at the end.
-    items.sort(key=lambda item: item.nodeid.startswith(_SHORT))
 
 
 @pytest.fixture(scope="session")

@@ -10,6 +10,8 @@ import pytest
 from support.server.daemon import is_alive
 from support.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.programs
+
 _PROGRAM = """
 import os, signal, time
 from support import forking

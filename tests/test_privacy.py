@@ -23,6 +23,8 @@ from support.short_folder import short_folder
 from support.users import PASSWORDS
 from support.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.programs
+
 PASSPHRASE = "HSMBRIDGE_PASSPHRASE"
 SECRETS = {
     **ADMIN,

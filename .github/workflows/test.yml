@@ -6,8 +6,12 @@ jobs:
   test:
     runs-on: ${{ matrix.system }}
     strategy:
+      fail-fast: false
       matrix:
-        system: [ubuntu-latest, ubuntu-24.04-arm, macos-latest]
+        system: [ubuntu-latest, ubuntu-24.04-arm]
+        suite: [quick, programs, builds]
+        include:
+          - {system: macos-latest, suite: quick}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
@@ -20,10 +24,13 @@ jobs:
             26
             21
       - run: make demo
+        if: matrix.suite == 'quick'
       - run: make lint
-        if: matrix.system == 'ubuntu-latest'
+        if: matrix.suite == 'quick' && matrix.system == 'ubuntu-latest'
       - run: make test
-        if: runner.os == 'Linux'
+        if: matrix.suite == 'quick' && runner.os == 'Linux'
+      - run: make test-${{ matrix.suite }}
+        if: matrix.suite != 'quick'
       # The other folders have tests that read /proc.
       - run: make test PYTEST_ARGS="tests/engine tests/provider"
         if: runner.os == 'macOS'

@@ -33,6 +33,8 @@ from support.aws.customer import services_of_server
 from support.aws.served import Served
 from support.cli.command import process, run
 
+pytestmark = pytest.mark.programs
+
 USERS = {"users": [{"username": "payments", "role": "crypto-user"}]}
 KEYS = {
     "matched_keys": [

@@ -11,6 +11,8 @@ from bridge.cluster import Cluster
 from support import forking
 from support.aws.customer import Customer
 
+pytestmark = pytest.mark.programs
+
 _PROGRAM = """
 import os, signal, sys
 from pathlib import Path

@@ -50,6 +50,7 @@ def auditor(tmp_path: Path) -> Path:
     return file
 
 
+@pytest.mark.smoke
 def test_printed_variables_are_enough_and_hold_no_secret(served):
     assert served.client("sts").get_caller_identity()["Arn"] == "arn:aws:iam::111122223333:user/admin"
     credentials = Path(served.variables["AWS_SHARED_CREDENTIALS_FILE"])

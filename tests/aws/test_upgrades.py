@@ -15,6 +15,8 @@ import bridge
 from bridge.upgrades import explain_failure
 from support.cli.command import clean_environment, process, run
 
+pytestmark = pytest.mark.programs
+
 
 class Upgradable:
     """A server that runs from its own copy of the package."""

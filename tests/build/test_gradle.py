@@ -11,6 +11,8 @@ import pytest
 from bridge import __version__
 from support.examples.publishing import PROJECT_URL, copy_build, published, run_gradle
 
+pytestmark = pytest.mark.builds
+
 PUBLISHED = ("hsmbridge", "hsmbridge-junit", "hsmbridge-testcontainers")
 """The artifacts but the runtime, which takes minutes to build."""
 

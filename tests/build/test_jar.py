@@ -12,6 +12,8 @@ import pytest
 
 from bridge import __version__
 
+pytestmark = pytest.mark.programs
+
 SOURCE = "java/src/main/java/example/Hello.java"
 RESOURCE = "java/src/main/resources/META-INF/services/example.Service"
 

@@ -11,6 +11,8 @@ from support.needs import needs
 from support.needs_plugin import advice
 from support.paths import TESTS
 
+pytestmark = pytest.mark.programs
+
 CALLS_CMAKE = """
     @needs("cmake")
     def test_cmake():

@@ -7,6 +7,8 @@ from typing import Any
 import build_jar
 import pytest
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.fixture
 def tree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:

@@ -94,6 +94,7 @@ def test_a_jar_that_a_build_made_of_it_finds_the_tree(tree, classes, tmp_path):
     assert "It never reads the files of AWS's client" in ran.stderr
 
 
+@pytest.mark.smoke
 def test_a_moved_tree_is_used_where_it_is(tree, classes, tmp_path):
     moved = Path(shutil.copytree(tree.root, tmp_path / "moved", symlinks=True))
     tree.config("jce").unlink()

@@ -17,6 +17,8 @@ from support.server.daemon import Daemon, running
 from support.server.load import PROGRAMS, QUICK, Load, assert_only_kept_keys, loading
 from support.short_lived import compile_java_once
 
+pytestmark = pytest.mark.programs
+
 THREADS = 8
 HSMS = 3
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))

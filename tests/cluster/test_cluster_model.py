@@ -4,6 +4,7 @@ import copy
 import shutil
 from pathlib import Path
 
+import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import invariant, rule
 
@@ -11,6 +12,8 @@ from bridge.cluster import Cluster, backups, hsm_lifecycle
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from support.engine.state_machines import examples, run
 from support.engine.users_model import UsersMachine
+
+pytestmark = pytest.mark.programs
 
 HSMS = 3
 draw = st.integers(0, HSMS - 1)

@@ -25,6 +25,8 @@ from support.server.java_shell import SOURCES
 from support.short_lived import compile_java_once
 from support.users import PASSWORDS
 
+pytestmark = pytest.mark.programs
+
 M = MechanismType
 R = ReturnCode
 USES = ("sign", "verify", "encrypt", "decrypt")

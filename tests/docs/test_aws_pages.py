@@ -5,6 +5,8 @@ import shlex
 import subprocess
 import sys
 
+import pytest
+
 from support.aws.web_identities import key_set, token
 from support.aws.xks_proxy import Running
 from support.cli.command import run
@@ -12,6 +14,8 @@ from support.docs.pages import block
 from support.docs.reader import reader
 from support.docs.steps import Step
 from support.paths import ROOT
+
+pytestmark = pytest.mark.programs
 
 
 def test_the_install_command_takes_hsmbridge_from_the_clone():

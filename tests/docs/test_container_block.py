@@ -6,12 +6,16 @@ import shlex
 import sys
 from pathlib import Path
 
+import pytest
+
 from bridge import __version__
 from bridge.jvm import jar_path
 from support.docs.container_steps import LOGIN, LOOKING_AROUND, SIGNING, START
 from support.docs.pages import block
 from support.docs.reader import reader
 from support.paths import ROOT
+
+pytestmark = pytest.mark.programs
 
 (_ENTRYPOINT,) = re.findall(r"^ENTRYPOINT (.*)", (ROOT / "Containerfile").read_text(), re.MULTILINE)
 _DOCKER = f"""

@@ -2,8 +2,12 @@
 
 import re
 
+import pytest
+
 from support.docs.reader import reader
 from support.docs.steps import FIRST_STEPS, JOURNEY, needed_by, steps
+
+pytestmark = pytest.mark.programs
 
 
 def test_nothing_is_lost_from_page_to_page_or_overnight():

@@ -10,6 +10,8 @@ from support.docs.steps import FIRST_STEPS, GETTING_STARTED, JOURNEY, needed_by,
 from support.examples.findings import objections
 from support.needs import needs
 
+pytestmark = pytest.mark.programs
+
 FINDINGS_SHOWN = {GETTING_STARTED: set(), "examples/README.md": set(), "docs/quorum.md": {"approvals-in-java"}}
 """Pages whose commands would pass in production, except for the findings that the page names."""
 

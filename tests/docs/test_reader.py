@@ -6,6 +6,8 @@ from support.docs.pages import matches, parse
 from support.docs.reader import reader
 from support.docs.steps import steps_in
 
+pytestmark = pytest.mark.programs
+
 
 def follow(text: str) -> str:
     with reader() as newcomer:

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 import yaml
 
 from bridge import __version__
@@ -37,6 +38,7 @@ def test_the_junit_test_fails_with_its_finding(tmp_path_factory):
     block("readme-finding").assert_lines_in(log)
 
 
+@pytest.mark.smoke
 def test_keytool_and_jarsigner_need_only_a_new_hsm():
     with reader() as newcomer:
         newcomer.types(FIRST_STEPS[0], Step(block("readme-signing"), block("readme-report")))

@@ -1,8 +1,12 @@
 """The commands with which docs/twin.md describes production. An emulated cluster stands in for the real one."""
 
+import pytest
+
 from bridge.testing.aws import AwsEndpoint
 from support.docs.pages import block
 from support.docs.reader import reader
+
+pytestmark = pytest.mark.programs
 
 
 def test_the_saved_outputs_give_a_twin_of_the_cluster_and_its_kms_keys():

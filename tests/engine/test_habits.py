@@ -58,6 +58,7 @@ def test_requests_without_an_operation_between_them_are_no_habit():
     assert not is_habit([(1, PATH)] * 100, operations=0)
 
 
+@pytest.mark.programs
 def test_memory_stops_growing():
     programs = Programs()
 

@@ -10,6 +10,8 @@ from facts.fact import HERE, read
 from facts.worker import NotStarted, Worker
 from support.conformance import run
 
+pytestmark = pytest.mark.programs
+
 
 def test_every_fact_holds(tmp_path: Path) -> None:
     output = run(tmp_path)

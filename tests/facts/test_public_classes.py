@@ -10,6 +10,8 @@ from bridge.jvm import find_jdk, jar_path
 from facts.public_classes import Comparison, compare_with_ours
 from support.conformance import run
 
+pytestmark = pytest.mark.programs
+
 PACKAGE = "com.amazonaws.cloudhsm.jce.provider"
 SOURCES = {
     "Novel": "public class Novel { static { System.exit(7); } public static class Inner {} }",

@@ -5,6 +5,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
+pytestmark = pytest.mark.programs
+
 LOCKOUT = """
 def checked(function):
     return lambda *arguments: function(*arguments)

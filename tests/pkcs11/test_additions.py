@@ -26,6 +26,8 @@ from support.pkcs11.cryptoki import Program
 from support.pkcs11.module import PIN, Module, Run
 from support.server.daemon import changed_settings, running
 
+pytestmark = pytest.mark.programs
+
 R = ReturnCode
 
 STANDARD = "HSMBRIDGE_PKCS11=standard"

@@ -16,6 +16,8 @@ from support.pkcs11.module import PIN
 from support.server.daemon import short_home
 from support.server.tls_server import Server
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.fixture(scope="module")
 def server(pristine_home: Path) -> Iterator[Server]:

@@ -17,6 +17,8 @@ from support.pkcs11.cryptoki import Program
 from support.server.daemon import admin_session, changed_settings, sockets
 from support.users import log_in
 
+pytestmark = pytest.mark.programs
+
 TOPICS = (
     "arguments",
     "closing",
@@ -38,6 +40,7 @@ def test_a_c_program_passes(run_c, topic):
     assert run_c(topic) == ""
 
 
+@pytest.mark.smoke
 def test_threads_work_while_each_operation_is_audited(module, run_c):
     with changed_settings(module.daemon, audit_crypto=True):
         assert run_c("threads") == ""

@@ -13,6 +13,8 @@ from support.cli import command
 from support.engine.samples import refused
 from support.needs import needs, other_group
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.mark.parametrize("variables", [["HSMBRIDGE_HOME={}\r\n"], ["HSMBRIDGE_HOME=~/{0.name}", "HOME={0.parent}"]])
 def test_a_home_may_have_a_line_break_or_a_tilde(module, run_c, variables):

@@ -22,6 +22,8 @@ from support.pkcs11.module import PIN, Module
 from support.server.daemon import admin_session
 from support.users import PASSWORDS, log_in
 
+pytestmark = pytest.mark.programs
+
 STANDARD = ("env", "HSMBRIDGE_PKCS11=standard")
 KEY = "pkcs11:object=tools;type=private"
 

@@ -13,6 +13,8 @@ from bridge.testing.run_report import RunReport, publish
 from bridge.text import MAX_FILE_BYTES
 from support.cli.command import answer, refusal, run
 
+pytestmark = pytest.mark.programs
+
 SIGNED = ("sign", "EC secp256r1", "", 2)
 REFUSED = ("ecdsa-p1363", "", "Signer.java:7", 1)
 DOUBT = ("hkdf", "", "Keys.java:9", 1)

@@ -363,6 +363,7 @@ def test_refused_ecdh_is_withdrawn_when_the_program_takes_a_kdf(jvm, providers):
     assert uses == []
 
 
+@pytest.mark.both_transports
 def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], quorum_key: QuorumKey) -> None:
     def sign_with(as_aws: str) -> bytes:
         account = Account(quorum_key.account.name, providers(as_aws), quorum_key.account.session)
@@ -396,6 +397,7 @@ def test_open_operations_are_limited(jvm, providers):
     assert [use.name for use in uses] == ["open-operations"]
 
 
+@pytest.mark.both_transports
 def test_use_is_sent_once_and_a_refusal_each_time(jvm, providers):
     lax = providers("false")
     strict = providers("true")
@@ -448,6 +450,7 @@ def test_xml_signature_needs_no_p1363_if_the_provider_is_named(jvm, providers):
     assert uses == []
 
 
+@pytest.mark.both_transports
 def test_availability_check_is_on_unless_the_program_switches_it_off(providers):
     generator = partial(instance, "KeyGenerator", "AES")(providers("true", checks=True))
     generator.init(attributes(SIZE=128, TOKEN=True))
@@ -456,6 +459,7 @@ def test_availability_check_is_on_unless_the_program_switches_it_off(providers):
     secret_key(providers("true"), bytes(16), TOKEN=True).destroy()
 
 
+@pytest.mark.both_transports
 def test_strict_mode_applies_to_a_provider_with_a_server(jvm):
     with refused(NO_ALGORITHM, "ecdsa-p1363"):
         signature(P1363, provider_in_mode(None, "true", at=jvm))
@@ -476,6 +480,7 @@ def test_host_rereads_its_variable_and_the_configuration_file(jvm, providers, mo
     secret_key(provider, bytes(16), TOKEN=True).destroy()
 
 
+@pytest.mark.both_transports
 def test_mistyped_strictness_is_refused(jvm):
     with refused(f"{EXCEPTIONS}.ProviderInitializationException", "true, limits or false"):
         provider_in_mode(None, "ture")

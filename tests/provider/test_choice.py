@@ -11,6 +11,8 @@ from support.jdk_choice import jdks
 from support.jvm.runner import Runner, environment_of
 from support.users import log_in
 
+pytestmark = pytest.mark.programs
+
 USES = (
     ("Cipher AES/CBC/ISO10126Padding AES", "SunJCE", False),
     ("Cipher AES/CBC/PKCS5Padding AES", "SunJCE", True),

@@ -26,6 +26,8 @@ from support.transport import java_command
 from support.users import log_in
 from support.waiting import PATIENCE
 
+pytestmark = pytest.mark.programs
+
 PROTOCOLS = {"TLSv1.2": "-tls1_2", "TLSv1.3": "-tls1_3"}
 
 

@@ -57,6 +57,7 @@ def test_keys_are_unchanged(session, facts):
     assert found == facts["keys"]
 
 
+@pytest.mark.smoke
 def test_keys_give_the_same_results(session, facts):
     public, private = (find_by_label(session, "ec", CLASS=number) for number in (2, 3))
     for signature in (bytes.fromhex(facts["ecdsa"]), session.sign(private, MechanismType.ECDSA, DIGEST)):

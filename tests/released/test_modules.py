@@ -14,6 +14,8 @@ from support.pkcs11.cryptoki import Program
 from support.pkcs11.module import PROGRAMS, Module
 from support.server.daemon import running
 
+pytestmark = pytest.mark.programs
+
 CC = (*(build.compiler() or ["cc"]), "-std=c11", "-pthread", f"-I{build.HEADERS}")
 
 

@@ -17,6 +17,8 @@ from support.server.daemon import Daemon, serving
 from support.tampering import execute
 from support.waiting import PATIENCE
 
+pytestmark = pytest.mark.programs
+
 COMMAND = "import sys; from bridge.cli import main; sys.argv[0] = 'hsmbridge'; sys.exit(main())"
 CLIENT = """
 import sys

@@ -13,6 +13,8 @@ from bridge.installation import command_to_add
 from bridge.jvm import find_jdk, jar_path
 from support.jvm.runner import environment_of
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.fixture
 def without_jpype(pristine_home: Path, tmp_path: Path) -> dict[str, str]:

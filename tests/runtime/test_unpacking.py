@@ -24,6 +24,8 @@ from support.jvm.runtime import JAVA, class_path
 from support.mounting import USER_NAMESPACE, mount_namespace
 from support.needs import needs
 
+pytestmark = pytest.mark.programs
+
 HERE = this_platform().classifier
 QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")
 UNKNOWN_USER = 54321

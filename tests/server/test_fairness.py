@@ -18,6 +18,8 @@ from support.server.daemon import Daemon, memory, running
 from support.server.peer import Peer, frame
 from support.waiting import until
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.fixture(scope="module")
 def slow_key(shared: Daemon) -> int:

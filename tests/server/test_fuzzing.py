@@ -10,6 +10,8 @@ from server.fuzzer import Fuzzer
 from server.signer import undisturbed_signer
 from support.server.daemon import Daemon, memory
 
+pytestmark = pytest.mark.programs
+
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 MAX_GROWTH = 32 << 20  # bytes, after the first tenth of the frames
 

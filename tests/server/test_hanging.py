@@ -8,6 +8,8 @@ import time
 from contextlib import closing
 from pathlib import Path
 
+import pytest
+
 from bridge.engine import ReturnCode
 from bridge.server.client import connect
 from bridge.server.supervisor import Health
@@ -15,6 +17,8 @@ from support.cli.command import ALICE, process
 from support.engine.samples import refused
 from support.server.daemon import is_alive, with_constants
 from support.waiting import PATIENCE, until
+
+pytestmark = pytest.mark.programs
 
 
 def test_a_suspended_serving_process_is_replaced(pristine_home):

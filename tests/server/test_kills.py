@@ -15,6 +15,8 @@ from support.server.daemon import Daemon, memory
 from support.server.load import DISTURBANCES, PROGRAMS, QUICK, Load, assert_only_kept_keys, loading
 from support.short_lived import compile_java_once
 
+pytestmark = pytest.mark.programs
+
 THREADS = 8
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 MIB = 1 << 20

@@ -11,6 +11,8 @@ from support.cli.command import process
 from support.server.daemon import is_alive, with_constants
 from support.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.programs
+
 
 def move(home: Path) -> None:
     home.rename(home.with_name("moved"))

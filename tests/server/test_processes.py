@@ -23,6 +23,8 @@ from support.server.daemon import Daemon, descendants, is_alive, running, short_
 from support.server.peer import Peer, frame
 from support.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.programs
+
 
 def test_there_are_two_processes_whatever_workers_is(pristine_home):
     with running(pristine_home, "--workers", "3") as daemon:

@@ -247,6 +247,7 @@ def test_requests_before_a_malformed_frame_are_answered(shared):
         final_message(peer)
 
 
+@pytest.mark.programs
 def test_one_clients_connections_cannot_lock_others_out(daemon):
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))

@@ -20,6 +20,8 @@ from support.server.daemon import Daemon, short_home
 from support.server.peer import Ended
 from support.waiting import until
 
+pytestmark = pytest.mark.programs
+
 MB = 1_000_000
 # The command, with thread stacks of a fixed size that glibc does not cache.
 SERVE = "import sys, threading; threading.stack_size(64 << 20); from bridge.cli import main; sys.exit(main())"

@@ -17,6 +17,8 @@ from support.docs.pages import Block, block
 from support.examples.terminal import Terminal, terminal_for
 from support.waiting import until
 
+pytestmark = pytest.mark.programs
+
 STAND_INS = """
 pipx() { :; }
 python3() { :; }

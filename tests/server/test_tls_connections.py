@@ -24,6 +24,8 @@ from support.server.peer import Peer, frame
 from support.users import PASSWORDS
 from support.waiting import PATIENCE
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.fixture(scope="module")
 def door(pristine_home: Path) -> Iterator[Door]:

@@ -155,6 +155,7 @@ def test_a_missed_limit_fails_only_with_check(value, at_most, met, monkeypatch):
 
 
 @pytest.mark.parametrize(("name", "magic"), [("speed.svg", b"<svg"), ("speed.png", b"\x89PNG")])
+@pytest.mark.programs
 def test_a_plot_is_a_picture(tmp_path, name, magic, monkeypatch):
     stub(monkeypatch, comparison, "compare", [RESULT])
     run(f"--plot {tmp_path / name}")

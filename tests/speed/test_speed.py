@@ -27,6 +27,8 @@ from support.server.daemon import descendants, is_alive
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
 from support.waiting import PATIENCE, until
 
+pytestmark = pytest.mark.programs
+
 SPEED = ["-m", "bridge.cli", "speed"]
 ONCE = Effort(1, 0.005)
 

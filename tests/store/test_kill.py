@@ -16,6 +16,8 @@ from support import forking
 from support.tampering import DIGEST, opened
 from support.users import log_in
 
+pytestmark = pytest.mark.programs
+
 
 def churn_and_kill(home: Path, seed: int, seconds: float) -> list[list]:
     """Run two processes that create and destroy keys, kill them, and return the lines that they printed."""

@@ -11,6 +11,8 @@ from support.engine.samples import code_of, new_pair, refused
 from support.tampering import DIGEST
 from support.users import log_in
 
+pytestmark = pytest.mark.programs
+
 
 def test_change_is_visible_to_the_next_operation_of_another_process(home):
     with processes(home, 2) as two:

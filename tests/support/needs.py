@@ -206,3 +206,7 @@ def is_available(name: str) -> bool:
     if need.probe is not None:
         return need.probe()
     return shutil.which(name, path=SEARCH_PATH) is not None
+
+
+def needs_of(item: pytest.Item) -> set[str]:
+    return {name for mark in item.iter_markers("needs") for name in mark.args}

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from support.needs import PROGRAMS, RIGHTS, SEARCH_PATH, is_available
+from support.needs import PROGRAMS, RIGHTS, SEARCH_PATH, is_available, needs_of
 
 _MISSING = "missing"
 """The property of a report that names what its test lacked. Reports carry it from xdist's workers."""
@@ -33,7 +33,7 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
     """Skip a test that lacks something, before any of its fixtures is made."""
-    missing = sorted(name for name in _needs_of(item) if not is_available(name))
+    missing = sorted(name for name in needs_of(item) if not is_available(name))
     if missing:
         item.user_properties.extend((_MISSING, name) for name in missing)
         reason = f"needs {', '.join(map(_describe, missing))}"
@@ -50,10 +50,6 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
         report.outcome = "failed"
         report.longrepr = f"With --no-skips, every test must run. {report.longrepr[-1]}"
     return report
-
-
-def _needs_of(item: pytest.Item) -> set[str]:
-    return {name for mark in item.iter_markers("needs") for name in mark.args}
 
 
 def _describe(name: str) -> str:
@@ -78,7 +74,7 @@ class _HiddenPrograms:
             self._folder = Path(tempfile.mkdtemp(prefix="hidden-programs-"))
             os.environ["PATH"] = f"{self._folder}:{SEARCH_PATH}"
 
-        hidden = PROGRAMS.keys() - _needs_of(item)
+        hidden = PROGRAMS.keys() - needs_of(item)
         for name in self._hidden - hidden:
             (self._folder / name).unlink()
         for name in hidden - self._hidden:

@@ -26,6 +26,8 @@ from bridge.testing.hsm import TemporaryHsm
 from support import forking
 from support.engine.samples import refused
 
+pytestmark = pytest.mark.programs
+
 BOBS_PASSWORD = b"bobs-password"
 
 

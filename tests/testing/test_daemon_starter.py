@@ -21,6 +21,8 @@ from support.needs import needs
 from support.server.daemon import open_files
 from support.waiting import until
 
+pytestmark = pytest.mark.programs
+
 PROGRAM = """
 from bridge.cli import main
 from bridge.server import accept_loop

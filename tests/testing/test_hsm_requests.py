@@ -10,6 +10,8 @@ import pytest
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 
+pytestmark = pytest.mark.programs
+
 
 class Client:
     """Has one HSM of the command."""

@@ -21,6 +21,8 @@ from support.server.daemon import is_alive, sockets
 from support.short_lived import QUICK_START, compile_java
 from support.waiting import until
 
+pytestmark = pytest.mark.programs
+
 HERE = Path(__file__).parent
 JAVA = str(find_jdk() / "bin" / "java")
 
@@ -101,6 +103,7 @@ def test_closing_restores_providers_and_properties(machine, classes):
     assert ran.stdout == f"{refused} turn, or in several JVMs.\n" * 2
 
 
+@pytest.mark.smoke
 def test_a_key_goes_with_a_reset_and_a_provider_with_its_hsm(machine, classes):
     ran = java(machine, f"{jar_path()}:{classes}", "Outlive")
     before_reset, after_reset, after_close, in_next_hsm = ran.stdout.splitlines()

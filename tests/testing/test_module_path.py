@@ -9,6 +9,8 @@ from bridge.jvm import find_jdk, jar_path
 from support.machine import Machine
 from support.short_lived import QUICK_START, compile_java, for_tool
 
+pytestmark = pytest.mark.programs
+
 SOURCES = Path(__file__).with_name("modular")
 
 PRINTED = [

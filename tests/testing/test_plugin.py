@@ -4,8 +4,12 @@ import json
 import shutil
 from pathlib import Path
 
+import pytest
+
 from support.machine import TWIN
 from testing.pytest_runs import run
+
+pytestmark = pytest.mark.programs
 
 EXAMPLE = Path(__file__).parents[2] / "examples/python-test/test_signing.py"
 
@@ -180,6 +184,7 @@ def test_the_plugin_loads_nothing_unless_it_is_used(machine, tmp_path):
     assert not (tmp_path / "report.json").exists()
 
 
+@pytest.mark.smoke
 def test_markers_override_options_which_override_the_ini_file(machine, tmp_path):
     (tmp_path / "pytest.ini").write_text("[pytest]\ncloudhsm_mode = fips\ncloudhsm_hsms = 4\ncloudhsm_rate = 9")
     (tmp_path / "Schlüssel der Bank.json").write_text(TWIN)

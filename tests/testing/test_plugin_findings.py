@@ -12,6 +12,8 @@ import pytest
 from bridge.testing.run_report import publish
 from testing.pytest_runs import run
 
+pytestmark = pytest.mark.programs
+
 TESTS = """
 import unittest
 

@@ -1,8 +1,11 @@
 """``hsmbridge jarsigner``."""
 
+import pytest
+
 from support.jvm.tools import STORE, STOREPASS
 
 
+@pytest.mark.smoke
 def test_jar_is_signed_and_verified_without_changing_the_keystore(tools, authority):
     tools.make_signer(authority)
     file_before = (tools.folder / "keys.p12").read_bytes()

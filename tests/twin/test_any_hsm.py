@@ -7,6 +7,7 @@ from contextlib import closing, suppress
 from functools import cache
 from pathlib import Path
 
+import pytest
 from Cryptodome.PublicKey import RSA
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 from cryptography.hazmat.primitives.serialization import load_der_private_key
@@ -23,6 +24,8 @@ from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 from support.cli.command import answer
 from twin.outputs import PASSWORD, QUICK, as_user
+
+pytestmark = pytest.mark.programs
 
 SHAPES = [("hsm2m.medium", "NON_FIPS"), ("hsm2m.medium", "FIPS"), ("hsm1.medium", "FIPS")]
 NAMES = ["alice", "bob", "kmsuser", "admin"]

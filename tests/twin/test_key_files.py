@@ -23,6 +23,8 @@ from support.cli.importer import QUICK_JVM, der, public_key
 from support.cli.stock import KEY_PASSWORD, KEYSTORES, PASSWORD, shell
 from twin.outputs import AES, EC, ENVIRONMENT, QUICK, key, page
 
+pytestmark = pytest.mark.programs
+
 RSA = {"key-type": "rsa", "modulus-size-bits": 2048}
 P384 = EC | {"curve": "secp384r1"}
 PASSWORDS = {"HSMBRIDGE_SOURCE_PASSWORD": PASSWORD, "HSMBRIDGE_KEY_PASSWORD": KEY_PASSWORD}

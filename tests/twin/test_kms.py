@@ -21,6 +21,8 @@ from support.cli.command import process, run
 from support.cli.stock import PASSWORD, secret_entry, shell, write_keystore
 from twin.outputs import AES, EC, ENVIRONMENT, key, page, plan_from, save_files
 
+pytestmark = pytest.mark.programs
+
 ACCOUNT = "444455556666"
 REGION = "eu-west-1"
 DATA = "1234abcd-12ab-34cd-56ef-1234567890ab"

@@ -91,6 +91,7 @@ def test_all_vectors_pass(tmp_path):
     assert done.errors == ""
 
 
+@pytest.mark.programs
 def test_the_command_of_the_manual_prints_what_it_shows(tmp_path):
     shown = block("wycheproof-output")
     for name in re.findall(r"\w+\.json", shown.text):
@@ -197,6 +198,7 @@ def test_a_file_that_cannot_be_read_is_malformed(tmp_path, content, message):
         read(path)
 
 
+@pytest.mark.programs
 def test_malformed_file_is_reported_and_the_others_still_run(tmp_path):
     name = "hmac_sha256_test.json"
     (tmp_path / name).write_bytes((VECTORS / name).read_bytes())

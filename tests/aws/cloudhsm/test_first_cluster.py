@@ -13,6 +13,7 @@ from unittest.mock import patch
 from urllib.request import urlopen
 
 import boto3
+import pytest
 
 from aws.container.remote import login_variables, sign
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
@@ -30,6 +31,8 @@ from support.aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer
 from support.aws.served import REGION
 from support.cli.command import answer, clean_environment, process, run
 from support.waiting import PATIENCE, until
+
+pytestmark = pytest.mark.programs
 
 
 def test_shell_on_another_machine_signs_and_finds_the_cluster(container, tmp_path):

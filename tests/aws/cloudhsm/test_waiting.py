@@ -203,6 +203,7 @@ def test_cluster_keeps_its_vpc_but_not_an_empty_subnet(script):
     assert code_of(script.ec2.delete_vpc, VpcId=script.vpc) == "DependencyViolation"
 
 
+@pytest.mark.programs
 def test_clients_over_tls_are_named_and_do_not_find_a_deleted_hsm(tmp_path, tmp_path_factory):
     authority = Authority()
     ca = tmp_path / "customerCA.crt"

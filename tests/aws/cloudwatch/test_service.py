@@ -115,6 +115,7 @@ def test_samples_expire_after_15_days(account):
     assert times == {begun + days * 24 * HOUR for days in (14, 16)}
 
 
+@pytest.mark.programs
 def test_daemon_counts_sessions_their_keys_and_requests(pristine_home):
     with running(pristine_home) as daemon, closing(connect(f"unix:{daemon.socket}")) as session:
         account = watching(daemon.home)

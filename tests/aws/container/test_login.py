@@ -84,6 +84,7 @@ def test_login_bypasses_a_proxy_and_unsets_overriding_variables(container):
     assert printed.split() == ["localhost,other", "unset", "111122223333"]
 
 
+@pytest.mark.smoke
 def test_env_file_is_enough_for_the_cli_and_java(container, tmp_path):
     variables = login_variables(container)
     assert answer(run(tmp_path, variables, "key", "list"))["total_key_count"] == 0

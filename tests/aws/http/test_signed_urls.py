@@ -41,6 +41,7 @@ def url(served: Served) -> str:
     return str(served.client("sts").generate_presigned_url("get_caller_identity", HttpMethod="GET"))
 
 
+@pytest.mark.programs
 def test_kubernetes_token_proves_its_maker_and_cluster(served):
     with patch.dict(served.variables, AWS_ENDPOINT_URL_EKS=served.url):
         ran = served.command_line("eks", "get-token", "--cluster-name", "blue")

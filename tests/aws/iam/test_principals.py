@@ -92,6 +92,7 @@ def test_strict_mode_overrides_any_principal(region, kms):
             new_key(kms, Policy=policy_naming(GONE))
 
 
+@pytest.mark.programs
 def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_ANY_PRINCIPAL", "true")
     with AwsEndpoint() as endpoint:
@@ -102,6 +103,7 @@ def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch):
     assert "user/test" not in str(endpoint.uses)
 
 
+@pytest.mark.programs
 def test_role_is_added_to_the_endpoint_of_a_test_suite(tmp_path):
     with AwsEndpoint() as endpoint:
         kms = endpoint.client("kms")

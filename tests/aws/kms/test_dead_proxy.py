@@ -21,6 +21,8 @@ from support.aws.customer import Customer
 from support.aws.xks_proxy import Running
 from support.waiting import until
 
+pytestmark = pytest.mark.programs
+
 UNREACHABLE = "XksProxyUriUnreachableException"
 UNREADABLE = "XksProxyInvalidResponseException"
 

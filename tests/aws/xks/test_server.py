@@ -15,6 +15,8 @@ from support.aws.xks_proxy import ENCRYPT, PLAINTEXT, Running
 from support.cli.command import ALICE, run
 from support.waiting import until
 
+pytestmark = pytest.mark.programs
+
 HEALTH = {"requestMetadata": {"kmsOperation": "KmsHealthCheck", "kmsRequestId": "1124f4d6"}}
 
 

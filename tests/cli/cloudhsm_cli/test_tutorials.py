@@ -5,6 +5,8 @@ import re
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from cli.cloudhsm_cli.shapes import (
     AES,
     APP_USER,
@@ -26,6 +28,8 @@ from support.cli.approving import sign_own, write_keys
 from support.cli.command import run
 from support.cli.pseudo_terminal import converse
 from support.users import PASSWORDS
+
+pytestmark = pytest.mark.programs
 
 PROMPT = "aws-cloudhsm >"
 PASSWORD = "Enter password:"

@@ -31,6 +31,8 @@ from support.cli.command import ADMIN, answer, run
 from support.cli.openssl import openssl
 from support.users import PASSWORDS
 
+pytestmark = pytest.mark.programs
+
 PASSWORD = "a password of 8"
 RECORD = struct.Struct(">HHIQ16s32sQQ")
 """The approval data: version, service, token, key, random bytes, user name, time, zero."""

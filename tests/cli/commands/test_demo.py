@@ -11,6 +11,8 @@ from bridge.engine import HsmError
 from support.cli.command import run
 from support.examples.findings import objections
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory):

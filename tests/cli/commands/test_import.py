@@ -44,6 +44,8 @@ from support.cli.stock import (
 from support.engine.samples import software_rsa
 from support.needs import needs
 
+pytestmark = pytest.mark.programs
+
 KINDS = [("JKS", "pyjks"), ("JKS", "jdk"), ("JCEKS", "pyjks"), ("JCEKS", "jdk"), ("PKCS12", "")]
 SPKI = Encoding.DER, PublicFormat.SubjectPublicKeyInfo
 

@@ -11,6 +11,8 @@ from support.cli.importer import STORE_PASSWORD, chains, der, public_key
 from support.cli.stock import PASSWORD, shell
 from support.needs import needs
 
+pytestmark = pytest.mark.programs
+
 LEGACY = "-provider legacy -provider default"
 
 

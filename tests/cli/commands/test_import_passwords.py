@@ -12,6 +12,8 @@ from bridge.importing import pbe
 from support.cli.importer import WRONG, public_key
 from support.cli.stock import KEY_PASSWORD, KEYSTORES, PASSWORD, shell
 
+pytestmark = pytest.mark.programs
+
 TYPED = "pässwörd"
 AS_OPENSSL_1_0 = TYPED.encode().decode("latin-1")
 JAVA_KEYSTORES = [(name, reader) for name, reader in KEYSTORES if reader]

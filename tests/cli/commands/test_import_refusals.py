@@ -21,6 +21,8 @@ from support.cli.command import ADMIN, ALICE, process, run
 from support.cli.importer import ENVIRONMENT, STORE_PASSWORD, WRONG, chains
 from support.cli.stock import KEYSTORES, PASSWORD, java_certificate, private_entry, secret_entry, shell, write_keystore
 
+pytestmark = pytest.mark.programs
+
 
 @pytest.mark.parametrize(("name", "reader"), KEYSTORES, indirect=["reader"])
 def test_wrong_keystore_password_is_refused(importer, name, reader):

@@ -170,6 +170,7 @@ def test_a_passphrase_is_kept_only_if_the_user_agrees_to_that_too(tmp_path, answ
     assert ("a long passphrase" in (home / "env.sh").read_text()) is (answer == "y")
 
 
+@pytest.mark.programs
 def test_pasted_commands_are_not_taken_as_answers(tmp_path):
     """This real process also hashes the passphrase at full cost."""
     script = f"{sys.executable} -m bridge.cli init\necho and on\nexit\n"

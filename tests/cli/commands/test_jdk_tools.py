@@ -15,6 +15,8 @@ from support.cli.command import ADMIN, ALICE, clean_environment, process, run
 from support.cli.pseudo_terminal import converse
 from support.short_lived import QUICK_START, compile_java_once
 
+pytestmark = pytest.mark.programs
+
 UNTOUCHED = [[], ["-help"], ["-h"], ["--help", "--help"], ["-x", "--help"], ["--home", "elsewhere", "--version"]]
 UNTOUCHED += [["-genkeypair", "-alias", "a b", "-dname", "CN=ü"], ["--", "-J-Xmx1g", "--", ""]]
 LISTING = ["keytool", "-list", "-keystore", "NONE", "-storetype", "CloudHSM", "-storepass", "a-password"]

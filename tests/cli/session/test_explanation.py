@@ -172,6 +172,7 @@ def test_user_of_another_hsm_gets_the_create_command(home, blue):
     )
 
 
+@pytest.mark.programs
 def test_password_of_another_hsm_does_not_count_in_java_and_c_either(home, blue):
     assert run(home, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9").exit_code == 0
     keystore = ("-list", "-storetype", "CloudHSM", "-keystore", str(home / "none.p12"), "-storepass", "password")

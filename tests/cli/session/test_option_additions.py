@@ -17,6 +17,8 @@ from support.cli.stock import shell
 from support.server.daemon import running
 from support.users import PASSWORDS
 
+pytestmark = pytest.mark.programs
+
 ALICE = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{PASSWORDS['admin'].decode()}"}
 STRICT = {"HSMBRIDGE_AS_AWS": "true"}

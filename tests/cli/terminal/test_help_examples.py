@@ -17,6 +17,8 @@ from cli.terminal.commands import ALL
 from support.cli.command import ADMIN, ALICE, run
 from support.docs.reader import Reader, reader
 
+pytestmark = pytest.mark.programs
+
 VARIABLES = {
     **ALICE,
     **ADMIN,

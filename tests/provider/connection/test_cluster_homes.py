@@ -87,6 +87,7 @@ def run(home: Path, identifiers: list[str], arguments: str = "", **changes: str)
     return ran.stdout.splitlines()
 
 
+@pytest.mark.both_transports
 def test_identifiers_name_homes_in_the_environment(home, tmp_path):
     """The second home is sealed with the passphrase of the environment."""
     passwords = {"admin_password": PASSWORDS["admin"], "user": "alice", "password": PASSWORDS["alice"]}

@@ -24,6 +24,8 @@ from provider.jca import (
     verifies,
 )
 
+pytestmark = pytest.mark.both_transports
+
 LOGIN_EXCEPTION = "javax.security.auth.login.LoginException"
 INCORRECT = "Incorrect credentials are passed for this operation: Incorrect authentication credentials."
 JCE = "com.amazonaws.cloudhsm.jce"

@@ -11,6 +11,8 @@ from provider.accounts import PASSWORD, Jvm, new_provider
 from provider.jca import DATA, EXCEPTIONS, INVALID_KEY, generate, instance, java, pin, refused, sign, verifies
 from support.transport import over_socket
 
+pytestmark = pytest.mark.both_transports
+
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider"
 ILLEGAL = "java.lang.IllegalArgumentException"
 

@@ -243,6 +243,7 @@ def test_approval_file_may_have_any_usual_encoding(quorum_key, tmp_path, capfd):
             signing.result(PATIENCE)
 
 
+@pytest.mark.programs
 def test_printed_command_signs_and_too_few_approvals_fail_when_the_token_expires(jvm, quorum_key, tmp_path, capfd):
     file = tmp_path / "approval.json"
     quorum_key.use_file(file)

@@ -10,6 +10,8 @@ from support.jvm.runner import Runner, environment_of
 from support.transport import over_socket
 from support.users import PASSWORDS, log_in
 
+pytestmark = pytest.mark.programs
+
 EXPLICIT = "java.lang.IllegalStateException: Explict login unavailable using system credentials."
 FAILED = (
     "com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException: "
@@ -31,6 +33,7 @@ def labels_of(hsm: Hsm, name: str) -> list[object]:
     return [session.attributes(handle)[Attribute.LABEL] for handle in session.find({})]
 
 
+@pytest.mark.both_transports
 def test_environment_logs_in_and_explicit_login_is_unavailable(home, classes, open_hsm):
     """A user without a password in the system properties does not count."""
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))

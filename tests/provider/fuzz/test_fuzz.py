@@ -11,6 +11,8 @@ from provider.drivers import run_driver
 from support.jdk_choice import jdks
 from support.waiting import PATIENCE
 
+pytestmark = pytest.mark.programs
+
 
 def fuzz(home: Path, jdk: Path, classes: Path, cases: int, seed: int) -> None:
     seed = int(os.environ.get("HSMBRIDGE_SEED", seed))

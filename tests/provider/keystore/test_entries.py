@@ -331,6 +331,7 @@ def test_older_daemon_is_asked_for_each_key(account, monkeypatch):
     test_public_key_has_an_alias(account)
 
 
+@pytest.mark.both_transports
 def test_changes_by_others_are_visible_at_once(account):
     store = account.store()
     key = new_aes(account.session, LABEL="first", TOKEN=True)

@@ -11,6 +11,8 @@ from provider.drivers import run_driver
 from support.jdk_choice import jdks
 from support.waiting import PATIENCE
 
+pytestmark = pytest.mark.programs
+
 THREADS = 16
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 

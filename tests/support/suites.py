@@ -1,0 +1,61 @@
+"""A plugin of pytest that sorts the tests into the suites of CONTRIBUTING.md, and shares them out among workers."""
+
+import pytest
+
+from support.needs import needs_of
+
+_FOLDERS_OF_PROGRAMS = (
+    "tests/aws/container/",
+    "tests/client/",
+    "tests/examples/",
+    "tests/jvm/",
+    "tests/locate/",
+    "tests/server/java_client/",
+    "tests/tools/",
+)
+_BUILD_TOOLS = {"debootstrap", "gradle", "mvn"}
+_BUILD_SECONDS = 3600
+"""The time after which a build counts as hanging. It may first download a Debian, or compile the runtime."""
+
+_SLOWEST_FIRST = ("soak", "builds", "programs", "quick")
+
+
+def suite_of(item: pytest.Item) -> str:
+    """Return the name of a test's suite. A quick test needs nothing optional, so no machine skips it."""
+    marks = {mark.name for mark in item.iter_markers()}
+    needs = needs_of(item)
+
+    if "soak" in marks:
+        return "soak"
+    if "builds" in marks or needs & _BUILD_TOOLS:
+        return "builds"
+
+    starts_programs = "programs" in marks or item.nodeid.startswith(_FOLDERS_OF_PROGRAMS)
+    if needs or (starts_programs and "smoke" not in marks):
+        return "programs"
+    return "quick"
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Mark a test with its suite, for ``-m``, and with the group of tests that one worker runs."""
+    suite = suite_of(item)
+    item.add_marker(suite)
+
+    if suite == "builds":
+        # Builds share Maven's local repository, so a second worker would only wait for its lock.
+        item.add_marker(pytest.mark.xdist_group("builds"))
+        item.add_marker(pytest.mark.timeout(_BUILD_SECONDS))
+    else:
+        file, _, _ = item.nodeid.partition("::")
+        item.add_marker(pytest.mark.xdist_group(file))
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Begin with the files that have slow tests, which would otherwise run alone at the end."""
+    ranks = {}
+    for item in items:
+        rank = _SLOWEST_FIRST.index(suite_of(item))
+        ranks[item.path] = min(rank, ranks.get(item.path, rank))
+
+    items.sort(key=lambda item: ranks[item.path])
