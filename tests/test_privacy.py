@@ -146,7 +146,7 @@ def servers(home: Path) -> Iterator[set[int]]:
                 subprocess.Popen(command, env=environment, preexec_fn=drop_capabilities, **streams)
             )
 
-        ordinary = start("sleep", "60")
+        ordinary = start("sleep", "600")
         started = {verb: start(sys.executable, "-m", "bridge.cli", *verb.split()) for verb in (*STARTERS, *SERVERS)}
         assert [started[verb].wait(PATIENCE) for verb in STARTERS] == [0] * len(STARTERS)
         until(lambda: all(list(home.glob(made)) for made in (STARTERS | SERVERS).values()), "all serve")

@@ -18,6 +18,7 @@ from support.aws.served import Served
 from support.aws.xks_proxy import Running
 from support.cli.command import run
 from support.engine.samples import software_rsa
+from support.waiting import PATIENCE
 
 
 @pytest.fixture(scope="session")
@@ -31,6 +32,17 @@ def served(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Served]:
 def _stored_cluster_keys() -> Iterator[None]:
     """Give new clusters a stored RSA key, which saves a tenth of a second each."""
     with patch("bridge.aws.cloudhsm.state_transitions.new_key", lambda: private_pem(software_rsa())):
+        yield
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _patient_services() -> Iterator[None]:
+    """Keep a slow machine from reaching the time limits of the services in this process."""
+    with (
+        patch("bridge.aws.console.audit_log._SEARCH_SECONDS", PATIENCE),
+        patch("bridge.aws.kms.key_store_connections._LOCK_TIMEOUT", 2 * PATIENCE),
+        patch("bridge.aws.kms.xks_client._TIMEOUT", PATIENCE),
+    ):
         yield
 
 

@@ -9,6 +9,7 @@ import pytest
 from facts.fact import HERE, read
 from facts.worker import NotStarted, Worker
 from support.conformance import run
+from support.waiting import PATIENCE
 
 pytestmark = pytest.mark.programs
 
@@ -59,7 +60,7 @@ def test_nothing_runs_against_a_real_cluster_without_consent(tmp_path: Path) -> 
 WORKER = """
 echo ready
 for name; do
-    case $name in ends) echo "out of memory" >&2; exit 3;; waits) sleep 30;; esac
+    case $name in ends) echo "out of memory" >&2; exit 3;; waits) sleep 600;; esac
     printf "%s\\tseen\\n" $name
 done
 """
@@ -67,10 +68,10 @@ done
 
 def test_a_fact_that_crashes_or_hangs_does_not_stop_the_others(tmp_path: Path) -> None:
     worker = Worker(["sh", "-c", WORKER, "worker"], os.environ, tmp_path)
-    assert worker.run(["one", "ends", "waits", "two"], 1) == {
+    assert worker.run(["one", "ends", "waits", "two"], 5) == {
         "one": "seen",
         "ends": "the program ended with code 3: out of memory",
-        "waits": "no answer in 1 seconds",
+        "waits": "no answer in 5 seconds",
         "two": "seen",
     }
 
@@ -78,4 +79,4 @@ def test_a_fact_that_crashes_or_hangs_does_not_stop_the_others(tmp_path: Path) -
 def test_a_login_that_fails_is_not_repeated(tmp_path: Path) -> None:
     worker = Worker(["sh", "-c", "echo wrong password >&2; exit 1"], os.environ, tmp_path)
     with pytest.raises(NotStarted, match="wrong password"):
-        worker.run(["one", "two"], 1)
+        worker.run(["one", "two"], PATIENCE)

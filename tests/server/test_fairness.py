@@ -13,8 +13,9 @@ import pytest
 from bridge.engine import ReturnCode
 from bridge.store.disk.sqlite import DATABASE
 from server.calls import PAIR, M
+from server.held_generation import HELD_GENERATION
 from server.signer import undisturbed_signer
-from support.server.daemon import Daemon, memory, running
+from support.server.daemon import Daemon, memory, running, with_constants
 from support.server.peer import Peer, frame
 from support.waiting import until
 
@@ -49,11 +50,12 @@ def test_a_long_pipeline_does_not_starve_others(shared, slow_key):
         return 0 < answered < sum(map(len, signatures)) / 2
 
     with shared.alice() as greedy, shared.alice() as other:
-        until(overtakes, "the other client overtakes the pipeline")
+        assert any(overtakes() for _ in range(10))
 
 
-def test_a_client_that_does_not_read_is_not_read_from(daemon):
-    with daemon.alice() as deaf, undisturbed_signer(daemon):
+def test_a_client_that_does_not_read_is_not_read_from(pristine_home):
+    """No time-out frees a daemon that waits for this client."""
+    with running(pristine_home, "--timeout", "3600") as daemon, daemon.alice() as deaf, undisturbed_signer(daemon):
         before = memory(daemon.server())
         deaf.socket.settimeout(1)
         requests = frame(1, "random", 1_000_000) + frame(1, "find", {})
@@ -62,21 +64,17 @@ def test_a_client_that_does_not_read_is_not_read_from(daemon):
         assert memory(daemon.server()) - before < 32 << 20
 
 
-def test_key_generation_does_not_block_others(shared):
-    def overtakes() -> bool:
+def test_key_generation_does_not_block_others(pristine_home):
+    with with_constants(pristine_home, constants=HELD_GENERATION) as daemon, ExitStack() as stack:
+        makers = [stack.enter_context(daemon.alice()) for _ in range(6)]
         for maker in makers:
             maker.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 2048}, {})
-        with shared.alice() as other:
-            other.call("find", {})
-        answered = [maker for maker in makers if unread_bytes(maker)]
+        until((daemon.home / "begun").exists, "a generation begins")
 
-        for maker in makers:
-            assert maker.receive()[1] == 0
-        return len(answered) < len(makers) / 2
+        assert stack.enter_context(daemon.alice()).call("find", {}) == []
 
-    with ExitStack() as stack:
-        makers = [stack.enter_context(shared.alice()) for _ in range(6)]
-        until(overtakes, "the other client overtakes most generations")
+        (daemon.home / "released").touch()
+        assert [maker.receive()[1] for maker in makers] == [0] * 6
 
 
 def test_a_refusal_that_cannot_be_recorded_does_not_block_others(shared):
@@ -120,7 +118,7 @@ def test_peers_that_vanish_or_ignore_a_refusal_do_not_block_others(daemon):
 def test_half_open_connections_time_out(pristine_home):
     """Also if the peer sends, or reads, a few bytes now and then."""
     hello = frame(1, "hello", [1], {})
-    with running(pristine_home, "--timeout", "3") as daemon, ExitStack() as stack:
+    with running(pristine_home, "--timeout", "9") as daemon, ExitStack() as stack:
         idle, slow_reader = (stack.enter_context(daemon.alice()) for _ in range(2))
         slow_reader.send("random", 1_000_000)
         stalled = []
@@ -136,9 +134,8 @@ def test_half_open_connections_time_out(pristine_home):
                 stalled[-1].socket.sendall(frame(1, "random", 1_000_000) + hello[:2])  # it overfills the buffer
                 stalled[-1].receive()
                 dripping.append(stack.enter_context(daemon.peer()))
-                dripping[-1].socket.sendall(struct.pack(">I", 16_000) + bytes(8_000))
-            # Without the option, they would time out after 30 s.
-            until(lambda: slow_reader.socket.recv(20) and not any([*map(drip, dripping)]), "they time out", 25)
+                dripping[-1].socket.sendall(struct.pack(">I", 16_000) + bytes(4_000))
+            until(lambda: slow_reader.socket.recv(20) and not any([*map(drip, dripping)]), "they time out")
         for peer in stalled:
             assert peer.is_ended()
         assert sum(map(len, iter(lambda: slow_reader.socket.recv(1 << 16), b""))) < 900_000

@@ -20,7 +20,6 @@ os.setgroups([])
 os.setgid(user.pw_gid)
 os.setuid(user.pw_uid)
 connection = socket.socket(socket.AF_UNIX)
-connection.settimeout(10)
 connection.connect(sys.argv[1])
 try:
     connection.sendall(bytes.fromhex(sys.argv[2]))

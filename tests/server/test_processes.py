@@ -16,7 +16,9 @@ from bridge.cli import cli
 from bridge.engine import ReturnCode
 from bridge.server.daemon_startup import Service
 from bridge.server.home_lock import LOCK, LOG
+from bridge.server.timeouts import Timeouts
 from server.calls import AES, PAIR, M
+from server.held_generation import HELD_GENERATION
 from support.cli.command import process
 from support.engine.samples import refused
 from support.server.daemon import Daemon, descendants, is_alive, running, short_home, with_constants
@@ -76,16 +78,21 @@ def test_repeated_kills_are_logged_and_leave_no_half_pair(daemon):
             assert later.call("sign", key, M.ECDSA, None, bytes(32))
 
 
-def test_pending_requests_are_answered_before_a_stop(daemon):
-    with daemon.alice() as idle, daemon.alice() as working:
-        sent = working.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 3072}, {})
-        time.sleep(0.05)
-        daemon.process.send_signal(signal.SIGTERM)
-        assert len(working.result(sent)) == 2
-        assert idle.is_ended()
-        assert working.is_ended()
-    assert daemon.process.wait(PATIENCE) == 0
-    assert not (daemon.home / "serve.json").exists()
+def test_pending_requests_are_answered_before_a_stop(pristine_home):
+    constants = f"accept_loop._DRAIN_SECONDS = supervisor._STOP_SECONDS = 600{HELD_GENERATION}"
+    with with_constants(pristine_home, constants=constants) as daemon:
+        with daemon.alice() as idle, daemon.alice() as working:
+            sent = working.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 2048}, {})
+            until((daemon.home / "begun").exists, "the generation begins")
+            daemon.process.send_signal(signal.SIGTERM)
+            assert idle.is_ended()
+
+            (daemon.home / "released").touch()
+            assert len(working.result(sent)) == 2
+            assert working.is_ended()
+
+        assert daemon.process.wait(PATIENCE) == 0
+        assert not (daemon.home / "serve.json").exists()
 
 
 def test_stopping_does_not_wait_for_stalled_peers(pristine_home):
@@ -188,6 +195,14 @@ def test_only_a_daemon_on_demand_has_a_default_idle_exit(home, monkeypatch, opti
     assert served[0].idle_seconds == seconds
 
 
+def test_the_option_sets_both_time_outs(home, monkeypatch):
+    served: list[Service] = []
+    monkeypatch.setattr("bridge.server.daemon_startup.serve", lambda home, service, passphrase: served.append(service))
+    monkeypatch.setenv("HSMBRIDGE_HOME", str(home))
+    assert CliRunner().invoke(cli, ["serve", "--foreground", "--timeout", "6"]).exit_code == 0
+    assert served[0].timeouts == Timeouts(frame=6, hello=2)
+
+
 @pytest.mark.parametrize("address", ["abc", "host:", "1:2:x", "70000"])
 def test_an_invalid_address_is_a_usage_error(home, address):
     ran = process(home, {}, "serve", "--listen", address)
@@ -196,9 +211,9 @@ def test_an_invalid_address_is_a_usage_error(home, address):
 
 
 def test_an_idle_daemon_exits(pristine_home):
-    with with_constants(pristine_home, "--idle-exit", "1", constants="accept_loop._CHECK_SECONDS = 0.05") as daemon:
+    with with_constants(pristine_home, "--idle-exit", "4", constants="accept_loop._CHECK_SECONDS = 0.05") as daemon:
         with daemon.alice():
-            time.sleep(1.2)
+            time.sleep(4.2)
             pids = daemon.pids()
             assert daemon.process.poll() is None
         assert daemon.process.wait(PATIENCE) == 0

@@ -7,7 +7,7 @@ import socket
 import struct
 import subprocess
 from collections.abc import Iterator
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import pytest
@@ -29,7 +29,8 @@ pytestmark = pytest.mark.programs
 
 @pytest.fixture(scope="module")
 def door(pristine_home: Path) -> Iterator[Door]:
-    with listening(pristine_home, "--timeout", "6") as one:
+    """No time-out frees this daemon if it waits for a client."""
+    with listening(pristine_home, "--timeout", "3600") as one:
         yield one
 
 
@@ -149,25 +150,38 @@ def test_a_session_belongs_to_the_certificate(door, known):
             local.hello(session=peer.token)
 
 
-def test_half_open_handshakes_time_out(door, known):
+@contextmanager
+def half_open_handshakes(door: Door, certificates: Path) -> Iterator[list[Peer]]:
+    client = context_in(certificates)
     with ExitStack() as stack:
-        others = []
-        client = context_in(known)
-        with undisturbed_signer(door.daemon):
-            for number in range(100):
-                connection = stack.enter_context(socket.create_connection(door.address, PATIENCE))
-                match number % 4:
-                    case 0:
-                        connection.sendall(b"\x16\x03\x01\x02\x00\x01\x00")
-                    case 1:
-                        connection.sendall(b"\x16\x03\x01\x40\x00" + bytes(100))
-                    case 2:
-                        # The handshake is complete, but hello is not.
-                        connection = stack.enter_context(client.wrap_socket(connection, server_hostname="127.0.0.1"))
-                        connection.sendall(frame(1, "hello", [1], {})[:-1])
-                others.append(Peer(connection))
-            for peer in others:
-                assert peer.is_ended()
+        peers = []
+        for number in range(100):
+            connection = stack.enter_context(socket.create_connection(door.address, PATIENCE))
+            match number % 4:
+                case 0:
+                    connection.sendall(b"\x16\x03\x01\x02\x00\x01\x00")
+                case 1:
+                    connection.sendall(b"\x16\x03\x01\x40\x00" + bytes(100))
+                case 2:
+                    # The handshake is complete, but hello is not.
+                    connection = stack.enter_context(client.wrap_socket(connection, server_hostname="127.0.0.1"))
+                    connection.sendall(frame(1, "hello", [1], {})[:-1])
+            peers.append(Peer(connection))
+        yield peers
+
+
+def test_half_open_handshakes_do_not_block_others(door, known):
+    with half_open_handshakes(door, known):
+        door.daemon.assert_serves()
+
+
+def test_half_open_handshakes_time_out(pristine_home):
+    with (
+        listening(pristine_home, "--timeout", "15") as door,
+        undisturbed_signer(door.daemon),
+        half_open_handshakes(door, door.client("known")) as peers,
+    ):
+        assert all(peer.is_ended() for peer in peers)
 
 
 def test_garbage_instead_of_tls_does_no_harm(door, known):

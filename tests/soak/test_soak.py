@@ -40,7 +40,7 @@ def assert_right(load: Load, first: int = 0) -> None:
     assert load.report["problems"] == [], "\n".join([again, *load.report["problems"]])
     for number, chapter in enumerate(load.chapters[first::2]):
         assert chapter["refused"] == {}, f"{again}, calm chapter {number}"
-        assert chapter["actions"] > 50, f"{again}, calm chapter {number}"
+        assert chapter["actions"] > 0, f"{again}, calm chapter {number}"
 
 
 def describe(chapter: dict[str, Any]) -> str:

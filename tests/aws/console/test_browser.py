@@ -24,6 +24,7 @@ _QUIET = ("--disable-quic", "--no-first-run", "--disable-background-networking",
 @pytest.fixture
 def browser() -> Iterator[Any]:
     """A Chromium without a window."""
+    expect.set_options(timeout=PATIENCE * 1000)
     with sync_playwright() as driver:
         started = driver.chromium.launch(executable_path=find_chromium(), args=list(_QUIET))
         yield started

@@ -254,7 +254,9 @@ def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(region, kms, store, mo
     kms.disconnect_custom_key_store(CustomKeyStoreId=store)
     assert describe_store(kms, store)["ConnectionState"] == "DISCONNECTED"
     with ThreadPoolExecutor() as threads:
-        monkeypatch.setattr(Proxy, "check", lambda _: meanwhile.append(threads.submit(other.list_keys).result(15)))
+        monkeypatch.setattr(
+            Proxy, "check", lambda _: meanwhile.append(threads.submit(other.list_keys).result(PATIENCE))
+        )
         assert connect_store(kms, store) == "CONNECTED"
     assert meanwhile
 

@@ -249,7 +249,7 @@ def test_printed_command_signs_and_too_few_approvals_fail_when_the_token_expires
     quorum_key.use_file(file)
     write_keys(tmp_path, NAMES[0])
     with closing(log_in(jvm.hsm, "admin")) as admin, ThreadPoolExecutor(1) as pool:
-        admin.set_timeouts(generated=3)
+        admin.set_timeouts(generated=12)
         signing = pool.submit(quorum_key.sign)
         token = await_token(file)
         admin.set_timeouts(generated=600)

@@ -33,7 +33,7 @@ def count_objects() -> Counter[str]:
 
 
 def count_when(settled: Callable[[Counter[str], Counter[str]], bool]) -> Counter[str]:
-    """Count until the last two counts meet a condition, or for 20 seconds; return the last."""
+    """Count until the last two counts meet a condition, or patience ends; return the last."""
     end = time.monotonic() + PATIENCE
     previous = Counter[str]()
     latest = count_objects()

@@ -56,8 +56,12 @@ def test_a_locked_account_is_tried_again_after_a_pause(client, fake, connect):
     refusals = {b"password": R.PIN_LOCKED}
     passwords = lose_session(client, fake, refusals)
     client.refused(R.PIN_LOCKED, *SIGN)
-    assert "unlock the account" in client.refused(R.PIN_LOCKED, *SIGN)
-    assert len(passwords) == 1
+
+    def is_refused_without_a_login() -> bool:
+        logins = len(passwords)
+        return "unlock the account" in client.refused(R.PIN_LOCKED, *SIGN) and len(passwords) == logins
+
+    until(is_refused_without_a_login, "a call comes during the pause")
     refusals.clear()
     until(lambda: client.outcome(*SIGN) == "fine", "the next login", 25)  # a wrong password pauses for 30 s
 

@@ -24,7 +24,7 @@ from support.server.daemon import changed_settings, sockets
 from support.server.door import Door
 from support.server.java_shell import Shell, shell
 from support.users import PASSWORDS
-from support.waiting import until
+from support.waiting import PATIENCE, until
 
 
 def log_in(client: Shell, where: Path | dict[str, object], **options: object) -> None:
@@ -146,7 +146,7 @@ def test_tls_refuses_a_bad_server(client, door, files, host, version, reason):
     context.maximum_version = ssl.TLSVersion[version]
     context.load_cert_chain(door.daemon.home / "certs/server.crt", door.daemon.home / "certs/server.key")
     with socket.create_server((host, 0)) as listener, ThreadPoolExecutor(1) as pool:
-        listener.settimeout(20)
+        listener.settimeout(PATIENCE)
         handshake = pool.submit(lambda: context.wrap_socket(listener.accept()[0], server_side=True).close())
         assert reason in client.refused(ReturnCode.DEVICE_REMOVED, "open", endpoint(files, *listener.getsockname()), {})
         assert isinstance(handshake.exception(), OSError)
