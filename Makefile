@@ -13,7 +13,9 @@ PIP_INSTALL := $(if $(CONSTRAINTS),PIP_CONSTRAINT=$(CONSTRAINTS) PIP_BUILD_CONST
 # No daemon stays behind. The script fetches Gradle if the PATH has none that is new enough.
 GRADLE := $(BIN)/python java/gradle.py --no-daemon --quiet --console=plain
 PYTEST_ARGS ?=
-CHOSEN_TESTS := $(filter tests tests/% ./tests ./tests/% $(CURDIR)/% -k% -m% --lf --last-failed,$(PYTEST_ARGS))
+# A path behind these two options is no choice.
+JOINED_ARGS := $(subst --ignore ,--ignore=,$(subst --deselect ,--deselect=,$(strip $(PYTEST_ARGS))))
+CHOSEN_TESTS := $(filter tests tests/% ./tests ./tests/% $(CURDIR)/% -k% -m% --lf --last-failed,$(JOINED_ARGS))
 # One more than there are processors: a test often waits for something.
 TEST_WORKERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 # tests/support/suites.py groups and sorts the tests for the workers.

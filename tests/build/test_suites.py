@@ -75,4 +75,4 @@ def test_chosen_tests_run_whatever_their_suite(choice):
 
 
 def test_other_options_keep_the_quick_suite():
-    assert marks_chosen_by("test", "PYTEST_ARGS=-x --no-skips") == ["-mquick"]
+    assert marks_chosen_by("test", "PYTEST_ARGS=-x --ignore tests/aws") == ["-mquick"]
