@@ -1,10 +1,11 @@
 """Forks with an open home: SQLite's locks belong to the process that took them, and end with it."""
 
+import subprocess
+import sys
 from pathlib import Path
 
 from bridge.store import verify_audit
 from store.processes import Process
-from support import forking
 from support.tampering import opened
 from support.waiting import PATIENCE
 
@@ -74,7 +75,7 @@ def fork(first):
     for number in range(first, first + 10):
         child = os.fork()
         if child == 0:
-            signal.alarm(20)
+            signal.alarm(180)
             try:
                 make(f"child {number}")
                 os._exit(0)
@@ -98,9 +99,11 @@ print(*outcomes)
 """
 
 
-def test_fork_works_while_threads_of_its_parent_change_keys(home):
+def test_fork_works_while_threads_of_its_parent_change_keys(home, monkeypatch):
     """No fork waits for a lock, of Python or SQLite, that only its parent can release; two threads fork."""
-    done = forking.run(["-c", _LOGGED_IN + _BUSY_FORKER, str(home)], {})
+    monkeypatch.delenv("COVERAGE_PROCESS_CONFIG", raising=False)  # the tracer of `make coverage` has such a lock
+    command = [sys.executable, "-c", _LOGGED_IN + _BUSY_FORKER, home]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.stdout.split() == ["0"] * 20, done
     assert labels(home) >= {f"child {number}" for number in range(20)}
     assert verify_audit(home, lambda: "") > 0

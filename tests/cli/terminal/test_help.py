@@ -80,7 +80,8 @@ def test_help_lists_every_verb_and_the_exit_codes(tmp_path):
     assert re.findall(r"(?m)^    (\d+) ", result.stdout) == ["0", "1", "2", "3", "74"]
 
 
-def test_help_loads_neither_the_engine_nor_jpype():
+def test_help_loads_neither_the_engine_nor_jpype(monkeypatch):
+    monkeypatch.delenv("COVERAGE_PROCESS_CONFIG", raising=False)  # `make coverage` would load sqlite3
     code = (
         "import sys; from click.testing import CliRunner; from bridge.cli import cli\n"
         "for verb in ([], ['keytool'], ['java']): assert CliRunner().invoke(cli, [*verb, '--help']).exit_code == 0\n"
