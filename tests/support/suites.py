@@ -17,7 +17,7 @@ _BUILD_TOOLS = {"debootstrap", "gradle", "mvn"}
 _BUILD_SECONDS = 3600
 """The time after which a build counts as hanging. It may first download a Debian, or compile the runtime."""
 
-_SLOWEST_FIRST = ("soak", "builds", "programs", "quick")
+_SLOWEST_FIRST = ("soak", "builds", "programs", "smoke", "quick")
 
 
 def suite_of(item: pytest.Item) -> str:
@@ -55,7 +55,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Begin with the files that have slow tests, which would otherwise run alone at the end."""
     ranks = {}
     for item in items:
-        rank = _SLOWEST_FIRST.index(suite_of(item))
+        rank = next(rank for rank, mark in enumerate(_SLOWEST_FIRST) if item.get_closest_marker(mark))
         ranks[item.path] = min(rank, ranks.get(item.path, rank))
 
     items.sort(key=lambda item: ranks[item.path])

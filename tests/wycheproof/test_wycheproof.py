@@ -65,6 +65,7 @@ def run(folder: Path) -> Run:
     return Run(done.returncode, done.stdout.splitlines(), done.stderr)
 
 
+@pytest.mark.smoke
 def test_all_vectors_pass(tmp_path):
     copied = sorted(VECTORS.glob("*.json"))
     assert [path.name for path in copied] == sorted(COPIED)
