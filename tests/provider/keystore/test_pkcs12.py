@@ -170,6 +170,10 @@ def bouncycastle(request: pytest.FixtureRequest, jvm: Any) -> Inserter:
     loader = java("java.net.URLClassLoader")([java("java.io.File")(str(jar)).toURI().toURL()])
     provider = loader.loadClass("org.bouncycastle.jce.provider.BouncyCastleProvider").getConstructor().newInstance()
 
+    # Our provider keeps the first parameters that it gets for a curve. Later tests in this JVM expect the JDK's.
+    for curve in java("io.hsmbridge.key.Curve").values():
+        curve.parameters()
+
     @contextmanager
     def insert_at(position: int) -> Iterator[None]:
         java("java.security.Security").insertProviderAt(provider, position)
