@@ -85,10 +85,11 @@ def draft_of(path: Path) -> Path:
 def draft_folder(path: Path) -> Iterator[Path]:
     """Create a temporary folder beside a path; remove it if the block raises, and those of killed processes."""
     for left in path.parent.glob(f"{_DRAFTS}/"):
-        # A living process holds the lock as long as its draft is not empty.
-        with suppress(OSError), _lock_folder(left):
+        # A living process holds the lock as long as its draft is not empty, and may be about to lock an empty one.
+        with suppress(OSError):
             if any(left.iterdir()):
-                shutil.rmtree(left)
+                with _lock_folder(left):
+                    shutil.rmtree(left)
 
     draft = path.with_name(f"{_DRAFT}{secrets.token_hex(8)}")
     draft.mkdir(mode=0o700)

@@ -177,7 +177,8 @@ def _copy_home(draft: Path, home: Path) -> None:
     home.chmod(0o700)
     written: list[Path] = []
     try:
-        for entry in sorted(draft.iterdir(), key=lambda entry: entry.name == MASTER_KEY):
+        # All processes begin with the same name, so that one of them wins.
+        for entry in sorted(draft.iterdir(), key=lambda entry: (entry.name == MASTER_KEY, entry.name)):
             target = home / entry.name
             written.append(target)
             if entry.is_dir():

@@ -1,6 +1,7 @@
 """Replace files and create folders atomically."""
 
 import errno
+import fcntl
 import os
 import stat
 from contextlib import suppress
@@ -78,6 +79,22 @@ def test_only_drafts_of_killed_processes_are_removed(tmp_path):
             assert {*tmp_path.iterdir()} == {*others, one, two}
             two.rename(tmp_path / "two")
     assert (tmp_path / "two").is_dir()
+
+
+def test_the_search_for_abandoned_drafts_leaves_the_lock_of_a_new_draft_to_its_owner(tmp_path, monkeypatch):
+    not_yet_locked = tmp_path / f".hsmbridge-unfinished-{'0f' * 8}"
+    not_yet_locked.mkdir()
+    locked = []
+    flock = fcntl.flock
+
+    def recording_flock(descriptor, operation):
+        locked.append(os.fstat(descriptor).st_ino)
+        flock(descriptor, operation)
+
+    monkeypatch.setattr(fcntl, "flock", recording_flock)
+    with draft_folder(tmp_path / "home") as own:
+        assert own.stat().st_ino in locked
+        assert not_yet_locked.stat().st_ino not in locked
 
 
 def test_draft_is_removed_after_an_error(tmp_path):
