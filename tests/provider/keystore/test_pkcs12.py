@@ -160,6 +160,15 @@ def test_deleting_entries_loses_no_other_certificate(account):
     assert chains(account.store(write(store), STORE_PASSWORD)) == {"stays": wanted}
 
 
+def forget_curve_parameters() -> None:
+    """Make our provider ask the other providers for its curves again, as in a new JVM."""
+    curves = java("io.hsmbridge.key.Curve")
+    cached = curves.class_.getDeclaredField("parameters")
+    cached.setAccessible(True)
+    for curve in curves.values():
+        cached.set(curve, None)
+
+
 Inserter = Callable[[int], AbstractContextManager[None]]
 
 
@@ -170,17 +179,15 @@ def bouncycastle(request: pytest.FixtureRequest, jvm: Any) -> Inserter:
     loader = java("java.net.URLClassLoader")([java("java.io.File")(str(jar)).toURI().toURL()])
     provider = loader.loadClass("org.bouncycastle.jce.provider.BouncyCastleProvider").getConstructor().newInstance()
 
-    # Our provider keeps the first parameters that it gets for a curve. Later tests in this JVM expect the JDK's.
-    for curve in java("io.hsmbridge.key.Curve").values():
-        curve.parameters()
-
     @contextmanager
     def insert_at(position: int) -> Iterator[None]:
         java("java.security.Security").insertProviderAt(provider, position)
+        forget_curve_parameters()
         try:
             yield
         finally:
             java("java.security.Security").removeProvider("BC")
+            forget_curve_parameters()
 
     return insert_at
 
