@@ -85,11 +85,8 @@ def draft_of(path: Path) -> Path:
 def draft_folder(path: Path) -> Iterator[Path]:
     """Create a temporary folder beside a path; remove it if the block raises, and those of killed processes."""
     for left in path.parent.glob(f"{_DRAFTS}/"):
-        # A living process holds the lock as long as its draft is not empty, and may be about to lock an empty one.
-        with suppress(OSError):
-            if any(left.iterdir()):
-                with _lock_folder(left):
-                    shutil.rmtree(left)
+        with suppress(OSError):  # its process still runs, or has just finished
+            _remove_abandoned(left)
 
     draft = path.with_name(f"{_DRAFT}{secrets.token_hex(8)}")
     draft.mkdir(mode=0o700)
@@ -99,6 +96,17 @@ def draft_folder(path: Path) -> Iterator[Path]:
         except BaseException:
             shutil.rmtree(draft, ignore_errors=True)
             raise
+
+
+def _remove_abandoned(draft: Path) -> None:
+    """Remove a draft unless it is empty: then its process may be about to lock it.
+
+    Raises:
+        OSError: if its process holds the lock, or the draft is gone.
+    """
+    if any(draft.iterdir()):
+        with _lock_folder(draft):
+            shutil.rmtree(draft)
 
 
 @contextmanager
