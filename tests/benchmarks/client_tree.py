@@ -20,9 +20,9 @@ _LONGEST_COMMAND = 1.2  # times that of hsmbridge
 
 def _signing_misses(tree: Tree, folder: Path) -> int:
     program = compile_signer(folder)
-    ours = Program(program, tree.module, PIN, tree.environment())
     missed = 0
     with softhsm2_signer(program, os.environ) as theirs:
+        ours = Program(program, tree.module, PIN, tree.environment())
         for kind, limit in _LEAST_SHARES.items():
             rates = [(ours.rate(kind, 1), theirs.rate(kind, 1)) for _ in range(_ROUNDS)]
             own = median(one for one, _ in rates)
@@ -31,7 +31,7 @@ def _signing_misses(tree: Tree, folder: Path) -> int:
             print(
                 f"{kind:4} over TLS: {own:.0f} a second, {ratio:.2f} of SoftHSM2's rate, at least {limit}", flush=True
             )
-    ours.end()
+        ours.end()
     return missed
 
 

@@ -61,14 +61,14 @@ def main() -> int:
         program = compile_signer(Path(folder))
         subprocess.run([*COMMAND, "serve"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
         user, password = hsm.credentials
-        ours = Program(program, build.build(), f"{user}:{password.decode()}", hsm.environment)
         with softhsm2_signer(program, hsm.environment) as theirs:
+            ours = Program(program, build.build(), f"{user}:{password.decode()}", hsm.environment)
             for (kind, threads), limit in _LIMITS.items():
                 rates = [(ours.rate(kind, threads), theirs.rate(kind, threads)) for _ in range(_ROUNDS)]
                 ratio = median(one for one, _ in rates) / median(other for _, other in rates)
                 missed += ratio < limit
                 print(f"{kind:4} {threads} threads: {ratio:.2f} of SoftHSM2's rate, at least {limit}", flush=True)
-        ours.end()
+            ours.end()
         subprocess.run([*COMMAND, "serve", "--stop"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
     return min(missed, 1)
 
