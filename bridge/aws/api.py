@@ -15,8 +15,8 @@ from urllib.parse import urlsplit
 from botocore import xform_name
 from botocore.model import OperationModel, ServiceModel
 
-from bridge.aws.core.additions import Additions
 from bridge.aws.core.errors import AwsError
+from bridge.aws.core.findings import Findings
 from bridge.aws.core.models import for_log, is_region, lower_first, service_model, validate
 from bridge.aws.core.names import SERVICES
 from bridge.aws.core.records import Place
@@ -53,7 +53,7 @@ class Api:
     clock: Callable[[], float]
     trail: Callable[[Call, Outcome], None]
     inject_fault: Callable[[str, str], None] = lambda *_: None
-    additions: Additions = field(default_factory=Additions)
+    findings: Findings = field(default_factory=Findings)
 
     def answer(self, request: HttpRequest, client: Client | None = None) -> Response:
         """Return the response to a request. Never raises, whatever the request contains."""
@@ -86,7 +86,7 @@ class Api:
         region = signer.region if signer else FIRST_REGION
         call = Call(operation.name, params, _UNKNOWN_CALLER, Place("", region), self.clock(), request_id, client)
         if signer:
-            caller = self.identities.caller(signer.access_key, signer.token, self.additions)
+            caller = self.identities.caller(signer.access_key, signer.token, self.findings)
         else:
             validate(operation, params)
             caller = self.services[name].authenticate(call)
@@ -165,7 +165,7 @@ class Api:
         """
         service = self.services[name]
         model = service_model(name).operation_model(call.operation)
-        call = call._replace(additions=self.additions, principal_exists=self.identities.exists)
+        call = call._replace(findings=self.findings, principal_exists=self.identities.exists)
 
         result: Mapping[str, Any] | None = None
         failure: AwsError | None = None
@@ -205,7 +205,7 @@ class Api:
         try:
             authorize(service, call)
             if any(names_operation(policy, call.operation) for policy in call.caller.policies):
-                self.additions.use("connect-action")
+                self.findings.use("connect-action")
         except AwsError as error:
             failure = error
             raise

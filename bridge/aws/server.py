@@ -22,8 +22,8 @@ from bridge.aws.cloudwatch.samples import FILE as METRICS
 from bridge.aws.cloudwatch.samples import Samples
 from bridge.aws.cloudwatch.service import CloudWatch
 from bridge.aws.console.routes import Console
-from bridge.aws.core.additions import Additions
 from bridge.aws.core.clock import Clock
+from bridge.aws.core.findings import Findings
 from bridge.aws.core.models import is_region
 from bridge.aws.core.names import endpoint_variables
 from bridge.aws.core.records import GLOBAL, RecordKind, Records
@@ -41,7 +41,7 @@ from bridge.aws.iam.sts import Sts
 from bridge.aws.kms import Kms
 from bridge.aws.request_filter import RequestFilter, is_private
 from bridge.engine import HsmError
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.process_privacy import forget_secrets
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
@@ -129,9 +129,9 @@ class Interfaces:
             faults.inject(service, operation)
 
         now = Clock(self._records).now
-        additions = Additions(self._uses, options.as_aws, now, options.any_principal)
+        findings = Findings(self._uses, options.as_aws, now, options.any_principal)
         identities = Identities(self._records, tests=options.test_credentials)
-        api = Api(self.services, identities, now, self._trail.record, before_call, additions)
+        api = Api(self.services, identities, now, self._trail.record, before_call, findings)
 
         console = Console(api, self._records, Homes(home))
         self._sessions = console.sessions

@@ -1,14 +1,14 @@
 """Notice a client that uses a cluster of AWS's API before AWS would have it ready.
 
-Each check records an addition, and raises HsmError if AWS's limits apply.
+Each check records a finding, and raises HsmError if AWS's limits apply.
 """
 
 from __future__ import annotations
 
 from bridge.cluster.hsm_group import HsmGroup
 from bridge.engine import Role, Session, SessionRules
+from bridge.engine.findings.strict_mode import record_finding
 from bridge.engine.limits import MIN_KEY_COPIES
-from bridge.engine.strict_mode import use_addition
 from bridge.store.home.unseen_changes import INITIALIZATION, MIGRATION, UnseenChanges
 
 _USER_CHANGES = {
@@ -30,7 +30,7 @@ def check_activation(hsms: HsmGroup, rules: SessionRules) -> None:
     """Check that the cluster was seen to be INITIALIZED."""
     if not rules.internal and INITIALIZATION in UnseenChanges(hsms.home).names():
         # Not through the session, which records a remote client's uses at its login: none follows an activation.
-        use_addition(hsms.uses, rules.as_aws, "cluster-at-once", "cluster activate")
+        record_finding(hsms.uses, rules.as_aws, "cluster-at-once", "cluster activate")
 
 
 def check_login(session: Session, hsms: HsmGroup, rules: SessionRules, role: Role) -> None:
@@ -45,7 +45,7 @@ def check_login(session: Session, hsms: HsmGroup, rules: SessionRules, role: Rol
 
     ready = [hsm for hsm in hsms.reachable_hsms() if hsm.membership.identifier not in starting]
     if len(ready) < needed:
-        session.use_addition("hsm-at-once", "login")
+        session.record_finding("hsm-at-once", "login")
 
 
 def check_change(session: Session, hsms: HsmGroup, operation: str) -> None:
@@ -56,6 +56,6 @@ def check_change(session: Session, hsms: HsmGroup, operation: str) -> None:
 
     unseen = UnseenChanges(hsms.home).names() - {INITIALIZATION}
     if MIGRATION in unseen:
-        session.use_addition("cluster-at-once", change)
+        session.record_finding("cluster-at-once", change)
     elif unseen:
-        session.use_addition("users-while-hsm-starts", change)
+        session.record_finding("users-while-hsm-starts", change)

@@ -13,8 +13,8 @@ from pathlib import Path
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import apply_changes, have_same_keys, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
+from bridge.engine.findings.programs import Programs
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.engine.habits import Programs
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.profiles import PROFILES, HsmType, Profile
 from bridge.engine.model.settings import Settings

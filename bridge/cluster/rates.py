@@ -47,7 +47,7 @@ def with_real_rate(
             number = handle // HANDLES_PER_HSM
 
         if rate and not try_add_load(home / f"rate-{number}", hsm.now_us() / 1_000_000, rate):
-            session.use_addition("rate")
+            session.record_finding("rate")
         return operation(*arguments, **keywords)
 
     return call

@@ -14,7 +14,8 @@ from typing import Any, NamedTuple
 
 from bridge.contract.value_encoding import InvalidValue, attributes_to_wire, from_wire, to_wire
 from bridge.engine import KeyInfo, Role, Session
-from bridge.engine.habits import Request
+from bridge.engine.findings.programs import Request
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attribute_rules import parse
 from bridge.engine.mechanisms.parameters import encode
 from bridge.engine.model.objects import Certificate
@@ -22,9 +23,18 @@ from bridge.engine.model.quorum import Approval, KeyQuorum, Service, Timeouts, T
 from bridge.engine.model.settings import MtlsEnforcement, Settings, TrustAnchor
 from bridge.engine.model.users import UserInfo
 from bridge.engine.operations.marks import Marks, marks_of
-from bridge.engine.strict_mode import Strictness
 
-_NOT_IN_PROTOCOL = {"admit", "check_use", "record_end", "enter", "logged_in", "make_iv", "token", "user_name"}
+_NOT_IN_PROTOCOL = {
+    "admit",
+    "check_use",
+    "record_end",
+    "enter",
+    "logged_in",
+    "make_iv",
+    "token",
+    "use_addition",
+    "user_name",
+}
 """Methods that only the doors call, or that have their own form in :mod:`bridge.contract.request_dispatch`."""
 
 PARAMETER_INDEX = 2  # in a request: after the key and the mechanism

@@ -13,10 +13,10 @@ from bridge.contract.operation_table import OPERATIONS, PARAMETER_INDEX, Codec, 
 from bridge.contract.protocol_frames import encode_refusal, encode_success
 from bridge.contract.value_encoding import InvalidValue, from_wire
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
+from bridge.engine.findings.strict_mode import Strictness, strictness_of
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.model.quorum import Service, approval_of
 from bridge.engine.model.settings import ClientSwitches
-from bridge.engine.strict_mode import Strictness, strictness_of
 from bridge.upgrades import explain_failure
 
 _log = logging.getLogger(__name__)

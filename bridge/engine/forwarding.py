@@ -46,7 +46,8 @@ class ForwardingSession(Session, ABC):
 
     settings = forward_property(Session.settings)
     strictness = forward_property(Session.strictness)
-    use_addition = forward(Session.use_addition)
+    record_finding = forward(Session.record_finding)
+    use_addition = Session.use_addition
     withdraw_addition = forward(Session.withdraw_addition)
     note_request = forward(Session.note_request)
     hsm_info = forward(Session.hsm_info)

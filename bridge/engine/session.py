@@ -48,7 +48,7 @@ class Session(
 
     - ``DEVICE_REMOVED`` if the HSM is unreachable.
     - The codes of :class:`Storage`; ``DEVICE_ERROR`` also for a stored key that was tampered with.
-    - The code of a row of ``ADDITIONS`` that the strict mode refuses.
+    - The code of a row of ``FINDINGS`` that the strict mode refuses.
     - ``ACTION_PROHIBITED`` for a change of stored records while the HSM is in limited-write mode.
 
     One that needs a login, as all do unless they or their part say otherwise:

@@ -18,8 +18,8 @@ from bridge.cluster import Clusters
 from bridge.contract.protocol_frames import LENGTH_BYTES, decode_request
 from bridge.contract.request_dispatch import RULES, RequestContext, execute, refusal, session_rules
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
-from bridge.engine.strict_mode import strictness_from_env
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
@@ -130,7 +130,7 @@ class JPypeHost:
 
         session = found.open_session(rules)
         if rules.program is None:
-            session.use_addition("older-client", "hsmbridge-jce")
+            session.record_finding("older-client", "hsmbridge-jce")
 
         number = next(self._numbers)
         self._sessions[number] = RequestContext(session, os.fspath(found.home))

@@ -8,7 +8,7 @@ from __future__ import annotations
 from contextlib import suppress
 
 from bridge.engine import Attribute, HsmError, ReturnCode, Role
-from bridge.engine.habits import Request
+from bridge.engine.findings.programs import Request
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
 from bridge.engine.operations.marks import operation
 from bridge.pkcs11.attributes import long_bytes
@@ -77,7 +77,7 @@ class Application(ObjectCalls, Operations):
 
     def callback(self, _session: int) -> None:
         """Record a session with a callback; the code sets a refusal apart from an older daemon's unknown method."""
-        self._use_addition("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
+        self._record_finding("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
 
     def login(self, session: int, user_type: int, pin: bytes) -> None:
         """Log a crypto user in, whose PIN is ``user:password``.

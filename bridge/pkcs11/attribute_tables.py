@@ -40,7 +40,7 @@ class Kind(Enum):
 
 
 class Finding(NamedTuple):
-    """The use of an addition by a template, and the code with which AWS's library answers it."""
+    """The use of a finding by a template, and the code with which AWS's library answers it."""
 
     row: str
     detail: str
@@ -148,7 +148,7 @@ def is_readable(kind: Kind, number: int) -> bool:
 
 
 def findings_in(call: Call, kind: Kind | None, template: Mapping[int, object]) -> Iterator[Finding]:
-    """Yield the additions that a template uses; its values are as the program gave them."""
+    """Yield the findings that a template uses; its values are as the program gave them."""
     if kind is None or kind not in _SUPPORTED[call]:
         return
 

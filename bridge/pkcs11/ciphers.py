@@ -89,9 +89,9 @@ class Ciphering:
             self._limit += _OVERHEAD.get(self._mechanism, 0)
 
         self.in_parts = row.in_parts
-        self.parts_addition = ""  # the addition that data in parts need, if AWS's library takes none
+        self.parts_finding = ""  # the finding that data in parts need, if AWS's library takes none
         if self._mechanism in _OVERHEAD:
-            self.parts_addition = "gcm-in-parts"
+            self.parts_finding = "gcm-in-parts"
 
         self.size = 0  # the maximum result size; 0 if it depends on the data
         if self._mechanism in _RSA:
@@ -131,7 +131,7 @@ class Ciphering:
             why = f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: send them in parts."
             self._refuse_as_aws("standard-size", self._mechanism.name, self._range_code, why)
         else:
-            self._session.use_addition("unlisted-size", self._mechanism.name)
+            self._session.record_finding("unlisted-size", self._mechanism.name)
 
     def ready_bytes(self, length: int) -> int:
         """Return the number of bytes that can be processed, given ``length`` more."""

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.operations.marks import operation
 from bridge.pkcs11.ciphers import Ciphering, with_gcm_iv
 from bridge.pkcs11.program_state import (
@@ -116,11 +116,11 @@ class Operations(Calls):
         """Record the first part of an operation that AWS's library has only in one part; a refusal ends it."""
         state = self._state(session)
         running = state.operations.get(name)
-        if running is None or running.has_parts or not running.parts_addition:
+        if running is None or running.has_parts or not running.parts_finding:
             return
 
         try:
-            self._ask_for(running.parts_addition, "", ADDITIONS[running.parts_addition].code)
+            self._ask_for(running.parts_finding, "", FINDINGS[running.parts_finding].code)
         except HsmError:
             state.last = None
             del state.operations[name]
@@ -267,7 +267,7 @@ class Operations(Calls):
     def _expect_parts(self, running: Operation) -> None:
         """Record a multi-part operation that ends before its first part."""
         if not running.has_parts:
-            self._session.use_addition("final-without-update")
+            self._session.record_finding("final-without-update")
 
     @operation(quick=True)
     def random(self, _session: int, count: int) -> bytes:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.habits import Request
+from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attributes import KEY_TYPES, Attributes, Template, Value, number
 from bridge.engine.keys.attributes import template as nested_template
 from bridge.engine.keys.curves import ED25519_PARAMS
@@ -322,13 +322,13 @@ def _named(template: Iterable[object]) -> set[object]:
 def _generation_findings(
     mechanism: MechanismType, object_class: ObjectClass, template: Mapping[int, object]
 ) -> Iterator[Finding]:
-    """Yield the additions that the template of a generated key uses."""
+    """Yield the findings that the template of a generated key uses."""
     key_type = min(engine_mechanism(mechanism).key_types, default=None)
     return findings_in(Call.GENERATE, kind_of(object_class, key_type), template)
 
 
 def _findings(call: Call, wanted: Attributes, template: Mapping[int, object]) -> Iterator[Finding]:
-    """Yield the additions that the template of an unwrapped or derived key uses; ``wanted`` is the engine's form."""
+    """Yield the findings that the template of an unwrapped or derived key uses; ``wanted`` is the engine's form."""
     for name in _MANDATORY:
         if name not in wanted:
             yield Finding("missing-attribute", f"CKA_{name.name} of {call.value} keys", ReturnCode.TEMPLATE_INCOMPLETE)

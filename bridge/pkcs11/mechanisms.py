@@ -210,7 +210,7 @@ MAPPED_KEY_WRAPS = {
 class Refusal(NamedTuple):
     """Why CloudHSM's library refuses a mechanism of the standard."""
 
-    addition: str
+    finding: str
     advice: str
 
 

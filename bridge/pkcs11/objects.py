@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from bridge.cluster.rates import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
-from bridge.engine.habits import Request
+from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.limits import CERTIFICATE_RATES
 from bridge.engine.model.objects import Certificate
@@ -61,7 +61,7 @@ class ObjectCalls(KeyCalls):
     def _create_certificate(self, template: Mapping[int, object]) -> int:
         if not self._stores_certificates:
             if self._wants_standard:
-                self._session.use_addition("certificates")  # strict mode requires the setting
+                self._session.record_finding("certificates")  # strict mode requires the setting
             raise HsmError(
                 ReturnCode.FUNCTION_FAILED,
                 "Certificates are stored only if that is configured: "
@@ -81,14 +81,14 @@ class ObjectCalls(KeyCalls):
         Raises:
             HsmError: ``FUNCTION_FAILED`` if the last try exceeds the rate too.
         """
-        self._session.use_addition("certificates")
+        self._session.record_finding("certificates")
         rate = CERTIFICATE_RATES[use] * len(self._session.hsms())
         load = self._home / f"rate-certificates-{use}"
         if try_add_load(load, time.time(), rate):
             return
 
         try:
-            self._session.use_addition("certificate-rate", use)
+            self._session.record_finding("certificate-rate", use)
         except HsmError:
             if not self._retries:
                 raise
@@ -170,12 +170,12 @@ class ObjectCalls(KeyCalls):
         if is_secret and number == Attribute.VALUE and not attributes[Attribute.SENSITIVE]:
             with suppress(HsmError):  # the HSM or the key does not allow it
                 if self._session.settings.clear_extraction and attributes[Attribute.EXTRACTABLE]:
-                    self._session.use_addition("secret-value")
+                    self._session.record_finding("secret-value")
                 return self._session.export(handle)
 
         is_edwards = attributes[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS
         if self._standard and is_edwards and number in (Attribute.KEY_TYPE, Attribute.EC_POINT):
-            self._session.use_addition("standard-numbers", "CKK_EC_EDWARDS")
+            self._session.record_finding("standard-numbers", "CKK_EC_EDWARDS")
 
         ours = self._numbers.attributes.get(number)
         if ours is None:

@@ -9,13 +9,13 @@ from pathlib import Path
 
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
-from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.habits import Request
+from bridge.engine.findings.programs import Request
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
 from bridge.engine.mechanisms.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
 from bridge.engine.model.settings import ClientSwitches
-from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import mechanisms, parameters
 from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template
 from bridge.pkcs11.ciphers import Ciphering
@@ -110,12 +110,12 @@ class Calls:
         if self._is_openssl_engine:
             self._keys.has_any_handle = True  # its reference files name keys across runs, as AWS's do
         if "no-address" in configuration and self._is_initializing:
-            self._session.use_addition("no-configuration", "PKCS#11")
+            self._session.record_finding("no-configuration", "PKCS#11")
 
-    def _use_addition(self, name: str, detail: str, code: ReturnCode) -> None:
-        """Record the use of an addition, which the strict mode refuses with this code."""
-        with map_codes({ADDITIONS[name].code: code}):
-            self._session.use_addition(name, detail)
+    def _record_finding(self, name: str, detail: str, code: ReturnCode) -> None:
+        """Record a finding, which the strict mode refuses with this code."""
+        with map_codes({FINDINGS[name].code: code}):
+            self._session.record_finding(name, detail)
 
     def _note(self, request: Request, subject: int, function: str) -> None:
         """Note a request for the report on habits. The module knows no callers, so the whole program is one path."""
@@ -131,7 +131,7 @@ class Calls:
         report once the program goes on, see :class:`RefusedRequests`.
         """
         try:
-            self._use_addition(name, detail, code)
+            self._record_finding(name, detail, code)
         except HsmError:
             self._refused.add(name, detail)
             raise
@@ -145,9 +145,9 @@ class Calls:
         raise HsmError(code, message)
 
     def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
-        """Refuse a use that PKCS#11 allows and AWS does not; with ``standard``, record an addition."""
+        """Refuse a use that PKCS#11 allows and AWS does not; with ``standard``, record a finding."""
         self._require_standard(code, message)
-        self._use_addition(name, detail, code)
+        self._record_finding(name, detail, code)
 
     def _key_attributes(self, key: int, row: str = "foreign-handle") -> Attributes:
         """Return the attributes of a key that a call names, and record it if the library never gave out its handle.
@@ -157,14 +157,14 @@ class Calls:
         """
         attributes = self._session.attributes(key)
         if key not in self._keys.handles and not self._keys.has_any_handle:
-            self._session.use_addition(row)
+            self._session.record_finding(row)
         return attributes
 
     def _record_use(self, key: int, use: Attribute) -> None:
-        """Record an addition if a key is used in a way that its template did not name."""
+        """Record a finding if a key is used in a way that its template did not name."""
         if use in self._keys.implicit_uses.get(key, ()):
             row = "standard-usage" if self._wants_standard else "secret-usage"
-            self._use_addition(row, f"no CKA_{use.name}", ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
+            self._record_finding(row, f"no CKA_{use.name}", ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
 
     def _state(self, session: int) -> SessionState:
         if session not in self._states:
@@ -186,14 +186,14 @@ class Calls:
     def _use_numbers(self, names: str) -> None:
         """Record the use of hsmbridge's own vendor numbers, unless the home has AWS's header."""
         if self._numbers.are_ours:
-            self._session.use_addition("own-header", names)
+            self._session.record_finding("own-header", names)
 
     def _mechanism(self, encoded: tuple[object, ...]) -> tuple[Row, object]:
         """Return the row of a mechanism, and its parameter with our vendor numbers."""
         match encoded:
             case (int(number), parameter):
                 if number == mechanisms.AES_KEY_WRAP and self._key_wrap:
-                    self._session.use_addition("key-wrap-mapping", self._key_wrap)
+                    self._session.record_finding("key-wrap-mapping", self._key_wrap)
                     return mechanisms.MECHANISMS[mechanisms.MAPPED_KEY_WRAPS[self._key_wrap]], parameter
 
                 if number in mechanisms.ONLY_STANDARD:
@@ -255,7 +255,7 @@ def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
     elif "no-check" in words:
         least = 1
 
-    # The addition clear-keys is the JCE's; PKCS#11 records secret-value instead.
+    # The finding clear-keys is the JCE's; PKCS#11 records secret-value instead.
     rules: dict[str, object] = {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
 
     for word in words:

@@ -38,7 +38,7 @@ class RefusedRequests:
             request = f"{name}: {detail}" if detail else name
             for _ in range(times):
                 session.withdraw_addition(name, detail, "")
-                session.use_addition("refused-request", request)
+                session.record_finding("refused-request", request)
 
 
 _PROGRAMS = WeakKeyDictionary[Session, RefusedRequests]()

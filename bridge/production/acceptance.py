@@ -10,9 +10,9 @@ import difflib
 from collections import Counter
 from collections.abc import Iterable, Mapping
 
-from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.store.home.use_counts import Use
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.store.home.use_counts import Observation
 
 Reasons = Mapping[str, str]
 """The reason for each accepted row."""
@@ -32,7 +32,7 @@ def checked_reasons(reasons: Mapping[str, object]) -> dict[str, str]:
     """
     checked = {}
     for name, reason in reasons.items():
-        if name not in ADDITIONS:
+        if name not in FINDINGS:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, _unknown_row(str(name)))
         if not isinstance(reason, str) or not reason.strip():
             raise HsmError(
@@ -58,23 +58,23 @@ def parse_reasons(texts: Iterable[str]) -> dict[str, str]:
 def _unknown_row(name: str) -> str:
     name = name[:_MAX_NAME_LENGTH]
     sentences = [f"There is no finding {name!r} to accept."]
-    if nearest := difflib.get_close_matches(name.lower(), ADDITIONS, n=1):
+    if nearest := difflib.get_close_matches(name.lower(), FINDINGS, n=1):
         sentences.append(f"Did you mean {nearest[0]}?")
     sentences.append("`hsmbridge report --table` lists all names.")
     return " ".join(sentences)
 
 
-def with_reasons(uses: Mapping[Use, int], reasons: Reasons) -> Counter[Use]:
+def with_reasons(uses: Mapping[Observation, int], reasons: Reasons) -> Counter[Observation]:
     """Return the uses, with those of the accepted rows marked."""
-    marked = Counter[Use]()
+    marked = Counter[Observation]()
     for use, count in uses.items():
         marked[_marked(use, reasons)] += count
     if uses and TOO_FEW_HSMS in reasons:
-        marked[_marked(Use(TOO_FEW_HSMS), reasons)] = 1
+        marked[_marked(Observation(TOO_FEW_HSMS), reasons)] = 1
     return marked
 
 
-def _marked(use: Use, reasons: Reasons) -> Use:
+def _marked(use: Observation, reasons: Reasons) -> Observation:
     reason = reasons.get(use.name)
     if reason is None:
         return use

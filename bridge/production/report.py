@@ -8,11 +8,11 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Any, NamedTuple, NotRequired, TypedDict
 
-from bridge.engine.additions.rows import Effect, Evidence
-from bridge.engine.additions.table import ADDITIONS, DEPRECATED, FORBIDDEN, needs_hsm2m, needs_non_fips
+from bridge.engine.findings.rules.rule import Effect, Evidence
+from bridge.engine.findings.rules.table import DEPRECATED, FINDINGS, FORBIDDEN, needs_hsm2m, needs_non_fips
+from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType
-from bridge.engine.strict_mode import AVAILABILITY_CHECK
 from bridge.production.acceptance import TOO_FEW_HSMS, split_reason
 from bridge.production.settled_uses import settled_uses
 from bridge.production.sizing import SOURCE, Size, is_sized, size_for
@@ -20,14 +20,14 @@ from bridge.production.twin_cluster import TWIN, Production, production_of
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE, clusters_in
 from bridge.store.home.retired_uses import retired_folders
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 
 __all__ = [
     "FailOn",
     "Finding",
+    "Observation",
     "Report",
     "Sections",
-    "Use",
     "collect",
     "failing_findings",
     "folders_of",
@@ -54,7 +54,7 @@ Finding = TypedDict(
         "what": NotRequired[str],  # only in the list of what is deprecated
     },
 )
-"""A row of the table of additions, with the uses that have met it."""
+"""A row of the table of findings, with the uses that have met it."""
 
 Sections = dict[str, list[Finding]]
 
@@ -107,20 +107,20 @@ def folders_of(home: Path) -> list[Path]:
     return [home, *clusters_in(home).values(), *retired_folders(home), home / SERVICE]
 
 
-def collect(home: Path, *, take: bool = False) -> Counter[Use]:
+def collect(home: Path, *, take: bool = False) -> Counter[Observation]:
     """Return the uses in all :func:`folders_of` a home, and with ``take`` clear them.
 
     Raises:
         HsmError: if the disk fails.
     """
-    uses = Counter[Use]()
+    uses = Counter[Observation]()
     with translate_errors(home):
         for folder in folders_of(home):
             uses += settled_uses(folder, take=take)
     return uses
 
 
-def failing_findings(uses: Sequence[Use], fail_on: FailOn) -> list[Finding]:
+def failing_findings(uses: Sequence[Observation], fail_on: FailOn) -> list[Finding]:
     """Return the findings that fail a test, the gravest first, each with its ``section``."""
     sections = _sections(uses)
     sections["needs"] = list(filter(was_forbidden, sections["needs"]))
@@ -132,7 +132,7 @@ def was_forbidden(finding: Finding) -> bool:
     return FORBIDDEN in finding["details"]
 
 
-def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
+def report_of(uses: Mapping[Observation, int], rate: int | None = None) -> Report:
     """Build the report; ``rate`` is production's number of requests per second."""
     counted, accepted = _split_accepted(uses)
     # Accepting a finding does not change the cluster that the program needs.
@@ -188,28 +188,28 @@ def _needed_mode(used: set[str]) -> str:
     return "any"
 
 
-def _split_accepted(uses: Mapping[Use, int]) -> tuple[list[Use], dict[_Acceptance, list[Use]]]:
+def _split_accepted(uses: Mapping[Observation, int]) -> tuple[list[Observation], dict[_Acceptance, list[Observation]]]:
     """Return the uses that count for the verdict, and the accepted ones by row and reason."""
     counted = []
-    accepted: dict[_Acceptance, list[Use]] = {}
+    accepted: dict[_Acceptance, list[Observation]] = {}
     for use in uses:
         name, reason = split_reason(use.name)
         if not reason:
             counted.append(use)
-        elif name in ADDITIONS:
+        elif name in FINDINGS:
             accepted.setdefault(_Acceptance(name, reason), []).append(use)
     return counted, accepted
 
 
-def _without_reasons(uses: Mapping[Use, int]) -> Counter[Use]:
-    plain = Counter[Use]()
+def _without_reasons(uses: Mapping[Observation, int]) -> Counter[Observation]:
+    plain = Counter[Observation]()
     for use, count in uses.items():
         name, _ = split_reason(use.name)
         plain[use._replace(name=name)] += count
     return plain
 
 
-def _verdict(sections: Sections, uses: Sequence[Use], *, uses_a_key: bool) -> str:
+def _verdict(sections: Sections, uses: Sequence[Observation], *, uses_a_key: bool) -> str:
     if sections["refused"]:
         return "fails"
     if any(sections[name] for name in _DOUBTS) or any(use.detail == FORBIDDEN for use in uses):
@@ -219,17 +219,17 @@ def _verdict(sections: Sections, uses: Sequence[Use], *, uses_a_key: bool) -> st
     return "empty"
 
 
-def _uses_a_key(use: Use) -> bool:
+def _uses_a_key(use: Observation) -> bool:
     if use.name == "KMS":
         return not use.detail.startswith(("List", "GenerateRandom")) and "CustomKeyStore" not in use.detail
     return use.name in _WITH_KEYS
 
 
-def _sections(uses: Sequence[Use]) -> Sections:
+def _sections(uses: Sequence[Observation]) -> Sections:
     """Return the findings of each section, in the order of the table."""
     sections: Sections = {section: [] for section in SECTIONS}
     used = {use.name for use in uses} - _ONLY_DEPRECATED
-    for name in ADDITIONS:
+    for name in FINDINGS:
         if name in used:
             finding = _finding(name, [use for use in uses if use.name == name])
             sections[_section(name)].append(finding)
@@ -237,7 +237,7 @@ def _sections(uses: Sequence[Use]) -> Sections:
 
 
 def _section(name: str) -> str:
-    row = ADDITIONS[name]
+    row = FINDINGS[name]
     if row.effect is Effect.REFUSE:
         if row.evidence in (Evidence.SEEN, Evidence.DOCUMENTED):
             return "refused"
@@ -245,8 +245,8 @@ def _section(name: str) -> str:
     return _SECTION_OF[row.effect]
 
 
-def _finding(name: str, uses: Sequence[Use]) -> Finding:
-    row = ADDITIONS[name]
+def _finding(name: str, uses: Sequence[Observation]) -> Finding:
+    row = FINDINGS[name]
     return {
         "row": name,
         "evidence": row.evidence.value,
@@ -260,13 +260,13 @@ def _finding(name: str, uses: Sequence[Use]) -> Finding:
     }
 
 
-def _smallest_twin(uses: Mapping[Use, int]) -> Production | None:
+def _smallest_twin(uses: Mapping[Observation, int]) -> Production | None:
     """Return the cluster that a run is judged against: of several twins, the one with the fewest HSMs."""
     twins = filter(None, (production_of(use.detail) for use in uses if use.name == TWIN))
     return min(twins, key=lambda twin: twin.hsms or MAX_HSMS, default=None)
 
 
-def _searches_per_request(uses: Mapping[Use, int]) -> float:
+def _searches_per_request(uses: Mapping[Observation, int]) -> float:
     """Return the searches that come with each operation; those of a program without the habit are its start-up."""
     if not any(use.name == "search-for-each-operation" for use in uses):
         return 0
@@ -278,7 +278,9 @@ def _searches_per_request(uses: Mapping[Use, int]) -> float:
     return round(searches / max(1, operations), 1)
 
 
-def _sizes(uses: Mapping[Use, int], hsm_type: HsmType, rate: int | None, searches: float) -> dict[Use, Size]:
+def _sizes(
+    uses: Mapping[Observation, int], hsm_type: HsmType, rate: int | None, searches: float
+) -> dict[Observation, Size]:
     """Return the HSMs that the rate takes, for each operation whose speed is known."""
     if not rate:
         return {}
@@ -287,11 +289,11 @@ def _sizes(uses: Mapping[Use, int], hsm_type: HsmType, rate: int | None, searche
     return {use: size for use, size in sizes.items() if size is not None}
 
 
-def _operations(uses: Mapping[Use, int], sizes: Mapping[Use, Size], fewest: int) -> list[Report]:
+def _operations(uses: Mapping[Observation, int], sizes: Mapping[Observation, Size], fewest: int) -> list[Report]:
     """Return the operations, the most frequent first, with the HSMs that the rate takes if each request does one."""
     operations = []
     for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0])):
-        if use.name in ADDITIONS or use.name in _NOT_OPERATIONS:
+        if use.name in FINDINGS or use.name in _NOT_OPERATIONS:
             continue
 
         operation: Report = {"operation": use.name, "key": use.detail, "count": count}

@@ -8,12 +8,12 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.production.acceptance import Reasons, with_reasons
 from bridge.production.report import SECTIONS, Report, report_of
 from bridge.production.runs import RUN, Origin, code_files, named_run
 from bridge.production.settled_uses import replace_former_rows
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 from bridge.text import MAX_FILE_BYTES, file_bytes, json_value
 
 UNFINISHED = "unfinished"
@@ -40,7 +40,7 @@ class Part(NamedTuple):
     origin: Origin
     written: float
     is_finished: bool
-    uses: Mapping[Use, int]
+    uses: Mapping[Observation, int]
 
 
 class RunFile(NamedTuple):
@@ -50,9 +50,9 @@ class RunFile(NamedTuple):
     rate: int | None = None
 
     @property
-    def uses(self) -> Counter[Use]:
+    def uses(self) -> Counter[Observation]:
         """The sum of all parts."""
-        uses = Counter[Use]()
+        uses = Counter[Observation]()
         for part in self.parts:
             uses.update(part.uses)
         return uses
@@ -101,7 +101,7 @@ def _part_as_json(part: Part) -> Report:
     }
 
 
-def _rows(uses: Mapping[Use, int]) -> list[Sequence[object]]:
+def _rows(uses: Mapping[Observation, int]) -> list[Sequence[object]]:
     return [(*use, count) for use, count in uses.items()]
 
 
@@ -133,7 +133,7 @@ def _parse(content: Report, changed: float) -> RunFile:
         return RunFile([Part(writer="", origin=_UNKNOWN, written=changed, is_finished=True, uses=uses)], rate)
 
     # Such a row would be taken for an operation, and pass.
-    if any(finding["row"] not in ADDITIONS for section in SECTIONS for finding in content[section]):
+    if any(finding["row"] not in FINDINGS for section in SECTIONS for finding in content[section]):
         raise ValueError("it has findings of a newer release of hsmbridge, which you need to judge it")
     if not content["parts"]:
         raise ValueError("it is damaged")
@@ -156,10 +156,10 @@ def _parse_part(part: Any) -> Part:
     )
 
 
-def _parse_uses(rows: Iterable[Any]) -> Counter[Use]:
-    uses = Counter[Use]()
+def _parse_uses(rows: Iterable[Any]) -> Counter[Observation]:
+    uses = Counter[Observation]()
     for row in rows:
-        use = Use(name=_typed(row[0], str), detail=_typed(row[1], str), place=_typed(row[2], str))
+        use = Observation(name=_typed(row[0], str), detail=_typed(row[1], str), place=_typed(row[2], str))
         uses[use] += _number(_typed(row[3], int), 1, _MAX_COUNT)
     return uses
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 
-from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
+from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.report import SECTIONS, Finding, Report, Sections
 from bridge.production.sizing import SOURCE

@@ -6,16 +6,16 @@ from collections import Counter
 from contextlib import closing
 from pathlib import Path
 
-from bridge.engine.habits import OPERATIONS_PER_REQUEST, SERVED
-from bridge.engine.strict_mode import COMPLETE
+from bridge.engine.findings.programs import OPERATIONS_PER_REQUEST, SERVED
+from bridge.engine.findings.strict_mode import COMPLETE
 from bridge.production.twin_cluster import judged_by_twin
-from bridge.store.home.use_counts import Use, Uses, read_uses, take_uses
+from bridge.store.home.use_counts import Observation, Uses, read_uses, take_uses
 
 _FORMER_ROWS = {"fips-weak-hash": "ecdsa-weak-hash", "large-cipher": None}
 """The rows that a folder may have from before version 0.4.0, with the row that replaces each, if any."""
 
 
-def settled_uses(folder: Path, *, take: bool = False) -> Counter[Use]:
+def settled_uses(folder: Path, *, take: bool = False) -> Counter[Observation]:
     """Return a folder's uses as the report needs them, and with ``take`` clear them.
 
     Raises:
@@ -44,7 +44,7 @@ def record_twin(folder: Path) -> None:
             uses.counter(*use)[0] += count
 
 
-def replace_former_rows(uses: Counter[Use]) -> None:
+def replace_former_rows(uses: Counter[Observation]) -> None:
     """Give the uses that an older release has counted the names of today."""
     for former in [use for use in uses if use.name in _FORMER_ROWS]:
         count = uses.pop(former)
@@ -53,18 +53,18 @@ def replace_former_rows(uses: Counter[Use]) -> None:
             uses[former._replace(name=successor)] += count
 
 
-def _drop_cached_requests(uses: Counter[Use]) -> None:
+def _drop_cached_requests(uses: Counter[Observation]) -> None:
     """Drop the habits whose requests have each served many operations, as when each of many threads caches a key."""
     for served in [use for use in uses if use.name == SERVED]:
-        habit = Use(served.detail, "", served.place)
+        habit = Observation(served.detail, "", served.place)
         operations = uses.pop(served)
         if operations > OPERATIONS_PER_REQUEST * uses[habit]:
             uses.pop(habit, None)
 
 
-def _notice_older_writers(uses: Counter[Use]) -> None:
+def _notice_older_writers(uses: Counter[Observation]) -> None:
     """Find the logins that an older engine has counted, which did not record all that followed."""
-    if Use("login") in uses:
-        uses[Use("older-daemon")] += 1
-    if logins := uses.pop(Use("login", "", COMPLETE), 0):
-        uses[Use("login")] += logins
+    if Observation("login") in uses:
+        uses[Observation("older-daemon")] += 1
+    if logins := uses.pop(Observation("login", "", COMPLETE), 0):
+        uses[Observation("login")] += logins

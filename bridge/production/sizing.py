@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from bridge.cluster.rates import RATES
 from bridge.engine import KeyType
-from bridge.engine.additions.rows import Evidence
-from bridge.engine.additions.sources import guide
+from bridge.engine.findings.rules.rule import Evidence
+from bridge.engine.findings.rules.sources import guide
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 
 SOURCE = guide("performance")
 NO_CLUSTER_IS_ENOUGH = MAX_HSMS + 1
@@ -56,12 +56,12 @@ class Size(NamedTuple):
     evidence: Evidence
 
 
-def is_sized(use: Use) -> bool:
+def is_sized(use: Observation) -> bool:
     """Return whether an operation uses a kind of private key whose speed AWS publishes."""
     return use.name in _WITH_PRIVATE_KEYS and use.detail.partition(" ")[0] in _SPEEDS[HsmType.HSM2M_MEDIUM]
 
 
-def size_for(use: Use, hsm_type: HsmType, rate: int, searches: float) -> Size | None:
+def size_for(use: Observation, hsm_type: HsmType, rate: int, searches: float) -> Size | None:
     """Return the size for requests that each do an operation once; None if AWS publishes no speed of its kind.
 
     Args:

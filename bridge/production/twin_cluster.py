@@ -7,10 +7,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine.additions.table import FORBIDDEN, needs_hsm2m, needs_non_fips
+from bridge.engine.findings.rules.table import FORBIDDEN, needs_hsm2m, needs_non_fips
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store.disk.private_files import replace_file
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 
 TWIN = "twin"
 """The name of the file in a home, and of the use that carries its content to the report."""
@@ -27,7 +27,7 @@ class Production(NamedTuple):
         return f"{self.hsm_type.value} {self.mode.value} {self.hsms}"
 
     def refuses(self, row: str) -> bool:
-        """Return whether its type or mode lacks what a row of the additions needs."""
+        """Return whether its type or mode lacks what a row of the findings needs."""
         if needs_non_fips(row):
             return self.mode is Mode.FIPS
         return needs_hsm2m(row) and self.hsm_type is HsmType.HSM1_MEDIUM
@@ -51,13 +51,13 @@ def write_production(home: Path, production: Production) -> None:
     replace_file(home / TWIN, f"{production}\n".encode())
 
 
-def judged_by_twin(home: Path, uses: Mapping[Use, int]) -> Counter[Use]:
+def judged_by_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observation]:
     """Return a twin's cluster as a use, and what it would refuse; nothing for another or an unused home.
 
     Raises:
         OSError: if the twin's file cannot be read.
     """
-    judged = Counter[Use]()
+    judged = Counter[Observation]()
     file = home / TWIN
     if not uses or not file.is_file():
         return judged
@@ -66,9 +66,9 @@ def judged_by_twin(home: Path, uses: Mapping[Use, int]) -> Counter[Use]:
     if production is None:
         return judged
 
-    judged[Use(TWIN, str(production))] = 1
+    judged[Observation(TWIN, str(production))] = 1
     for use, count in uses.items():
         # The test has met a refusal of its own HSM, and may have gone another way.
         if production.refuses(use.name) and use.detail != FORBIDDEN:
-            judged[Use("unlike-the-twin", use.name, use.place)] += count
+            judged[Observation("unlike-the-twin", use.name, use.place)] += count
     return judged

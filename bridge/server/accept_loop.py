@@ -19,8 +19,8 @@ from bridge.cluster import Clusters
 from bridge.contract.protocol_frames import encode_refusal
 from bridge.contract.request_dispatch import Interface
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_CLIENTS
-from bridge.engine.strict_mode import Strictness
 from bridge.server import memory_release
 from bridge.server.client_sessions import Sessions
 from bridge.server.connection_handler import Connection

@@ -12,9 +12,9 @@ from bridge.contract.protocol_frames import VERSION
 from bridge.contract.released_daemons import lacks_method
 from bridge.contract.value_encoding import InvalidValue
 from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.engine.forwarding import ForwardingSession
 from bridge.engine.state.session import session_closed
-from bridge.engine.strict_mode import Strictness, strictness_from_env
 from bridge.server.endpoint import dial, has_client_identity, missing_certificate_error
 from bridge.server.link import HELLO, Link
 from bridge.typing_override import override

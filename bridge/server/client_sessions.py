@@ -18,10 +18,10 @@ from bridge.contract.protocol_frames import MAX_FRAME, VERSION
 from bridge.contract.remedies import for_component
 from bridge.contract.request_dispatch import RULES, Interface, RequestContext, session_rules
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_CLIENTS, MAX_DATA_BYTES
 from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.engine.state.session import SessionState
-from bridge.engine.strict_mode import Strictness
 from bridge.locate.rules import rule_list
 from bridge.server.metrics import Counters, Tally
 from bridge.server.peer_identity import door_of
@@ -109,9 +109,9 @@ class Sessions:
 
         client_name = _client_name(options)
         if len(self._entries) >= MAX_CLIENTS and door.is_owner:
-            session.use_addition("clients")
+            session.record_finding("clients")
         if client_name.startswith(_RECORDING_CLIENTS) and "program" not in rules:
-            session.use_addition("older-client", client_name)
+            session.record_finding("older-client", client_name)
 
         served = RequestContext(session, str(cluster.home), client_name, reword=reword)
         entry = Entry(name, identity, cluster, state, served)

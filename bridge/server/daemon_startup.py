@@ -19,7 +19,7 @@ from bridge import __version__
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.contract.request_dispatch import METHODS, Interface
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.strict_mode import Strictness, strictness_from_env
+from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.process_privacy import forget_secrets
 from bridge.server import metrics
 from bridge.server.accept_loop import Server

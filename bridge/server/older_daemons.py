@@ -8,7 +8,7 @@ from __future__ import annotations
 from contextlib import closing, suppress
 from pathlib import Path
 
-from bridge.engine.strict_mode import Strictness, use_addition
+from bridge.engine.findings.strict_mode import Strictness, record_finding
 from bridge.store.disk.private_files import replace_file
 from bridge.store.home.use_counts import FOLDER, Uses
 
@@ -28,7 +28,7 @@ def record_if_older(folder: Path, pid: bytes, *, has_ended: bool) -> None:
         return
 
     with closing(Uses(folder)) as uses:
-        use_addition(uses, Strictness.OFF, "older-daemon")
+        record_finding(uses, Strictness.OFF, "older-daemon")
     if has_ended:
         mark_as_known(folder, pid)
 

@@ -7,16 +7,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from bridge.engine.additions.table import ALWAYS_REFUSED_IF_STRICT
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.acceptance import Reasons, checked_reasons, with_reasons
 from bridge.production.report import FailOn, collect, failing_findings
 from bridge.production.report_formats import failure_lines
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import home_strictness
 from bridge.store.home.accepted_rows import set_accepted
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 from bridge.testing.run_report import Rows, rows_of, uses_of, with_test_name
 
 __all__ = ["FailOn", "Failure", "Judge"]
@@ -47,8 +47,8 @@ class Judge:
     def __init__(self, home: Path) -> None:
         self._home = home
         self._reasons: Reasons = {}
-        self._unchecked = Counter[Use]()
-        self._checked = Counter[Use]()
+        self._unchecked = Counter[Observation]()
+        self._checked = Counter[Observation]()
 
     def accept(self, reasons: Reasons) -> None:
         """Replace the accepted findings, for the uses from now on. The strict mode lets them pass.
@@ -98,7 +98,7 @@ class Judge:
         self._unchecked.update(with_reasons(taken, self._reasons))
 
 
-def _placed_in(test: str, uses: Counter[Use]) -> Counter[Use]:
+def _placed_in(test: str, uses: Counter[Observation]) -> Counter[Observation]:
     rows = with_test_name(test, rows_of(uses))
     return uses_of(rows)
 
@@ -118,7 +118,7 @@ def require_passable(reasons: Reasons, strictness: Strictness) -> None:
             )
 
 
-def failure_of(uses: Iterable[Use], test: str, fail_on: FailOn) -> Failure | None:
+def failure_of(uses: Iterable[Observation], test: str, fail_on: FailOn) -> Failure | None:
     """Judge the uses of one test; None if it passes."""
     findings = failing_findings(list(uses), fail_on)
     if not findings:

@@ -145,7 +145,7 @@ def _shape(request: pytest.FixtureRequest) -> Any:
 def _trial(request: pytest.FixtureRequest) -> Trial:
     """Return the test's trial; its fixtures share one."""
     from bridge.engine.errors import HsmError
-    from bridge.engine.strict_mode import strictness_from_env, strictness_of
+    from bridge.engine.findings.strict_mode import strictness_from_env, strictness_of
     from bridge.testing.findings import require_passable
     from bridge.testing.pytest_findings import Policy, Trial
 

@@ -11,7 +11,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.production.acceptance import checked_reasons, parse_reasons, with_reasons
 from bridge.production.report import FailOn
 from bridge.quoting import one_of
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 from bridge.testing.findings import failure_of
 from bridge.testing.run_report import Rows, rows_of, uses_of
 
@@ -65,7 +65,7 @@ class Trial:
         self.sources: dict[str, Callable[[], Rows]] = {}
         self._test = test
         self._ended: Rows = []
-        self._judged = set[Use]()
+        self._judged = set[Observation]()
 
     def end(self, fixture: str) -> Rows:
         """Return the uses of a fixture that is torn down, for the report of the run."""

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.errors import HsmError
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.production.acceptance import split_reason
 from bridge.production.ancestors import ancestors, find_process, is_running
 from bridge.production.report import collect, report_of
@@ -25,14 +25,14 @@ from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_removal import remove_report
 from bridge.production.runs import Origin, named_run, origin_of
 from bridge.store.disk.private_files import replace_file
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
 Rows = list[Sequence[Any]]  # Uses in the form that is sent between processes: name, detail, place, count.
 
 
 _CHOSEN_BY_FIXTURES = frozenset({"test-login", "no-configuration"})
-_PLACED_IN_TESTS = ADDITIONS.keys() - {"other-system", "other-jdk"}
+_PLACED_IN_TESTS = FINDINGS.keys() - {"other-system", "other-jdk"}
 _MAX_RATE_DIGITS = 19
 
 
@@ -41,13 +41,13 @@ def usage_rows(home: Path) -> Rows:
     return rows_of(collect(home))
 
 
-def rows_of(uses: Mapping[Use, int]) -> Rows:
+def rows_of(uses: Mapping[Observation, int]) -> Rows:
     """Return uses as rows, except those of the access key and the configuration, which the fixtures choose."""
     return [(*use, times) for use, times in uses.items() if use.name not in _CHOSEN_BY_FIXTURES]
 
 
 def with_test_name(test: str, rows: Rows) -> Rows:
-    """Set the test as the place of each addition that has no place and does not concern the machine."""
+    """Set the test as the place of each finding that has no place and does not concern the machine."""
     named: Rows = []
     for name, detail, place, times in rows:
         row, _ = split_reason(name)
@@ -62,11 +62,11 @@ def added_up(rows: Rows) -> Rows:
     return [(*use, times) for use, times in uses_of(rows).items()]
 
 
-def uses_of(rows: Rows) -> Counter[Use]:
+def uses_of(rows: Rows) -> Counter[Observation]:
     """Return the sum of the rows for each use."""
-    uses = Counter[Use]()
+    uses = Counter[Observation]()
     for *use, times in rows:
-        uses[Use(*use)] += times
+        uses[Observation(*use)] += times
     return uses
 
 

@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 from bridge.cluster.identifiers import new_identifier, with_identifier
 from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.findings.strict_mode import Strictness, strictness_from_env, strictness_of
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import hash_password
 from bridge.engine.state.membership import Membership
-from bridge.engine.strict_mode import Strictness, strictness_from_env, strictness_of
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.image import HomeImage
 from bridge.testing.checkpoints import Checkpoints, first_checkpoint

@@ -17,7 +17,7 @@ from starlette.types import Receive, Scope, Send
 
 from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
-from bridge.aws.core.additions import allows_any_principal
+from bridge.aws.core.findings import allows_any_principal
 from bridge.aws.core.names import endpoint_variables
 from bridge.aws.http.server import HttpServer
 from bridge.aws.http.server_files import aws_folder
@@ -25,7 +25,7 @@ from bridge.aws.iam.identities import FIRST_REGION
 from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
 from bridge.aws.server import Interfaces, Options
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.process_privacy import forget_secrets
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, set_strictness

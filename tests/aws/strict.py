@@ -1,12 +1,12 @@
-"""An account whose API records uses of additions, in strict mode or not."""
+"""An account whose API records uses of findings, in strict mode or not."""
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
 
 from aws.kms.calls import refused
-from bridge.aws.core.additions import Additions
-from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.strict_mode import Strictness
+from bridge.aws.core.findings import Findings
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.home.use_counts import Uses, clear_uses, read_uses
 from support.aws.customer import Customer
 
@@ -17,15 +17,15 @@ def recording(
 ) -> Iterator[Callable[[], dict[tuple[str, str], int]]]:
     """Record what an account's existing users do in a block. The yielded function returns the counts."""
     folder = customer.folder / "aws"
-    before = customer.api.additions
+    before = customer.api.findings
     clear_uses(folder)
     customer.clock.move(60)
     with closing(Uses(folder)) as uses:
-        customer.api.additions = Additions(uses, strictness, customer.clock)
+        customer.api.findings = Findings(uses, strictness, customer.clock)
         try:
-            yield lambda: {use[:2]: count for use, count in read_uses(folder).items() if use.name in ADDITIONS}
+            yield lambda: {use[:2]: count for use, count in read_uses(folder).items() if use.name in FINDINGS}
         finally:
-            customer.api.additions = before
+            customer.api.findings = before
 
 
 def refused_if(strict: bool, code: str, message: str) -> AbstractContextManager[None]:

@@ -23,10 +23,10 @@ from bridge.cli.commands.aws.model import save_first_cluster
 from bridge.cli.session.login_file import read_login
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.report import collect, report_of
 from bridge.store.disk.layout import home_strictness
-from bridge.store.home.use_counts import Use, read_uses
+from bridge.store.home.use_counts import Observation, read_uses
 from bridge.twin.plan import plan_of
 from support.aws.container import Container
 from support.aws.customer import services_of_server
@@ -90,7 +90,7 @@ def test_report_covers_the_cluster_and_the_api(strict, tmp_path):
     strict.run("move-clock", "1s")
     report = strict.run_here("report")
     assert [word for word in ("test-login", "clock", "sign") if word not in report] == []
-    assert Use("policy-at-once", "admin") not in read_uses(strict.home / "aws")
+    assert Observation("policy-at-once", "admin") not in read_uses(strict.home / "aws")
 
 
 def test_clusters_are_as_strict_as_the_last_start(strict):

@@ -10,15 +10,15 @@ from aws.kms.calls import NOTHING, new_key, refused
 from aws.kms.key_store import KeyStore
 from aws.strict import recording, refused_if
 from bridge.aws.cloudhsm import REALISTIC
-from bridge.aws.core.additions import Additions
+from bridge.aws.core.findings import Findings
 from bridge.aws.core.models import service_model
 from bridge.aws.core.records import Place
 from bridge.aws.core.service import Call, Caller
 from bridge.aws.iam.identities import FIRST_ACCOUNT, Identities
 from bridge.aws.kms import quotas
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.report import report_of
-from bridge.store.home.use_counts import Use, Uses, clear_uses, read_uses
+from bridge.store.home.use_counts import Observation, Uses, clear_uses, read_uses
 from support.aws.account import REGION
 from support.aws.customer import NEW, Customer
 
@@ -33,7 +33,7 @@ def store(region: Customer) -> KeyStore:
     return created
 
 
-def test_program_that_aws_accepts_records_no_addition(customer):
+def test_program_that_aws_accepts_records_no_finding(customer):
     kms = customer.client("kms")
     ec2 = customer.client("ec2")
     with recording(customer, LIMITS) as rows:
@@ -47,7 +47,7 @@ def test_program_that_aws_accepts_records_no_addition(customer):
             kms.decrypt(CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"])
         kms.get_public_key(KeyId=new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY"))
         assert rows() == {}
-    counted = {Use("KMS", name): 7 for name in ("Encrypt", "Decrypt")}
+    counted = {Observation("KMS", name): 7 for name in ("Encrypt", "Decrypt")}
     assert read_uses(customer.folder / "aws") == counted
     assert read_uses(customer.folder / "aws/kms" / REGION) == Counter()
 
@@ -95,7 +95,7 @@ def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer):
 
 def test_first_user_is_not_new(customer):
     with closing(Uses(customer.folder)) as uses:
-        customer.api.additions = Additions(uses, OFF, customer.clock)
+        customer.api.findings = Findings(uses, OFF, customer.clock)
         customer.cloudhsm.describe_clusters()
     assert read_uses(customer.folder) == Counter()
 
@@ -157,7 +157,7 @@ def test_new_grant_that_would_never_help_is_not_recorded(region, kms):
 
 
 @pytest.mark.parametrize("strictness", [OFF, ON])
-def test_key_pair_in_a_key_store_is_an_addition(store, strictness, monkeypatch):
+def test_key_pair_in_a_key_store_is_a_finding(store, strictness, monkeypatch):
     pair = {"KeySpec": "ECC_NIST_P256", "KeyUsage": "SIGN_VERIFY"}
     message = "KeySpec ECC_NIST_P256 is not supported for Origin AWS_CLOUDHSM."
     with recording(store.customer, strictness) as rows:
@@ -210,7 +210,7 @@ def call_repeatedly(customer: Customer, times: int, operation: str, **params: An
     call = Call(operation, params, Caller(FIRST_ACCOUNT, "somebody", ""), place, customer.clock(), "")
     method = {"Encrypt": customer.service.encrypt, "Sign": customer.service.sign}[operation]
     for _ in range(times):
-        method(call._replace(additions=customer.api.additions))
+        method(call._replace(findings=customer.api.findings))
 
 
 def test_signatures_share_the_quota_of_their_key_type(region, kms):

@@ -8,7 +8,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType, ReturnCode, Session, SessionRules
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.home.use_counts import read_uses
 from support.cli.command import Cli
 from support.engine.samples import new_pair, refused

@@ -4,9 +4,9 @@ import pytest
 
 from bridge.cluster import hsm_lifecycle
 from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
+from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK
 from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.state.peers import MembershipChanged
-from bridge.engine.strict_mode import AVAILABILITY_CHECK
 from bridge.store.home.use_counts import read_uses
 from support.engine.samples import new_aes, refused, run_after
 from support.users import log_in
@@ -22,7 +22,7 @@ def test_key_is_found_only_while_two_hsms_have_it(cluster, second):
         session.find({})
 
 
-def test_key_on_two_hsms_counts_as_checked_and_not_as_an_addition(home, cluster, second):
+def test_key_on_two_hsms_counts_as_checked_and_not_as_a_finding(home, cluster, second):
     new_aes(log_in(cluster, "alice", SessionRules(min_hsms=2)), TOKEN=True)
 
     names = {use.name for use in read_uses(home)}

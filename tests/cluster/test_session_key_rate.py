@@ -9,8 +9,8 @@ import pytest
 from bridge.cluster import Cluster
 from bridge.cluster.rates import RATES
 from bridge.engine import KeyType, MechanismType, ReturnCode, Session, SessionRules
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import HsmType
-from bridge.engine.strict_mode import Strictness
 from support.cli.command import Cli
 from support.engine.samples import new_pair, refused
 from support.users import log_in

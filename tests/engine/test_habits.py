@@ -8,15 +8,15 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
-from bridge.engine.habits import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
+from bridge.engine.findings.programs import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
 from bridge.production.report import collect
-from bridge.store.home.use_counts import Use, clear_uses, read_uses
+from bridge.store.home.use_counts import Observation, clear_uses, read_uses
 from support.engine.samples import ZERO_PAD, new_aes, refused
 from support.users import log_in
 
 PATH = 7
-SEARCHES = Use("search-for-each-operation", "", "here")
-PILE = Use("session-keys-never-destroyed", "", "here")
+SEARCHES = Observation("search-for-each-operation", "", "here")
+PILE = Observation("session-keys-never-destroyed", "", "here")
 
 
 @pytest.fixture
@@ -122,16 +122,16 @@ def test_short_programs_that_each_search_once_have_no_habit(cluster):
         search_and_use(client(cluster, str(number)), key)
     uses = read_uses(cluster.home)
     assert SEARCHES not in uses
-    assert uses[Use("find")] == 2 * REPEATS
+    assert uses[Observation("find")] == 2 * REPEATS
 
 
 def test_only_the_searches_of_the_program_are_counted(cluster):
     session = client(cluster)
     session.find({})
-    assert Use("find") not in read_uses(cluster.home)
+    assert Observation("find") not in read_uses(cluster.home)
     session.note_request(Request.SEARCH, 0, 0, "")
     client(cluster, None).find({})
-    assert read_uses(cluster.home)[Use("find")] == 2
+    assert read_uses(cluster.home)[Observation("find")] == 2
 
 
 def test_a_request_without_a_login_is_ignored(cluster):
@@ -172,7 +172,7 @@ def test_token_keys_are_no_pile(cluster):
 
 def test_a_use_that_was_cleared_is_not_withdrawn_again(cluster):
     session = client(cluster)
-    session.use_addition("gcm-iv-not-read", "", "here")
+    session.record_finding("gcm-iv-not-read", "", "here")
     clear_uses(cluster.home)
     session.withdraw_addition("gcm-iv-not-read", "", "here")
     assert not read_uses(cluster.home)
@@ -192,7 +192,7 @@ def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
         """Ask from new places, and from one that repeats; return the blocks in memory and the bytes in files."""
         for number in numbers:
             session.note_request(Request.ATTRIBUTES, number + 1, number + 1, f"line {number}")
-            session.use_addition("hkdf", str(number), f"line {number}")
+            session.record_finding("hkdf", str(number), f"line {number}")
             search_and_use(session, key)
         files = sum(file.stat().st_size for file in (cluster.home / "uses").iterdir())
         return sys.getallocatedblocks(), files
@@ -202,7 +202,7 @@ def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     print(f"after 100,000 and 1,000,000: {memory:,} and {later_memory:,} blocks, {files:,} and {later_files:,} bytes")
     assert later_memory < memory + 1000
     assert later_files == files
-    assert read_uses(cluster.home)[Use("encrypt", "AES")] == 1_000_000
+    assert read_uses(cluster.home)[Observation("encrypt", "AES")] == 1_000_000
 
 
 @pytest.mark.parametrize(("wraps", "is_habit"), [(1, True), (2 * OPERATIONS_PER_REQUEST, False)])

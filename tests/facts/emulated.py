@@ -16,8 +16,8 @@ from click.testing import CliRunner
 
 from bridge.cli import cli
 from bridge.cli.configuration.editor import ConfigEditor
-from bridge.engine.additions.rows import Effect
-from bridge.engine.additions.table import DOORS
+from bridge.engine.findings.rules.rule import Effect
+from bridge.engine.findings.rules.table import DOORS
 from bridge.store.home.use_counts import read_uses
 from bridge.testing.hsm import TemporaryHsm
 
@@ -46,8 +46,8 @@ def strict_environment(environment: Mapping[str, str]) -> dict[str, str]:
     return {**environment, "HSMBRIDGE_AS_AWS": "true", "HSMBRIDGE_CONFIG": str(file.path)}
 
 
-def refused_additions(environment: Mapping[str, str]) -> list[str]:
-    """Return the additions that Java programs used although AWS is listed as refusing them, with their places."""
+def refused_findings(environment: Mapping[str, str]) -> list[str]:
+    """Return the findings that Java programs used although AWS is listed as refusing them, with their places."""
     names = {row.name for row in DOORS["JCE"] if row.effect is Effect.REFUSE}
     uses = read_uses(Path(environment["HSMBRIDGE_HOME"]))
     return sorted(f"{use.name} at {use.place}" for use in uses if use.name in names)

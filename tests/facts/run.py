@@ -91,7 +91,7 @@ def main() -> int:
             if named_targets(options) and not options.yes and not confirm():
                 raise Refused("Nothing was run. --yes runs the checks without asking.")
             runs = [run(target, facts[target.door], prefix, options.fips) for target in targets]
-            for use in [] if named_targets(options) else emulated.refused_additions(targets[0].environment):
+            for use in [] if named_targets(options) else emulated.refused_findings(targets[0].environment):
                 print(f"A Java check caused the finding {use}.")
     except (Refused, Malformed) as refusal:
         print(refusal, file=sys.stderr)

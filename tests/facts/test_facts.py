@@ -17,7 +17,7 @@ pytestmark = pytest.mark.programs
 def test_every_fact_holds(tmp_path: Path) -> None:
     output = run(tmp_path)
     assert "## Different" not in output
-    # AWS accepts the other programs, so any further refused addition would be a wrong row in the table.
+    # AWS accepts the other programs, so any further refused finding would be a wrong row in the table.
     # The Java programs share a JVM, so a later ECDSA signature counts as the fallback of NoP1363Format.
     used = re.findall(r"caused the finding (\S+) at (\w*)", output)
     assert used == [

@@ -5,8 +5,8 @@ from typing import NamedTuple
 
 import pytest
 
-from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from facts.fact import HERE
 
 ROOT = HERE.parents[1]
@@ -64,7 +64,7 @@ def test_each_line_has_an_outcome_with_its_proof(page: str) -> None:
 
         verb, row = outcome.groups()
         if row is not None:
-            assert row in ADDITIONS, line
+            assert row in FINDINGS, line
         if verb == "refused":
             assert Strictness.LIMITS.refuses(row), line
         assert_exists(line)

@@ -5,31 +5,31 @@ from pathlib import Path
 
 import pytest
 
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm import find_jdk, jar_path
-from bridge.store.home.use_counts import Use, read_uses
+from bridge.store.home.use_counts import Observation, read_uses
 from support.jvm.runner import Runner, environment_of
 from support.server.daemon import running
 from support.short_lived import QUICK_START
 
 NAME = "NONEwithECDSAinP1363Format"
 REFUSAL = f"java.security.NoSuchAlgorithmException: no such algorithm: {NAME} for provider CloudHSM."
-USE = Use("ecdsa-p1363", NAME, "Additions.main(Additions.java:14)")
+USE = Observation("ecdsa-p1363", NAME, "Findings.main(Findings.java:14)")
 
 
-def additions(home: Path) -> set[Use]:
-    """Return the recorded additions, after checking the one about this machine."""
-    uses = {use for use in read_uses(home) if use.name in ADDITIONS}
+def findings(home: Path) -> set[Observation]:
+    """Return the recorded findings, after checking the one about this machine."""
+    uses = {use for use in read_uses(home) if use.name in FINDINGS}
     system = platform.freedesktop_os_release()["ID"] if platform.system() == "Linux" else "Mac OS X"
     other = {use for use in uses if use.name == "other-system"}
-    assert other == (set() if system in ("amzn", "rhel", "ubuntu") else {Use("other-system", system)})
+    assert other == (set() if system in ("amzn", "rhel", "ubuntu") else {Observation("other-system", system)})
     return {use for use in uses - other if use.name != "other-jdk"}
 
 
 def test_option_makes_a_hosted_program_strict(runner, home, classes):
-    ran = runner.bridge("java", "--as-aws", *QUICK_START, "-cp", str(classes), "Additions", "127.0.0.1")
+    ran = runner.bridge("java", "--as-aws", *QUICK_START, "-cp", str(classes), "Findings", "127.0.0.1")
     assert ran.stdout.startswith(REFUSAL), ran.stderr
-    assert additions(home) == {USE, Use("wrong-address")}
+    assert findings(home) == {USE, Observation("wrong-address")}
 
 
 @pytest.mark.parametrize(("ending", "is_refused"), [("none", True), ("reset", False)])
@@ -39,10 +39,10 @@ def test_reset_ends_an_open_operation(runner, home, classes, ending, is_refused)
     assert ("open-operations" in {use.name for use in read_uses(home)}) is is_refused
 
 
-def test_program_without_the_provider_uses_no_addition(home):
+def test_program_without_the_provider_uses_no_finding(home):
     ran = Runner(find_jdk(), environment_of(home, find_jdk())).bridge("keytool", "-showinfo", "-tls")
     assert ran.returncode == 0, ran.stderr
-    assert not ADDITIONS.keys() & {use.name for use in read_uses(home)}
+    assert not FINDINGS.keys() & {use.name for use in read_uses(home)}
 
 
 def test_variable_and_property_reach_a_daemon(pristine_home, classes):
@@ -50,8 +50,8 @@ def test_variable_and_property_reach_a_daemon(pristine_home, classes):
         lax = Runner(find_jdk(), environment_of(daemon.home, find_jdk()))
         strict = lax.with_variables(HSMBRIDGE_AS_AWS="TRUE")
         hosted = lax.with_variables(HSMBRIDGE_ENDPOINT=f"unix:{daemon.socket}")
-        program = (*QUICK_START, "-cp", f"{jar_path()}:{classes}", "Additions")
+        program = (*QUICK_START, "-cp", f"{jar_path()}:{classes}", "Findings")
         assert strict.java(*program).stdout.startswith(REFUSAL)
         assert strict.java("-Dhsmbridge.as.aws=false", *program).stdout == f"{NAME}\n"
         assert hosted.bridge("--aws-limits", "java", *program).stdout.startswith(REFUSAL)
-        assert additions(daemon.home) == {USE, Use("no-configuration")}
+        assert findings(daemon.home) == {USE, Observation("no-configuration")}

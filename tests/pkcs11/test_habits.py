@@ -3,11 +3,11 @@
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
-from bridge.engine.additions.table import DOORS
-from bridge.engine.habits import REPEATS, SESSION_KEYS
+from bridge.engine.findings.programs import REPEATS, SESSION_KEYS
+from bridge.engine.findings.rules.table import DOORS
 from bridge.pkcs11 import build
 from bridge.production.report import collect
-from bridge.store.home.use_counts import Use, clear_uses, read_uses
+from bridge.store.home.use_counts import Observation, clear_uses, read_uses
 from support.engine.samples import refused
 from support.pkcs11.module import PIN, Module
 from support.server.daemon import running
@@ -45,7 +45,7 @@ def test_a_search_for_each_operation(module, start, habits):
     for _ in REQUESTS:
         use(program, *program.find({Attribute.LABEL: b"habit"}))
     assert habits() == {"search-for-each-operation": "C_FindObjectsInit"}
-    assert read_uses(module.daemon.home)[Use("find")] == len(REQUESTS)
+    assert read_uses(module.daemon.home)[Observation("find")] == len(REQUESTS)
 
 
 def test_a_read_of_attributes_for_each_operation(start, habits):

@@ -13,10 +13,10 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import HsmType
-from bridge.engine.strict_mode import Strictness
-from bridge.production.report import Use, collect, report_of
+from bridge.production.report import Observation, collect, report_of
 from bridge.production.report_formats import VERDICTS, lines
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import Uses, clear_uses, read_uses
@@ -27,11 +27,11 @@ from support.paths import ROOT
 from support.tampering import new_home
 from support.users import log_in
 
-P256 = Use("sign", "EC secp256r1")
-RSA = Use("sign", "RSA 2048")
+P256 = Observation("sign", "EC secp256r1")
+RSA = Observation("sign", "RSA 2048")
 
 
-def run_program(home: Path, *additions: tuple[str, ...]) -> None:
+def run_program(home: Path, *findings: tuple[str, ...]) -> None:
     with closing(Cluster(home)) as cluster:
         session = log_in(cluster, "alice")
         public, private = new_pair(session)
@@ -40,8 +40,8 @@ def run_program(home: Path, *additions: tuple[str, ...]) -> None:
         session.verify(public, MechanismType.ECDSA, bytes(32), signatures[0])
         session.check_use("sign", private, MechanismType.ECDSA, None, bytes(32))
         session.destroy(new_aes(session))
-        for addition in additions:
-            session.use_addition(*addition)
+        for finding in findings:
+            session.record_finding(*finding)
 
 
 def test_operations_are_counted_exactly_and_add_up_over_runs(home):
@@ -50,11 +50,11 @@ def test_operations_are_counted_exactly_and_add_up_over_runs(home):
     run_program(home)
     assert collect(home) == {
         P256: 400,
-        Use("verify", "EC secp256r1"): 2,
-        Use("generate", "EC secp256r1"): 2,
-        Use("generate", "AES"): 2,
-        Use("destroy"): 2,
-        Use("login"): 2,
+        Observation("verify", "EC secp256r1"): 2,
+        Observation("generate", "EC secp256r1"): 2,
+        Observation("generate", "AES"): 2,
+        Observation("destroy"): 2,
+        Observation("login"): 2,
     }
     assert [file.name for file in (home / "uses").iterdir()] == ["0"]
 
@@ -71,19 +71,19 @@ def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
         "os.kill(os.getpid(), 9)\n"
     )
     assert forking.run(["-c", program, str(tmp_path)], dict(os.environ)).returncode == -signal.SIGKILL
-    assert read_uses(tmp_path) == {Use("before"): 1, Use("parent"): 2, Use("child"): 2}
+    assert read_uses(tmp_path) == {Observation("before"): 1, Observation("parent"): 2, Observation("child"): 2}
 
 
 def test_many_places_leave_room_for_every_row(tmp_path):
     with closing(Uses(tmp_path)) as uses:
         for number in range(2000):
             uses.counter("hkdf", f"{number}\t\n", "é" * 500 + str(number))[0] += 1
-        for name in (*ADDITIONS, *"abcdefghijklmnop"):
+        for name in (*FINDINGS, *"abcdefghijklmnop"):
             uses.counter(name, "detail", "place")[0] += 1
     found = Counter[str]()
     for use, count in read_uses(tmp_path).items():
         found[use.name] += count
-    assert found == {**dict.fromkeys((*ADDITIONS, *"abcdefghijklmnop"), 1), "hkdf": 2001}
+    assert found == {**dict.fromkeys((*FINDINGS, *"abcdefghijklmnop"), 1), "hkdf": 2001}
     assert (tmp_path / "uses/0").stat().st_size == 256 * 1024
 
 
@@ -94,7 +94,7 @@ def test_running_program_keeps_counting_after_a_clear(tmp_path):
         clear_uses(tmp_path)
         assert not read_uses(tmp_path)
         counter[0] += 1
-    assert read_uses(tmp_path) == {Use("sign"): 1}
+    assert read_uses(tmp_path) == {Observation("sign"): 1}
 
 
 def test_counters_stay_valid_after_close(tmp_path):
@@ -103,7 +103,7 @@ def test_counters_stay_valid_after_close(tmp_path):
     uses.close()
     counter[0] += 1
     uses.counter("late")[0] += 1
-    assert read_uses(tmp_path) == {Use("sign"): 1}
+    assert read_uses(tmp_path) == {Observation("sign"): 1}
 
 
 @pytest.mark.parametrize("content", [b"", b"\xff" * 1000, b"\x01" * 300_000])
@@ -175,7 +175,7 @@ def test_an_hsm1_is_deprecated_and_slower(tmp_path):
     ],
 )
 def test_the_type_and_the_mode_follow_from_the_rows(row, needed):
-    report = report_of({Use(row): 1, P256: 1})
+    report = report_of({Observation(row): 1, P256: 1})
     hsm_type, mode = needed
     assert report["hsm-type"] == hsm_type
     assert report["mode"] == mode
@@ -191,7 +191,7 @@ def test_the_number_of_hsms_is_that_of_awss_table(use, published):
 
 
 def test_the_slowest_operation_counts_however_rare_it_was_in_the_test():
-    uses = {P256: 10_000, Use("decrypt", "RSA 4096"): 1, Use("encrypt", "AES"): 5}
+    uses = {P256: 10_000, Observation("decrypt", "RSA 4096"): 1, Observation("encrypt", "AES"): 5}
     report = report_of(uses, 3000)
     assert [(each.get("hsms"), each.get("evidence")) for each in report["operations"]] == [
         (2, "documented"),
@@ -199,7 +199,7 @@ def test_the_slowest_operation_counts_however_rare_it_was_in_the_test():
         (3, "inferred"),
     ]
     assert "3,000 requests a second take 3 HSMs" in "\n".join(lines(report))
-    assert report_of(uses)["hsms"] is report_of({Use("encrypt", "AES"): 5}, 3000)["hsms"] is None
+    assert report_of(uses)["hsms"] is report_of({Observation("encrypt", "AES"): 5}, 3000)["hsms"] is None
 
 
 def test_docs_contain_the_current_table(tmp_path):

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from bridge.engine.additions.table import FORBIDDEN
+from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.production.runs import RUN_VARIABLES
 from bridge.testing.run_report import RunReport, publish
 from bridge.text import MAX_FILE_BYTES

@@ -1,4 +1,4 @@
-"""The additions that the engine detects itself, in both modes, and how the strict mode reaches a session."""
+"""The findings that the engine detects itself, in both modes, and how the strict mode reaches a session."""
 
 import itertools
 import re
@@ -13,8 +13,9 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
 from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.additions.rows import Effect, Evidence
-from bridge.engine.additions.table import ADDITIONS, DEPRECATED
+from bridge.engine.findings.rules.rule import Effect, Evidence
+from bridge.engine.findings.rules.table import DEPRECATED, FINDINGS
+from bridge.engine.findings.strict_mode import NO_TALLY, Strictness, record_finding
 from bridge.engine.keys.parameter_sets import BY_NUMBER
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.mechanisms.parameters import Ecdh
@@ -22,7 +23,6 @@ from bridge.engine.model.objects import Certificate
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.operations.doors import Door
 from bridge.engine.operations.usage import _NOT_IN_FIPS
-from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
 from bridge.production.report import collect, report_of
 from bridge.server.client import connect
 from bridge.server.client_sessions import Sessions
@@ -65,7 +65,7 @@ def log_in(cluster: Cluster) -> Callable[..., Session]:
 
 
 def rows(home: Path) -> set[str]:
-    return {use.name for use in collect(home)} & ADDITIONS.keys()
+    return {use.name for use in collect(home)} & FINDINGS.keys()
 
 
 def plain_ecdh(session: Session) -> int:
@@ -152,7 +152,7 @@ def test_secret_and_asymmetric_keys_do_not_replace_each_other(tmp_path, row, go_
     assert (row in rows(home)) is stays
 
 
-def test_usual_work_uses_no_addition(home, log_in):
+def test_usual_work_uses_no_finding(home, log_in):
     session = log_in(as_aws=LIMITS)
     public, private = new_pair(session)
     session.verify(public, M.ECDSA, bytes(32), session.sign(private, M.ECDSA, bytes(32)))
@@ -175,7 +175,7 @@ def test_a_key_is_shared_with_seven_users_at_most(home, log_in):
         admin.create_user(Role.CRYPTO_USER, name, b"a-password")
     key = log_in().generate_key(M.AES_KEY_GEN, {A.VALUE_LEN: 16, A.TOKEN: True}, names[:7])
     assert "many-shares" not in rows(home)
-    with refused(ADDITIONS["many-shares"].code, "(many-shares, documented)"):
+    with refused(FINDINGS["many-shares"].code, "(many-shares, documented)"):
         strict.share(key, names[7])
     log_in().share(key, names[7])
     assert "many-shares" in rows(home)
@@ -201,7 +201,7 @@ def test_software_key_of_an_operation_is_named_unless_it_is_public(home, log_in)
 
 
 def test_older_jar_gets_its_key_factory_for_ml_dsa(home, log_in):
-    log_in(as_aws=ON).use_addition("ml-dsa-import", "ML-DSA")
+    log_in(as_aws=ON).record_finding("ml-dsa-import", "ML-DSA")
     assert "ml-dsa-import" not in rows(home)
 
 
@@ -269,7 +269,7 @@ def test_there_is_no_rate_where_it_cannot_be_counted(home, log_in):
 
 def test_a_label_is_in_the_refusal_and_not_in_the_tally(home, log_in):
     with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, 'The given alias "payroll" does not match label ""'):
-        log_in(as_aws=ON).use_addition("key-without-label", "payroll")
+        log_in(as_aws=ON).record_finding("key-without-label", "payroll")
     assert rows(home) == {"key-without-label"}
     assert b"payroll" not in (home / "uses/0").read_bytes()
 
@@ -279,10 +279,10 @@ def test_an_empty_file_makes_a_home_strict_too(home, log_in):
     assert log_in().strictness is ON
 
 
-def test_additions_before_login_are_recorded_only_after_it(home, cluster):
+def test_findings_before_login_are_recorded_only_after_it(home, cluster):
     session = cluster.open_session(SessionRules(as_aws=ON, door=Door.NETWORK))
     with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, "no such algorithm: NONEwith… for provider CloudHSM"):
-        session.use_addition("ecdsa-p1363", "NONEwith…")
+        session.record_finding("ecdsa-p1363", "NONEwith…")
     assert not (home / "uses").exists()
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     assert rows(home) == {"ecdsa-p1363"}
@@ -293,7 +293,7 @@ def test_uses_are_recorded_while_no_hsm_can_be_reached(home, cluster, log_in):
     answer(run(home, {}, "fault", "--unreachable"))
     with pytest.raises(HsmError):
         session.random(1)
-    session.use_addition("hkdf")
+    session.record_finding("hkdf")
     assert rows(home) == {"hkdf"}
 
 
@@ -349,12 +349,12 @@ def test_the_option_makes_a_command_strict(home, before, after):
     assert answer(run(home, ALICE, *command))
 
 
-@pytest.mark.parametrize("row", ADDITIONS.values(), ids=ADDITIONS)
+@pytest.mark.parametrize("row", FINDINGS.values(), ids=FINDINGS)
 def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     refusing = set()
     for strictness in Strictness:
         try:
-            use_addition(NO_TALLY, strictness, row.name, "{0} %s")
+            record_finding(NO_TALLY, strictness, row.name, "{0} %s")
         except HsmError as error:
             refusing.add((strictness, error.code, f"({row.name}, {row.evidence})" in error.message))
     known = row.effect is Effect.REFUSE and row.evidence is not Evidence.INFERRED
@@ -366,20 +366,20 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     assert refusing == {(strictness, row.code, True) for strictness in expected}
 
 
-@pytest.mark.parametrize("fact", sorted({row.fact for row in ADDITIONS.values() if row.fact}))
+@pytest.mark.parametrize("fact", sorted({row.fact for row in FINDINGS.values() if row.fact}))
 def test_the_fact_that_a_row_names_exists(fact):
     assert (ROOT / "tests/facts" / fact).is_file()
 
 
 def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     files = [*ROOT.glob("bridge/**/*.py"), *ROOT.glob("java/src/main/**/*.java")]
-    source = "".join(file.read_text() for file in files if file.parent != ROOT / "bridge/engine/additions")
+    source = "".join(file.read_text() for file in files if file.parent != ROOT / "bridge/engine/findings/rules")
     # The row is the first argument of the methods, and the third of the function.
-    named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, [\w.]+, )?"([\w-]+)"', source))
+    named = set(re.findall(r'record_finding[(,] ?(?:[\w.]+, [\w.]+, )?"([\w-]+)"', source))
     assert {"hsm1", "rate"} <= named | DEPRECATED.keys()
-    assert named | DEPRECATED.keys() <= ADDITIONS.keys()
+    assert named | DEPRECATED.keys() <= FINDINGS.keys()
     left = (ROOT / "docs/findings.md").read_text().partition("review your program for them:")[2].partition(".")[0]
-    assert [name for name in ADDITIONS if f'"{name}"' not in source] == re.findall(r"`(.+?)`", left)
+    assert [name for name in FINDINGS if f'"{name}"' not in source] == re.findall(r"`(.+?)`", left)
 
 
 def test_each_ban_of_fips_mode_has_its_row():

@@ -6,18 +6,18 @@ from contextlib import closing
 
 import pytest
 
-from bridge.engine.additions.rows import Evidence
-from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, ADDITIONS
-from bridge.engine.strict_mode import AVAILABILITY_CHECK
-from bridge.production.report import Use, report_of
+from bridge.engine.findings.rules.rule import Evidence
+from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FINDINGS
+from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK
+from bridge.production.report import Observation, report_of
 from bridge.production.report_formats import lines
 from bridge.production.settled_uses import record_twin
 from bridge.store.home.use_counts import Uses
 from support.cli.command import ADMIN, ALICE, answer, run
 
-RSA = Use("sign", "RSA 2048")
-SEARCHES = {Use("search-for-each-operation"): 1, Use("find"): 300}
-USUAL = {RSA: 1, **{Use(name): 1 for name in ABOUT_THE_MACHINE | ABOUT_THE_SET_UP}}
+RSA = Observation("sign", "RSA 2048")
+SEARCHES = {Observation("search-for-each-operation"): 1, Observation("find"): 300}
+USUAL = {RSA: 1, **{Observation(name): 1 for name in ABOUT_THE_MACHINE | ABOUT_THE_SET_UP}}
 
 
 def twin(tmp_path, *options, hsms=2, mode="FIPS"):
@@ -101,19 +101,19 @@ def test_a_damaged_note_of_the_twin_is_ignored(tmp_path):
 
 
 def test_searches_count_only_if_they_are_a_habit():
-    assert report_of({RSA: 300, Use("find"): 300}, 1000)["hsms"] == 2
+    assert report_of({RSA: 300, Observation("find"): 300}, 1000)["hsms"] == 2
     assert report_of({RSA: 300, **SEARCHES}, 1000)["hsms"] == 3
     assert report_of({RSA: 150, **SEARCHES}, 1000)["searches-per-request"] == 2
 
 
 def test_no_cluster_is_enough_for_too_many_searches():
-    found = report_of({Use("encrypt", "AES"): 300, **SEARCHES}, 1500)
+    found = report_of({Observation("encrypt", "AES"): 300, **SEARCHES}, 1500)
     assert [each["row"] for each in found["limits"]] == ["too-few-hsms"]
     assert "take more than 28 HSMs" in " ".join(lines(found))
 
 
 def test_ml_dsa_has_awss_figures():
-    sizes = [report_of({Use("sign", "ML-DSA"): 1}, rate)["hsms"] for rate in (80, 81, 140, 141, 190, 191)]
+    sizes = [report_of({Observation("sign", "ML-DSA"): 1}, rate)["hsms"] for rate in (80, 81, 140, 141, 190, 191)]
     assert sizes == [2, 3, 3, 4, 6, 7]
 
 
@@ -123,8 +123,8 @@ def test_ml_dsa_has_awss_figures():
         ({RSA: 1}, None, None),
         ({RSA: 1}, 1000, 2),
         ({RSA: 1}, 1001, 3),
-        ({RSA: 1, Use(AVAILABILITY_CHECK): 1}, None, 3),
-        ({RSA: 1, Use(AVAILABILITY_CHECK): 1}, 3000, 4),
+        ({RSA: 1, Observation(AVAILABILITY_CHECK): 1}, None, 3),
+        ({RSA: 1, Observation(AVAILABILITY_CHECK): 1}, 3000, 4),
     ],
 )
 def test_one_more_hsm_is_advised_than_the_program_needs(uses, rate, advised):
@@ -137,15 +137,23 @@ def test_token_keys_bring_the_advice_of_three_hsms(home):
 
 
 @pytest.mark.parametrize(
-    "use", [Use("login"), Use("random"), Use("find"), Use("other-system"), Use("KMS", "ListKeys")], ids=str
+    "use",
+    [
+        Observation("login"),
+        Observation("random"),
+        Observation("find"),
+        Observation("other-system"),
+        Observation("KMS", "ListKeys"),
+    ],
+    ids=str,
 )
 def test_a_run_that_used_no_key_is_empty(use):
     assert report_of({use: 1})["verdict"] == "empty"
-    assert report_of({use: 1, Use("KMS", "Encrypt"): 1})["verdict"] == "passes"
+    assert report_of({use: 1, Observation("KMS", "Encrypt"): 1})["verdict"] == "passes"
 
 
 def test_a_refusal_counts_without_a_key():
-    assert report_of({Use("ecdsa-p1363"): 1})["verdict"] == "fails"
+    assert report_of({Observation("ecdsa-p1363"): 1})["verdict"] == "fails"
 
 
 def test_a_clean_run_prints_five_lines_that_say_nothing_of_the_machine():
@@ -163,7 +171,7 @@ def test_the_verbose_report_has_every_finding():
 
 
 def test_what_the_program_needs_is_shown_and_the_machine_is_not():
-    text = "\n".join(lines(report_of({**USUAL, Use("clear-keys"): 1})))
+    text = "\n".join(lines(report_of({**USUAL, Observation("clear-keys"): 1})))
     assert "\n  clear-keys (" in text
     assert "other-system" not in text
 
@@ -175,8 +183,8 @@ def test_verbose_is_an_option_and_a_variable(home):
     assert "key-on-one-hsm" in run(home, {"HSMBRIDGE_REPORT_VERBOSE": "true"}, "report").stdout
 
 
-@pytest.mark.parametrize("row", ADDITIONS.values(), ids=ADDITIONS)
+@pytest.mark.parametrize("row", FINDINGS.values(), ids=FINDINGS)
 def test_what_is_known_has_an_address_and_no_finding_names_our_files(row):
     if row.evidence in (Evidence.SEEN, Evidence.DOCUMENTED):
         assert re.fullmatch(r"https://\S+", row.source)
-    assert not re.search(r"(?<![\w/.])(docs|tests)/", json.dumps(report_of({Use(row.name): 1})))
+    assert not re.search(r"(?<![\w/.])(docs|tests)/", json.dumps(report_of({Observation(row.name): 1})))

@@ -1,13 +1,13 @@
-"""Providers with and without the strict mode, and the additions that the HSM records for them."""
+"""Providers with and without the strict mode, and the findings that the HSM records for them."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from bridge.engine.additions.rows import Effect
-from bridge.engine.additions.table import ADDITIONS
-from bridge.store.home.use_counts import Use, read_uses
+from bridge.engine.findings.rules.rule import Effect
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.store.home.use_counts import Observation, read_uses
 from provider.accounts import PASSWORD, Jvm
 from provider.jca import java, pin
 from provider.maps import PROVIDER
@@ -36,15 +36,15 @@ def provider_in_mode(user: str | None, as_aws: str, *, checks: bool = False, at:
 
 
 @contextmanager
-def recording(home: Path) -> Iterator[list[Use]]:
-    """Give the uses of additions in a block, each as often as it was recorded, without the needs of production.
+def recording(home: Path) -> Iterator[list[Observation]]:
+    """Give the uses of findings in a block, each as often as it was recorded, without the needs of production.
 
     Habits are left out too. The tests of a process share one JVM, so its habits depend on the tests that ran before.
     tests/testing/test_java.py proves them, with a program of its own.
     """
     before = read_uses(home)
-    found: list[Use] = []
+    found: list[Observation] = []
     yield found
     uses = (read_uses(home) - before).elements()
-    rows = {name for name, row in ADDITIONS.items() if row.effect not in (Effect.NEED, Effect.HABIT)} - SURROUNDINGS
+    rows = {name for name, row in FINDINGS.items() if row.effect not in (Effect.NEED, Effect.HABIT)} - SURROUNDINGS
     found += sorted(use for use in uses if use.name in rows)

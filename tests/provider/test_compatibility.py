@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from bridge.engine.additions.table import ADDITIONS, DOORS
+from bridge.engine.findings.rules.table import DOORS, FINDINGS
 from bridge.engine.mechanisms import MECHANISMS
 from provider.compatibility import DOCUMENT, PACKAGE, is_public, public_classes, rows, services, word, words
 from provider.jca import FACTORIES, INVALID_KEY, generate, instance, java
@@ -22,24 +22,24 @@ def algorithms(cell: str) -> list[str]:
     return [name.replace("…", each) for name in words(cell) for each in (HASHES if "…" in name else ("",))]
 
 
-def linked_additions(text: str) -> list[str]:
-    """Return the additions that a text links."""
+def linked_findings(text: str) -> list[str]:
+    """Return the findings that a text links."""
     links = re.findall(r"\[([^]]+)\]\(findings\.md#([^)]*)\)", text)
     assert all(shown == anchor for shown, anchor in links), links
     return [anchor for _, anchor in links]
 
 
-def test_each_link_names_an_addition():
-    names = linked_additions(DOCUMENT.read_text())
+def test_each_link_names_a_finding():
+    names = linked_findings(DOCUMENT.read_text())
     assert len(names) > 10
-    assert set(names) <= ADDITIONS.keys()
+    assert set(names) <= FINDINGS.keys()
 
 
-def test_algorithm_is_an_addition_if_it_has_a_link(jvm, new_user_name):
+def test_algorithm_is_a_finding_if_it_has_a_link(jvm, new_user_name):
     strict = provider_in_mode(new_user_name(), "true")
     for row in rows("Algorithms"):
         kind = word(row["type"])
-        links = linked_additions(row["algorithms"])
+        links = linked_findings(row["algorithms"])
         factory = java(FACTORIES[kind])
         # A provider sends each name once, and two types can share a name.
         provider = provider_in_mode(None, "false") if links else strict
@@ -147,12 +147,12 @@ def test_page_lists_the_bans_of_fips_mode():
     }
 
 
-def test_java_uses_the_names_of_the_table_of_additions():
-    """Each text with the form of a name counts, in the files that notice additions."""
+def test_java_uses_the_names_of_the_table_of_findings():
+    """Each text with the form of a name counts, in the files that notice findings."""
     sources = [file.read_text(encoding="utf-8") for file in SOURCES.rglob("*.java")]
-    texts = {name for source in sources if "ddition" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
-    named = {name for name in texts if "-" in name or name in ADDITIONS} - {"key-usage", "session-key"}
-    assert named <= ADDITIONS.keys()
+    texts = {name for source in sources if "inding" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
+    named = {name for name in texts if "-" in name or name in FINDINGS} - {"key-usage", "session-key"}
+    assert named <= FINDINGS.keys()
     by_the_engine = {
         "cbc-unwrap-zero-iv",
         "clear-keys",

@@ -1,4 +1,4 @@
-"""The lists and tables of AWS's pages about the JCE provider hold in the strict mode, and are no additions."""
+"""The lists and tables of AWS's pages about the JCE provider hold in the strict mode, and are no findings."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -35,7 +35,7 @@ DEFAULTS = {
 
 @pytest.fixture
 def provider(jvm: Jvm, account: Account) -> Iterator[Any]:
-    """A strict provider, with which the test must use no addition."""
+    """A strict provider, with which the test must use no finding."""
     strict = provider_in_mode(account.name, "true")
     with recording(jvm.home) as uses:
         yield strict

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from bridge.pkcs11 import build
-from bridge.store.home.use_counts import Use, read_uses
+from bridge.store.home.use_counts import Observation, read_uses
 from support.archives import unpack
 from support.pkcs11.cryptoki import Program
 from support.pkcs11.module import PROGRAMS, Module
@@ -35,7 +35,7 @@ def module(
 def test_c_program_works(module, tmp_path, topic):
     subprocess.run([*CC, PROGRAMS / f"{topic}.c", "-o", tmp_path / topic, "-ldl"], check=True)
     assert module.run(*module.arguments(tmp_path / topic)) == ""
-    assert Use("older-client", "hsmbridge-pkcs11") in read_uses(module.daemon.home)
+    assert Observation("older-client", "hsmbridge-pkcs11") in read_uses(module.daemon.home)
 
 
 def test_token_info_equals_the_current_modules(module, tmp_path, monkeypatch):

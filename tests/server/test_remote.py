@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, Role, Session
-from bridge.engine.habits import Request
+from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.mechanisms.parameters import Hkdf, Iv
 from bridge.engine.model.objects import Certificate
@@ -112,6 +112,7 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "share": lambda s: s.share(NOBODYS, "bob"),
     "sign": lambda s: s.sign(NOBODYS, M.ECDSA, bytes(32), approval=NO_APPROVAL),
     "strictness": lambda s: s.strictness,
+    "record_finding": lambda s: s.record_finding("no-such-row"),
     "use_addition": lambda s: s.use_addition("no-such-row"),
     "withdraw_addition": lambda s: s.withdraw_addition("hkdf", "", ""),
     "note_request": lambda s: s.note_request(Request.SESSION_KEY, NOBODYS, 1, ""),

@@ -6,11 +6,11 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, MechanismType, SessionRules
-from bridge.engine.additions.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FORBIDDEN
-from bridge.engine.habits import REPEATS, SESSION_KEYS, Request
+from bridge.engine.findings.programs import REPEATS, SESSION_KEYS, Request
+from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FORBIDDEN
+from bridge.engine.findings.strict_mode import Strictness, record_finding
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.operations.doors import Door
-from bridge.engine.strict_mode import Strictness, use_addition
 from bridge.production.report_formats import lines
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.disk.layout import set_strictness
@@ -72,13 +72,13 @@ def test_a_test_that_uses_no_key_passes(judge):
 )
 def test_the_level_selects_the_findings(judge, session, fail_on, expected):
     for name in ("older-client", SEARCHES, "rate", DOUBT, REFUSED, "clear-keys", "cloudhsm-first"):
-        session.use_addition(name)
+        session.record_finding(name)
     assert failing(judge, FailOn(fail_on)) == expected
 
 
 def test_the_machine_the_set_up_and_what_production_needs_fail_no_test(judge, session):
     for name in (*ABOUT_THE_MACHINE, *ABOUT_THE_SET_UP, "fips-ed25519"):
-        session.use_addition(name)
+        session.record_finding(name)
     assert failing(judge) == []
 
 
@@ -89,8 +89,8 @@ def test_a_refusal_by_the_mode_counts_as_it_does_for_the_verdict(judge, cluster,
 
 
 def test_a_failure_has_a_summary_the_remedy_and_the_places(judge, session):
-    session.use_addition(REFUSED, "SHA256withECDSAinP1363Format", PLACE)
-    session.use_addition(DOUBT)
+    session.record_finding(REFUSED, "SHA256withECDSAinP1363Format", PLACE)
+    session.record_finding(DOUBT)
     failure = judge.check("test_sign", FailOn.MAY_FAIL)
 
     summary, *rest = failure.text.splitlines()
@@ -102,7 +102,7 @@ def test_a_failure_has_a_summary_the_remedy_and_the_places(judge, session):
 
 
 def test_a_finding_fails_only_its_test_and_stays_in_the_report(judge, session):
-    session.use_addition(REFUSED)
+    session.record_finding(REFUSED)
     assert failing(judge) == [REFUSED]
     assert failing(judge) == []
     assert (REFUSED, "", "a test", 1) in judge.rows()
@@ -110,22 +110,22 @@ def test_a_finding_fails_only_its_test_and_stays_in_the_report(judge, session):
 
 def test_uses_that_no_check_has_named_get_the_name_in_the_file(judge, session, home):
     (home / "test").write_text("SigningTest")
-    session.use_addition(REFUSED)
+    session.record_finding(REFUSED)
     assert (REFUSED, "", "SigningTest", 1) in judge.rows()
     assert failing(judge) == [REFUSED]
 
 
 def test_a_withdrawn_use_fails_no_test(judge, session):
-    session.use_addition(REFUSED, "", PLACE)
+    session.record_finding(REFUSED, "", PLACE)
     session.withdraw_addition(REFUSED, "", PLACE)
     assert failing(judge) == []
 
 
 def test_a_late_withdrawal_does_not_hide_the_use_of_another_test(judge, session):
-    session.use_addition(REFUSED, "", PLACE)
+    session.record_finding(REFUSED, "", PLACE)
     failing(judge)
     session.withdraw_addition(REFUSED, "", PLACE)
-    session.use_addition(REFUSED, "", PLACE)
+    session.record_finding(REFUSED, "", PLACE)
     assert failing(judge) == [REFUSED]
 
 
@@ -169,9 +169,9 @@ def test_destroying_the_keys_of_an_earlier_test_does_not_excuse_a_later_one(judg
 
 def test_each_test_is_judged_against_the_twin(judge, session, home):
     write_production(home, Production(HsmType.HSM2M_MEDIUM, Mode.FIPS, 2))
-    session.use_addition("fips-ed25519")
+    session.record_finding("fips-ed25519")
     assert failing(judge) == ["unlike-the-twin"]
-    session.use_addition("clear-keys")
+    session.record_finding("clear-keys")
     assert failing(judge) == []
 
 
@@ -180,7 +180,7 @@ def test_places_never_run_out(judge, session, home):
     for test in range(40):
         places = sorted(f"Test{test}.java:{line}" for line in range(100))
         for place in places:
-            session.use_addition(REFUSED, "", place)
+            session.record_finding(REFUSED, "", place)
         session.encrypt(key, MechanismType.AES_ECB, bytes(16))
         assert judge.check("a test", FailOn.FAILS).places == places
 
@@ -190,11 +190,11 @@ def test_places_never_run_out(judge, session, home):
 
 def test_a_finding_is_accepted_only_for_the_uses_made_meanwhile(judge, session):
     new_aes(session)
-    session.use_addition(REFUSED, "", "before")
+    session.record_finding(REFUSED, "", "before")
     judge.accept({REFUSED: "Only\nin tests"})
-    session.use_addition(REFUSED, "", "meanwhile")
+    session.record_finding(REFUSED, "", "meanwhile")
     judge.accept({})
-    session.use_addition(REFUSED, "", "after")
+    session.record_finding(REFUSED, "", "after")
 
     assert judge.check("a test", FailOn.FAILS).places == ["after", "before"]
     (accepted,) = build_report(judge.rows())["accepted"]
@@ -205,7 +205,7 @@ def test_a_finding_is_accepted_only_for_the_uses_made_meanwhile(judge, session):
 def test_an_accepted_finding_does_not_count_for_the_verdict(judge, session):
     judge.accept({REFUSED: "Only in tests", DOUBT: "Never used"})
     new_aes(session)
-    session.use_addition(REFUSED)
+    session.record_finding(REFUSED)
     assert failing(judge) == []
 
     report = build_report(judge.rows())
@@ -215,7 +215,7 @@ def test_an_accepted_finding_does_not_count_for_the_verdict(judge, session):
 
 def test_an_accepted_need_is_still_needed(judge, session):
     judge.accept({"fips-ed25519": "Production is not in FIPS mode"})
-    session.use_addition("fips-ed25519")
+    session.record_finding("fips-ed25519")
     assert build_report(judge.rows())["mode"] == "NON_FIPS"
 
 
@@ -224,13 +224,13 @@ def test_the_strict_mode_lets_an_accepted_row_pass_in_an_open_session(judge, clu
     rules = SessionRules(as_aws=Strictness.ON, door=Door.FOLDER if is_logged_in else Door.NETWORK)
     session = log_in(cluster, "alice", rules) if is_logged_in else cluster.open_session(rules)
     judge.accept({REFUSED: "Only in tests"})
-    session.use_addition(REFUSED)
+    session.record_finding(REFUSED)
     with pytest.raises(HsmError, match="ecdh-plain-key"):
-        session.use_addition("ecdh-plain-key")
+        session.record_finding("ecdh-plain-key")
 
     judge.accept({})
     with pytest.raises(HsmError, match=REFUSED):
-        session.use_addition(REFUSED)
+        session.record_finding(REFUSED)
 
 
 @pytest.mark.parametrize("folder", ["aws", "clusters/cluster-abcdefghijk"])
@@ -238,7 +238,7 @@ def test_accepting_covers_the_api_and_the_clusters_of_a_home(tmp_path, folder):
     make_folder(tmp_path / folder)
     Judge(tmp_path).accept({REFUSED: "Only in tests"})
     with closing(Uses(tmp_path / folder)) as uses:
-        use_addition(uses, Strictness.ON, REFUSED)
+        record_finding(uses, Strictness.ON, REFUSED)
 
 
 @pytest.mark.parametrize(
@@ -257,5 +257,5 @@ def test_a_wrong_acceptance_is_refused_and_changes_nothing(judge, session, home,
     with pytest.raises(HsmError, match=message):
         judge.accept(reasons)
 
-    session.use_addition(DOUBT)
+    session.record_finding(DOUBT)
     assert failing(judge) == []

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.engine.additions.table import DOORS
+from bridge.engine.findings.rules.table import DOORS
 from bridge.jvm import find_jdk, jar_path
 from support import forking
 from support.cli.command import ALICE
@@ -184,7 +184,7 @@ def classpath(tmp_path_factory: pytest.TempPathFactory) -> str:
 
 
 @needs("mvn")
-def test_junit_4_reports_an_addition_and_strict_testng_fails_for_it(machine, classpath, tmp_path):
+def test_junit_4_reports_a_finding_and_strict_testng_fails_for_it(machine, classpath, tmp_path):
     file = tmp_path / "report.json"
     machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
 

@@ -37,16 +37,16 @@ def test_accepted(cloudhsm_provider):
 
 
 def test_accepted_by_ini(cloudhsm):
-    cloudhsm.session.use_addition("short-names")
+    cloudhsm.session.record_finding("short-names")
 
 
 @pytest.mark.cloudhsm(fail_on="fails")
 def test_doubt(cloudhsm):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
 
 
 def test_own_error(cloudhsm):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
     raise ValueError("its own")
 
 
@@ -54,7 +54,7 @@ def test_own_error(cloudhsm):
 class Case(unittest.TestCase):
     @pytest.fixture(autouse=True)
     def derives(self, cloudhsm):
-        cloudhsm.session.use_addition("hkdf")
+        cloudhsm.session.record_finding("hkdf")
 
     def test_unittest(self):
         self.assertEqual(1, 2)
@@ -63,7 +63,7 @@ class Case(unittest.TestCase):
 @pytest.fixture
 def derives_later(cloudhsm):
     yield
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
 
 
 def test_teardown(derives_later):
@@ -127,7 +127,7 @@ import pytest
 
 
 def test_subtest(cloudhsm, subtests):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
     with subtests.test("optional"):
         pytest.skip("not here")
 
@@ -135,7 +135,7 @@ def test_subtest(cloudhsm, subtests):
 class Case(unittest.TestCase):
     @pytest.fixture(autouse=True)
     def derives(self, cloudhsm):
-        cloudhsm.session.use_addition("hkdf")
+        cloudhsm.session.record_finding("hkdf")
 
     def test_unittest(self):
         with self.subTest("optional"):
@@ -143,7 +143,7 @@ class Case(unittest.TestCase):
 
 
 def test_skipped(cloudhsm):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
     pytest.skip("not here")
 """
 
@@ -153,23 +153,23 @@ import pytest
 
 @pytest.mark.xfail(strict=True)
 def test_strict(cloudhsm):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
 
 
 @pytest.mark.xfail
 def test_lenient(cloudhsm):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
 
 
 @pytest.mark.xfail(strict=True)
 def test_own_error(cloudhsm):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
     raise ValueError
 """
 
 DOUBT = """
 def test_doubt(cloudhsm):
-    cloudhsm.session.use_addition("hkdf")
+    cloudhsm.session.record_finding("hkdf")
 """
 
 

@@ -12,7 +12,7 @@ from bridge.testing.run_report import RunReport, publish, with_test_name
 SIGNED = [("sign", "EC secp256r1", "", 2)]
 
 
-def test_only_additions_without_a_place_get_the_name_of_the_test():
+def test_only_findings_without_a_place_get_the_name_of_the_test():
     rows = [*SIGNED, ("hkdf", "", "", 1), ("hkdf", "", "Keys.java:7", 1)]
     assert [place for _, _, place, _ in with_test_name("test_keys", rows)] == ["", "test_keys", "Keys.java:7"]
 

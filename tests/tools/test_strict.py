@@ -3,8 +3,8 @@
 import sys
 from pathlib import Path
 
-from bridge.engine.additions.rows import Effect
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.rule import Effect
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
 from bridge.store.home.use_counts import read_uses
@@ -16,9 +16,9 @@ RSA = ("-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", 
 EC = ("-genkeypair", "-alias", "curve", "-keyalg", "EC", "-dname", "CN=curve")
 
 
-def used_additions(home: Path) -> set[str]:
-    """Return the additions that were used, without the needs of production."""
-    rows = {name for name, row in ADDITIONS.items() if row.effect is not Effect.NEED}
+def used_findings(home: Path) -> set[str]:
+    """Return the findings that were used, without the needs of production."""
+    rows = {name for name, row in FINDINGS.items() if row.effect is not Effect.NEED}
     return rows & {use.name for use in read_uses(home)}
 
 
@@ -32,7 +32,7 @@ def test_rsa_key_is_generated_and_signs_once_the_availability_check_is_off(tools
     switch_check_off(home)
     strict.keytool(*RSA, *STORE)
     assert "jar signed" in strict.jarsigner(*STORE, tools.make_jar(), "signer")
-    assert used_additions(home) == {"keytool-inside"}
+    assert used_findings(home) == {"keytool-inside"}
 
 
 def test_throttled_operation_is_retried_unless_retries_are_off(tools, home):
@@ -48,7 +48,7 @@ def test_ec_keys_are_refused(tools, home, authority):
     strict = tools.changed(HSMBRIDGE_AS_AWS="true")
     switch_check_off(home)
     assert "KeyStoreException: Like AWS" in strict.keytool(*EC, *STORE, code=1)
-    assert used_additions(home) == {"keytool-ec"}
+    assert used_findings(home) == {"keytool-ec"}
     tools.make_signer(authority, "curve")
     assert "keytool-ec" in strict.jarsigner(*STORE, tools.make_jar(), "curve", code=1)
 
@@ -82,10 +82,10 @@ def test_ml_dsa_key_of_the_hsm_gets_a_request_but_signs_no_jar_before_jdk_26(any
 
 def test_secret_key_of_an_unlisted_type_is_named(tools, home):
     tools.keytool("-genseckey", "-alias", "aes", "-keyalg", "aes", "-keysize", "256", *STORE)
-    assert used_additions(home) == {"keytool-inside"}
+    assert used_findings(home) == {"keytool-inside"}
 
     tools.keytool("-genseckey", "-alias", "mac", "-keyalg", "HmacSHA256", "-keysize", "256", *STORE)
-    assert used_additions(home) == {"keytool-inside", "keytool-other-secret"}
+    assert used_findings(home) == {"keytool-inside", "keytool-other-secret"}
 
 
 def test_ed25519_key_is_generated_and_signs(tools, home):
@@ -110,4 +110,4 @@ def test_stock_keytool_is_strict_too(pristine_home):
         inside = (*RSA, "-alias", "inside", "-providerName", "CloudHSM")
         assert 'The given alias "inside" does not match label ""' in stock.keytool(*inside, strict, code=1)
         stock.tools.stock("keytool", *EC, *STORE, *stock.forms()["class path and name"])
-        assert used_additions(stock.home) == {"keytool-ec", "key-without-label", "found-as-service"}
+        assert used_findings(stock.home) == {"keytool-ec", "key-without-label", "found-as-service"}

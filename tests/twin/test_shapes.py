@@ -7,10 +7,10 @@ import pytest
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import Mode
-from bridge.engine.strict_mode import Strictness
 from bridge.store.disk.layout import home_strictness
-from bridge.store.home.use_counts import Use, read_uses
+from bridge.store.home.use_counts import Observation, read_uses
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 from support.cli.command import ADMIN, ALICE, run
@@ -33,7 +33,7 @@ def test_a_home_has_the_shape_of_its_plan(tmp_path, beside):
 
 def test_a_new_hsm1_is_recorded(tmp_path):
     assert run(tmp_path / "home", ADMIN | ALICE, "init", "--hsm-type", "hsm1.medium").exit_code == 0
-    assert read_uses(tmp_path / "home") == {Use("hsm1-new"): 1}
+    assert read_uses(tmp_path / "home") == {Observation("hsm1-new"): 1}
     assert home_strictness(tmp_path / "home") is Strictness.OFF
 
 

@@ -77,11 +77,11 @@ class Clusters(BackupRetention, Waiting):
 
         for subnet in subnets:
             if subnet.get("_only_named"):
-                call.additions.use("any-subnet", subnet["SubnetId"])
+                call.findings.use("any-subnet", subnet["SubnetId"])
         # The role stays after a cluster is deleted, but an account's first cluster needs it.
         if not is_permitted(call, "iam:CreateServiceLinkedRole", _service_linked_role(place)):
-            call.additions.use("service-linked-role")
-        call.additions.expect(identifier, REALISTIC.create_cluster)
+            call.findings.use("service-linked-role")
+        call.findings.expect(identifier, REALISTIC.create_cluster)
 
         return {"Cluster": self._describe(call, cluster)}
 
@@ -119,9 +119,9 @@ class Clusters(BackupRetention, Waiting):
         hsms = [hsm["HsmId"] for cluster in described for hsm in cluster["Hsms"]]
         if CONFIGURE_AGENT not in call.client.agent:
             self.note_described(call)
-        elif hsms and all(map(call.additions.is_early, hsms)):
+        elif hsms and all(map(call.findings.is_early, hsms)):
             # A client's configure tool asks once, and AWS would have no address for it yet.
-            call.additions.use("hsm-at-once", "configure --cluster-id")
+            call.findings.use("hsm-at-once", "configure --cluster-id")
 
         output: Record = {"Clusters": described, **more}
         ports = [str(cluster[PORT]) for cluster in listed if PORT in cluster]
@@ -177,8 +177,8 @@ class Clusters(BackupRetention, Waiting):
         cluster["_before"] = cluster["HsmType"]
         cluster["HsmType"] = wanted
         # AWS loses nothing if the migration is still under way.
-        if cluster["State"] == "ROLLBACK_IN_PROGRESS" and not call.additions.is_early(cluster["ClusterId"]):
-            call.additions.use("rollback")
+        if cluster["State"] == "ROLLBACK_IN_PROGRESS" and not call.findings.is_early(cluster["ClusterId"]):
+            call.findings.use("rollback")
         self.begin_migration(call, cluster)
 
         if is_rollback:
@@ -205,7 +205,7 @@ class Clusters(BackupRetention, Waiting):
 
         check_cluster(call, cluster)
         check_hsms_gone(call, cluster)
-        call.additions.expect(cluster["ClusterId"], REALISTIC.delete_cluster)
+        call.findings.expect(cluster["ClusterId"], REALISTIC.delete_cluster)
         return {"Cluster": self._describe(call, cluster)}
 
     def initialize_cluster(self, call: Call) -> Record:
@@ -228,8 +228,8 @@ class Clusters(BackupRetention, Waiting):
             self.homes.write_identity(cluster["ClusterId"], {CUSTOMER_CA: params["TrustAnchor"].encode()})
             self.save(CLUSTER, call.place, cluster)
 
-        if any(call.additions.is_early(hsm["HsmId"]) for hsm in self.hsms(call.place, cluster)):
-            call.additions.use("hsm-at-once", call.operation)
+        if any(call.findings.is_early(hsm["HsmId"]) for hsm in self.hsms(call.place, cluster)):
+            call.findings.use("hsm-at-once", call.operation)
         self.begin_initialization(call, cluster)
         return {"State": cluster["State"], "StateMessage": cluster["StateMessage"]}
 

@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.runtime import own_command
 from bridge.server.control import stop_if_on_demand, wait_until_answering
 from bridge.server.home_lock import is_served

@@ -145,8 +145,8 @@ class Hsms(Clusters):
                 current["State"] = "DELETE_IN_PROGRESS"
                 current["_due"] = call.now + self.delays.delete_hsm
 
-        if call.additions.is_early(hsm["HsmId"]):
-            call.additions.use("hsm-at-once", call.operation)
+        if call.findings.is_early(hsm["HsmId"]):
+            call.findings.use("hsm-at-once", call.operation)
         check_cluster(call, cluster)
         self.begin_hsm_deletion(call, cluster, hsm)
         return {"HsmId": hsm["HsmId"]}

@@ -25,15 +25,15 @@ def _loss(cluster: ClusterRecord, subnet: str) -> str:
 
 def check_cluster(call: Call, cluster: ClusterRecord) -> None:
     """Record a call that needs the end of a cluster's creation, initialization, migration or deletion."""
-    if call.additions.is_early(cluster["ClusterId"]):
-        call.additions.use("cluster-at-once", call.operation)
+    if call.findings.is_early(cluster["ClusterId"]):
+        call.findings.use("cluster-at-once", call.operation)
 
 
 def check_active(call: Call, cluster: ClusterRecord) -> None:
     """Do the same for a call that also needs the state ACTIVE, which AWS shows some time after the activation."""
     is_just_activated = call.now < cluster.get("_activated_at", 0) + REALISTIC.activate
-    if is_just_activated and call.additions.is_early(_activation(cluster)):
-        call.additions.use("cluster-at-once", call.operation)
+    if is_just_activated and call.findings.is_early(_activation(cluster)):
+        call.findings.use("cluster-at-once", call.operation)
     else:
         check_cluster(call, cluster)
 
@@ -44,8 +44,8 @@ def check_hsms_gone(call: Call, cluster: ClusterRecord, subnets: Iterable[str] |
         subnets = cluster["SubnetMapping"].values()
 
     for subnet in subnets:
-        if call.additions.is_early(_loss(cluster, subnet)):
-            call.additions.use("deleted-hsm-at-once", call.operation)
+        if call.findings.is_early(_loss(cluster, subnet)):
+            call.findings.use("deleted-hsm-at-once", call.operation)
             return
 
 
@@ -54,24 +54,24 @@ class Waiting(Resources):
 
     def begin_initialization(self, call: Call, cluster: ClusterRecord) -> None:
         """Expect the script to wait for INITIALIZED, and after the activation for ACTIVE."""
-        call.additions.expect(cluster["ClusterId"], REALISTIC.initialize)
-        call.additions.expect(_activation(cluster), DAY)
+        call.findings.expect(cluster["ClusterId"], REALISTIC.initialize)
+        call.findings.expect(_activation(cluster), DAY)
         self._tell_clients(call, cluster, INITIALIZATION, REALISTIC.initialize)
 
     def begin_migration(self, call: Call, cluster: ClusterRecord) -> None:
         """Expect the script to wait until the HSMs have their new type."""
         seconds = REALISTIC.modify_hsm * len(self.hsms(call.place, cluster))
-        call.additions.expect(cluster["ClusterId"], seconds)
+        call.findings.expect(cluster["ClusterId"], seconds)
         self._tell_clients(call, cluster, MIGRATION, seconds)
 
     def begin_new_hsm(self, call: Call, cluster: ClusterRecord, hsm: HsmRecord) -> None:
         """Expect the script to wait until an HSM is ACTIVE."""
-        call.additions.expect(hsm["HsmId"], REALISTIC.create_hsm)
+        call.findings.expect(hsm["HsmId"], REALISTIC.create_hsm)
         self._tell_clients(call, cluster, hsm["HsmId"], REALISTIC.create_hsm)
 
     def begin_hsm_deletion(self, call: Call, cluster: ClusterRecord, hsm: HsmRecord) -> None:
         """Expect the script to wait until an HSM is gone."""
-        call.additions.expect(_loss(cluster, hsm["SubnetId"]), REALISTIC.delete_hsm)
+        call.findings.expect(_loss(cluster, hsm["SubnetId"]), REALISTIC.delete_hsm)
         self._unseen(cluster).remove(hsm["HsmId"])
 
     def note_described(self, call: Call) -> None:
@@ -87,17 +87,17 @@ class Waiting(Resources):
 
     def _note_seen(self, call: Call, cluster: ClusterRecord, hsms: list[HsmRecord]) -> None:
         ready = [hsm["HsmId"] for hsm in hsms if not is_changing(hsm["State"])]
-        call.additions.forget(*ready)
+        call.findings.forget(*ready)
 
         if not is_changing(cluster["State"]):
-            call.additions.forget(cluster["ClusterId"])
+            call.findings.forget(cluster["ClusterId"])
             ready += [INITIALIZATION, MIGRATION]
         if cluster["State"] == "ACTIVE":
-            call.additions.forget(_activation(cluster))
+            call.findings.forget(_activation(cluster))
 
         losing = {hsm["SubnetId"] for hsm in hsms if hsm["State"] == "DELETE_IN_PROGRESS"}
         for subnet in set(cluster["SubnetMapping"].values()) - losing:
-            call.additions.forget(_loss(cluster, subnet))
+            call.findings.forget(_loss(cluster, subnet))
 
         if cluster["State"] != "DELETED":
             unseen = self._unseen(cluster)
@@ -105,7 +105,7 @@ class Waiting(Resources):
                 unseen.remove(name)
 
     def _tell_clients(self, call: Call, cluster: ClusterRecord, change: str, seconds: float) -> None:
-        if call.additions.is_reported:
+        if call.findings.is_reported:
             self._unseen(cluster).add(change, seconds)
 
     def _unseen(self, cluster: ClusterRecord) -> UnseenChanges:

@@ -22,8 +22,8 @@ from bridge.aws.core.records import Place
 from bridge.aws.core.service import HEADERS, Call, Caller, Client
 from bridge.aws.iam.authorization import authorize
 from bridge.engine import SessionRules
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.operations.doors import Door
-from bridge.engine.strict_mode import Strictness
 from bridge.store.disk.layout import home_strictness
 
 HOUR = 3600
@@ -141,7 +141,7 @@ class Visit(NamedTuple):
 
     def strictness(self, cluster: str | None = None) -> Strictness:
         """Return the strict mode of the server, or of a cluster, which may be stricter."""
-        of_server = self.api.additions.strictness
+        of_server = self.api.findings.strictness
         if cluster is None:
             return of_server
         return of_server.or_stricter(home_strictness(self.homes.folder(cluster)))

@@ -9,8 +9,8 @@ from enum import Enum, auto
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from bridge.aws.core.additions import Additions
 from bridge.aws.core.errors import AwsError
+from bridge.aws.core.findings import Findings
 from bridge.aws.core.records import Place
 from bridge.engine import HsmError
 
@@ -108,7 +108,7 @@ class Call(NamedTuple):
     now: float  # seconds since 1970 on the service's clock
     request_id: str
     client: Client = Client()
-    additions: Additions = Additions()  # the default keeps hsmbridge's own calls out of the report
+    findings: Findings = Findings()  # the default keeps hsmbridge's own calls out of the report
     principal_exists: Callable[[str], bool] = lambda _: False
 
 

@@ -127,7 +127,7 @@ def _find_denial(call: Call, action: str, resource: Resource) -> _Denial | None:
         return None
     if granted is Granted.TOO_NEW:
         message = _denial_message(call, action, resource, denial)
-        call.additions.use("grant-at-once", action, "AccessDeniedException", message)
+        call.findings.use("grant-at-once", action, "AccessDeniedException", message)
         return None
     return denial
 

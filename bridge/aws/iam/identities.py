@@ -10,8 +10,8 @@ from base64 import b32encode
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypedDict, TypeVar
 
-from bridge.aws.core.additions import PROPAGATION_SECONDS, Additions
 from bridge.aws.core.errors import AwsError, invalid_token
+from bridge.aws.core.findings import PROPAGATION_SECONDS, Findings
 from bridge.aws.core.records import GLOBAL, Place, Record, RecordKind, Records
 from bridge.aws.core.service import Caller, Session
 from bridge.aws.iam.model import (
@@ -141,12 +141,12 @@ class Identities:
             return None
         return self._records.get(SESSION_KEY, GLOBAL, key)
 
-    def caller(self, key: str, token: str = "", additions: Additions | None = None) -> Caller:
+    def caller(self, key: str, token: str = "", findings: Findings | None = None) -> Caller:
         """Return the owner of an access key.
 
         Args:
             token: the session token; empty for a user's own key.
-            additions: records the use of a test's key, or of a policy that AWS would not apply yet.
+            findings: records the use of a test's key, or of a policy that AWS would not apply yet.
 
         Raises:
             AwsError: ``UnrecognizedClientException`` if the key is unknown or revoked, the token is wrong, or the role
@@ -162,10 +162,10 @@ class Identities:
             session = None
         owner = self._require_owner(record, session)
 
-        if additions and record["secret"] == _TEST:
-            additions.use("test-login")
-        elif additions and self.clock() - owner.get("changed", 0) < PROPAGATION_SECONDS:
-            additions.use("policy-at-once", record["user"])
+        if findings and record["secret"] == _TEST:
+            findings.use("test-login")
+        elif findings and self.clock() - owner.get("changed", 0) < PROPAGATION_SECONDS:
+            findings.use("policy-at-once", record["user"])
 
         return Caller(record["account"], record["user"], key, policies_of(owner), session)
 

@@ -141,9 +141,9 @@ class KeyStores(KmsBase):
             message = f"{cluster['ClusterId']} must have {MIN_STORE_HSMS} active HSMs in different Availability Zones."
             raise AwsError("CloudHsmClusterInvalidConfigurationException", message)
 
-        active_at_aws = [hsm for hsm in hsms if not call.additions.is_early(hsm["HsmId"])]
+        active_at_aws = [hsm for hsm in hsms if not call.findings.is_early(hsm["HsmId"])]
         if len({hsm["AvailabilityZone"] for hsm in active_at_aws}) < MIN_STORE_HSMS:
-            call.additions.use("hsm-at-once", call.operation)
+            call.findings.use("hsm-at-once", call.operation)
         check_active(call, cluster)
         check_no_mutual_tls(call, self.clusters.homes, cluster["ClusterId"])
 
@@ -181,7 +181,7 @@ class KeyStores(KmsBase):
 
         for store in found:
             if store["ConnectionState"] not in ("CONNECTING", "DISCONNECTING"):
-                call.additions.forget(store["CustomKeyStoreId"], disconnection(store["CustomKeyStoreId"]))
+                call.findings.forget(store["CustomKeyStoreId"], disconnection(store["CustomKeyStoreId"]))
 
         return kms_page("CustomKeyStores", map(public_fields, found), params, "CustomKeyStoreId")
 
@@ -336,7 +336,7 @@ class KeyStores(KmsBase):
             fits = SPECS[spec].is_pair and ENCAPSULATE not in SPECS[spec].algorithms  # CloudHSM has no ML-KEM
             if not (self.asymmetric and fits and call.params["Origin"] != EXTERNAL):
                 raise unsupported(f"{message}.")
-            call.additions.use("key-pairs-in-key-store", spec, "UnsupportedOperationException", message)
+            call.findings.use("key-pairs-in-key-store", spec, "UnsupportedOperationException", message)
 
         self.clusters.run_due_tasks(call.now)
         store = self.find_store(call)

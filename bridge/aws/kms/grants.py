@@ -9,8 +9,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from bridge.aws.core.additions import PROPAGATION_SECONDS
 from bridge.aws.core.errors import AwsError
+from bridge.aws.core.findings import PROPAGATION_SECONDS
 from bridge.aws.core.pagination import kms_page
 from bridge.aws.core.records import Record
 from bridge.aws.core.service import Call, Granted, Resource
@@ -235,7 +235,7 @@ def _check_principal(call: Call, principal: str) -> None:
     if not (is_principal(principal) or principal.endswith(".amazonaws.com")):
         raise AwsError("InvalidArnException", message)
     if not call.principal_exists(principal):
-        call.additions.check_unknown_principal(principal, "InvalidArnException", message)
+        call.findings.check_unknown_principal(principal, "InvalidArnException", message)
 
 
 def _check_context_constraints(key: KmsKey, constraints: GrantConstraints) -> None:
@@ -272,7 +272,7 @@ def _widest_context(constraints: GrantConstraints) -> Mapping[str, str]:
     if equal is not None:
         return equal
 
-    # The extra pair stands for all that a subset allows in addition.
+    # The extra pair stands for all that a subset allows in finding.
     return {**constraints.get("EncryptionContextSubset", {}), "": "more"}
 
 

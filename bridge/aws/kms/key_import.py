@@ -79,7 +79,7 @@ class KeyImport(KmsBase):
         if algorithm not in _ALGORITHMS:
             raise unsupported(f"hsmbridge does not support the wrapping algorithm {algorithm}.")
         if algorithm not in OAEP and not SPECS[key["KeySpec"]].is_pair:
-            call.additions.use("rsa-aes-for-secrets", key["KeySpec"], "ValidationException")
+            call.findings.use("rsa-aes-for-secrets", key["KeySpec"], "ValidationException")
 
         pair = generate_pair(params["WrappingKeySpec"])
         until = call.now + DAY

@@ -90,7 +90,7 @@ def requested_policy(call: Call, key: str = "") -> str:
 
     for _, name in principals_of(policy):
         if not call.principal_exists(name):
-            call.additions.check_unknown_principal(name, _MALFORMED, KEY_POLICY.wrong_principal)
+            call.findings.check_unknown_principal(name, _MALFORMED, KEY_POLICY.wrong_principal)
 
     context = call_conditions(call._replace(operation="PutKeyPolicy", params={}), None)
     resource = Resource(call.place.arn("kms", f"key/{key}"), policy=parse_key_policy(text), context=context)

@@ -72,8 +72,8 @@ def check_replica_ready(call: Call, key: KmsKey) -> None:
 
 
 def _check_finished(call: Call, change: str) -> None:
-    if call.additions.is_early(change):
-        call.additions.use("replica-at-once", call.operation, "KMSInvalidStateException", change)
+    if call.findings.is_early(change):
+        call.findings.use("replica-at-once", call.operation, "KMSInvalidStateException", change)
 
 
 def replica_creation(arn: str) -> str:

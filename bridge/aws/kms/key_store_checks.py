@@ -17,14 +17,14 @@ DISCONNECT_SECONDS = 30.0  # inferred: KMS removes its network interfaces, and A
 def check_no_mutual_tls(call: Call, homes: Homes, cluster: str) -> None:
     """Record a cluster that enforces mutual TLS; the strict mode refuses it, with an inferred code."""
     if any(hsm.settings.mtls_enforcement is MtlsEnforcement.CLUSTER for hsm in homes.devices(cluster)):
-        call.additions.use("key-store-with-mtls", call.operation, "CloudHsmClusterInvalidConfigurationException")
+        call.findings.use("key-store-with-mtls", call.operation, "CloudHsmClusterInvalidConfigurationException")
 
 
 def check_password_form(call: Call) -> None:
     """Record a password for ``kmsuser`` with other characters than letters and digits."""
     password = call.params["KeyStorePassword"]
     if not (password.isascii() and password.isalnum()):
-        call.additions.use("kmsuser-password", call.operation)
+        call.findings.use("kmsuser-password", call.operation)
 
 
 def check_same_kmsuser(call: Call, homes: Homes, cluster: str, password: bytes) -> None:
@@ -34,13 +34,13 @@ def check_same_kmsuser(call: Call, homes: Homes, cluster: str, password: bytes) 
         users = [hsm.find_user(Role.CRYPTO_USER, KMSUSER) for hsm in opened.reachable_hsms()]
         admits = {not user.locked and password_is_right(user.password, password) for user in users if user}
         if len(admits) > 1:
-            call.additions.use("kmsuser-differs", call.operation)
+            call.findings.use("kmsuser-differs", call.operation)
 
 
 def check_disconnected(call: Call, store: str) -> None:
     """Record a call that needs a key store DISCONNECTED while AWS would still be disconnecting it."""
-    if call.additions.is_early(disconnection(store)):
-        call.additions.use("disconnect-at-once", call.operation, "CustomKeyStoreInvalidStateException")
+    if call.findings.is_early(disconnection(store)):
+        call.findings.use("disconnect-at-once", call.operation, "CustomKeyStoreInvalidStateException")
 
 
 def disconnection(store: str) -> str:

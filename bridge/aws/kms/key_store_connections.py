@@ -50,7 +50,7 @@ class KeyStoreConnections(KeyStores):
 
                 due = call.now + self.clusters.delays.connect_key_store
                 self.save_store(call.place, store | {"ConnectionState": "CONNECTING", "_due": due})
-                call.additions.expect(store["CustomKeyStoreId"], REALISTIC.connect_key_store)
+                call.findings.expect(store["CustomKeyStoreId"], REALISTIC.connect_key_store)
 
         if store["ConnectionState"] == "DISCONNECTED" and not is_external(store):
             # Outside the transaction, because it hashes the password for each HSM.
@@ -72,8 +72,8 @@ class KeyStoreConnections(KeyStores):
         hsms = self.active_hsms(call.place, cluster)
         if not hsms:
             return
-        if all(call.additions.is_early(hsm["HsmId"]) for hsm in hsms):
-            call.additions.use("hsm-at-once", call.operation)
+        if all(call.findings.is_early(hsm["HsmId"]) for hsm in hsms):
+            call.findings.use("hsm-at-once", call.operation)
         check_active(call, cluster)
         check_no_mutual_tls(call, self.clusters.homes, cluster["ClusterId"])
 
@@ -85,7 +85,7 @@ class KeyStoreConnections(KeyStores):
             self.save_store(call.place, store | {"ConnectionState": "DISCONNECTING", "_due": call.now})
 
         if not is_external(store):
-            call.additions.expect(disconnection(store["CustomKeyStoreId"]), DISCONNECT_SECONDS)
+            call.findings.expect(disconnection(store["CustomKeyStoreId"]), DISCONNECT_SECONDS)
         self.hsms.log_out(store["CustomKeyStoreId"])
         self.update_connections(call, call.now, _LOCK_TIMEOUT)
         return store_event(store)

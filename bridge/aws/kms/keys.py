@@ -78,10 +78,10 @@ class KmsKeys(KeyStores):
         key = self.find(call, call.params["KeyId"], alias=True)
         metadata = self.key_metadata(key)
 
-        call.additions.forget(replica_creation(key["Arn"]), primary_update(key["Arn"]))
+        call.findings.forget(replica_creation(key["Arn"]), primary_update(key["Arn"]))
         if "CustomKeyStoreId" in key and metadata["KeyState"] == "Enabled":
             # Until its store is connected, a key is Unavailable.
-            call.additions.forget(key["CustomKeyStoreId"])
+            call.findings.forget(key["CustomKeyStoreId"])
 
         return {"KeyMetadata": metadata, EVENT: {"resources": event_resources(key)}}
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from bridge.aws.core.additions import PROPAGATION_SECONDS
 from bridge.aws.core.errors import AwsError
+from bridge.aws.core.findings import PROPAGATION_SECONDS
 from bridge.aws.core.models import is_region
 from bridge.aws.core.records import Record
 from bridge.aws.core.service import EVENT, Call
@@ -52,7 +52,7 @@ class MultiRegion(KmsBase):
             self.save(key)  # this also gives the replica its role and its derived fields
             replica = self.load(arn)
 
-        call.additions.expect(replica_creation(arn), PROPAGATION_SECONDS)
+        call.findings.expect(replica_creation(arn), PROPAGATION_SECONDS)
         self.trail.record_service_event(self.source, target, "CreateKey", with_event(replica, {})[EVENT])
 
         metadata = without(self.key_metadata(replica | {"KeyState": "Creating"}), "CurrentKeyMaterialId")
@@ -76,7 +76,7 @@ class MultiRegion(KmsBase):
             self.save(key | {"MultiRegionConfiguration": family})
 
         for related in (promoted, demoted):
-            call.additions.expect(primary_update(related["Arn"]), PROPAGATION_SECONDS)
+            call.findings.expect(primary_update(related["Arn"]), PROPAGATION_SECONDS)
 
     def find_new_primary(self, call: Call) -> KmsKey:
         """Return the replica that UpdatePrimaryRegion promotes.

@@ -47,7 +47,7 @@ def count_request(call: Call, name: str) -> None:
         AwsError: ``ThrottlingException`` above the quota, if the strict mode enforces AWS's limits.
     """
     if name in _RATES:
-        call.additions.count("kms-rate", call.operation, (call.place, name), _RATES[name])
+        call.findings.count("kms-rate", call.operation, (call.place, name), _RATES[name])
 
 
 def count_use(call: Call, key: KmsKey) -> None:
@@ -61,17 +61,17 @@ def count_use(call: Call, key: KmsKey) -> None:
     else:
         quota = key["KeySpec"].partition("_")[0]
     count_request(call, quota)
-    call.additions.tally.counter("KMS", call.operation)[0] += 1
+    call.findings.tally.counter("KMS", call.operation)[0] += 1
 
 
 def count_store_use(call: Call, store: str) -> None:
     """Count a cryptographic operation in the key store with this ID; see :func:`count_request`."""
     check_store_ready(call, store)
-    call.additions.count("key-store-rate", call.operation, store, _KEY_STORE_RATE)
-    call.additions.tally.counter("KMS", call.operation)[0] += 1
+    call.findings.count("key-store-rate", call.operation, store, _KEY_STORE_RATE)
+    call.findings.tally.counter("KMS", call.operation)[0] += 1
 
 
 def check_store_ready(call: Call, store: str) -> None:
     """Record the use of a key store that AWS would still be connecting."""
-    if call.additions.is_early(store):
-        call.additions.use("connect-at-once", call.operation)
+    if call.findings.is_early(store):
+        call.findings.use("connect-at-once", call.operation)

@@ -194,7 +194,7 @@ class ExternalKey(NamedTuple):
                 the strict mode enforces AWS's limits.
         """
         call = self.proxy.call
-        start = call.additions.clock() if call else 0
+        start = call.findings.clock() if call else 0
 
         try:
             if operation == "encrypt":
@@ -204,8 +204,8 @@ class ExternalKey(NamedTuple):
         except ProxyError as error:
             raise invalid_state(str(error)) from None
 
-        if call and call.additions.clock() - start > _AWS_TIMEOUT:
-            call.additions.use("slow-xks-proxy", call.operation, "KMSInvalidStateException")
+        if call and call.findings.clock() - start > _AWS_TIMEOUT:
+            call.findings.use("slow-xks-proxy", call.operation, "KMSInvalidStateException")
         return result
 
     def _encrypt(self, key: str, plaintext: bytes, aad: bytes) -> bytes:

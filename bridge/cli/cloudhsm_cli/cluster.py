@@ -10,7 +10,7 @@ from bridge.cli.cloudhsm_cli import cluster_backups, cluster_hsms
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
 from bridge.cli.formats.json import coverage_text
-from bridge.cli.session.additions import note_addition
+from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import aws_login_role, new_password, session_with_login, session_without_login
 from bridge.cli.terminal.files import read
 from bridge.cli.terminal.options import choice_option, file_option
@@ -89,7 +89,7 @@ def get_enforcement() -> dict[str, str]:
     """
     with session_without_login() as session:
         if aws_login_role() is None:
-            note_addition(session, "enforcement-without-login")
+            note_finding(session, "enforcement-without-login")
         return {"mtls-enforcement-level": session.mtls_enforcement().value}
 
 

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from bridge.cli.cloudhsm_cli.command_classes import HomeCommand
-from bridge.cli.session.additions import note_command
 from bridge.cli.session.explanation import warn_if_hsm_changes
+from bridge.cli.session.findings import note_command
 from bridge.cli.session.login import interactive_session, local_home, open_cluster
 from bridge.cli.session.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.session.prompts import ask_passphrase

@@ -10,7 +10,7 @@ import click
 
 from bridge.cli.formats.json import parse_assignments, parse_value
 from bridge.cli.formats.token_files import read_approval
-from bridge.cli.session.additions import note_addition
+from bridge.cli.session.findings import note_finding
 from bridge.cli.session.selection import tree_cli
 from bridge.cli.terminal.options import Decorator, VariadicOption, file_option, options
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
@@ -91,7 +91,7 @@ class KeyFilter(NamedTuple):
 
         Args:
             session_keys_by_reference: true in the one command with which AWS can select a session key by its
-                reference (user guide, "ki-cli-sdk"). In other commands that is an addition.
+                reference (user guide, "ki-cli-sdk"). In other commands that is a finding.
         """
         found = session.find(self.template)
         if self.template.get(Attribute.KEY_TYPE) == KeyType.EC:  # for AWS, Ed25519 keys have this type too
@@ -104,7 +104,7 @@ class KeyFilter(NamedTuple):
         if not session_keys_by_reference:
             for key in describe_keys(session, matching):
                 if not key.attributes[Attribute.TOKEN]:
-                    note_addition(session, "session-key-reference")
+                    note_finding(session, "session-key-reference")
         return matching
 
     def one(self, session: Session, *, session_keys_by_reference: bool = False) -> int:

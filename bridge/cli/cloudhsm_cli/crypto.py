@@ -9,7 +9,7 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
 from bridge.cli.formats.json import reference
 from bridge.cli.formats.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
-from bridge.cli.session.additions import note_addition
+from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import base64_text, option_bytes, random_option_bytes
 from bridge.cli.terminal.options import bytes_options, options
@@ -44,7 +44,7 @@ def _add_commands(name: str, signing: Signing) -> None:
 
         with session_with_login(Role.CRYPTO_USER) as session:
             if own_notation:
-                note_addition(session, "other-notations", own_notation)
+                note_finding(session, "other-notations", own_notation)
 
             key = key_filter.one(session)
             try:

@@ -10,7 +10,7 @@ from bridge.cli.cloudhsm_cli import key_files, key_generate, key_wrap, replicate
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, role_option
 from bridge.cli.formats.json import brief_key, key_json, parse_value, reference
-from bridge.cli.session.additions import note_addition
+from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import aws_login_role, session_with_login
 from bridge.cli.terminal.options import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role
@@ -47,7 +47,7 @@ def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose
     """
     with session_with_login(Role.CRYPTO_USER) as session:
         if verbose and aws_login_role() is Role.ADMIN:
-            note_addition(session, "details-for-admin")
+            note_finding(session, "details-for-admin")
 
         matching = filter.all(session)
         start = _page_start(starting_token, matching)

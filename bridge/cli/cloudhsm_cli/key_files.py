@@ -14,7 +14,7 @@ from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option,
 from bridge.cli.formats.json import new_key_json, reference
 from bridge.cli.formats.key_defaults import template
 from bridge.cli.formats.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
-from bridge.cli.session.additions import note_addition
+from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import read, write
 from bridge.cli.terminal.options import choice_option, file_option
@@ -56,7 +56,7 @@ def import_pem(path: Path, label: str, key_type_class: str, attributes: Attribut
 
     with session_with_login(Role.CRYPTO_USER) as session:
         if not any(block.kind.endswith("PUBLIC KEY") for block in blocks(content)):
-            note_addition(session, "key-not-in-pem")
+            note_finding(session, "key-not-in-pem")
         handle = session.import_key(new)
         key = new_key_json(session, handle)
     return {"key": key, "message": "Successfully imported key"}

@@ -11,7 +11,7 @@ from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, a
 from bridge.cli.cloudhsm_cli.key_generate import options_template, sharing_options
 from bridge.cli.formats.json import new_key_json, reference
 from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
-from bridge.cli.session.additions import note_addition
+from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import base64_text, random_option_bytes, write
 from bridge.cli.terminal.options import bytes_options, choice_option, file_option, options
@@ -85,7 +85,7 @@ def _unwrap(wrapping: Wrapping, filter: KeyFilter, **values: Any) -> dict[str, o
 
     with session_with_login(Role.CRYPTO_USER) as session:
         if own_notation:
-            note_addition(session, "other-notations", own_notation)
+            note_finding(session, "other-notations", own_notation)
 
         arguments = filter.one(session), wrapping.mechanism, wrapped, template, parameter, values["approval"]
         try:

@@ -12,7 +12,7 @@ import click
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, user_options
 from bridge.cli.formats.json import new_key_json, user_json
-from bridge.cli.session.additions import note_addition, note_login
+from bridge.cli.session.findings import note_finding, note_login
 from bridge.cli.session.login import Credentials, credentials, interactive_session, open_session
 from bridge.cli.session.selection import Connection, cluster_id, connection, home_of
 from bridge.cli.terminal.options import Decorator, options
@@ -78,7 +78,7 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
     """
     with _clone_sessions(source, destination, Role.ADMIN) as (origin, target):
         if origin.settings.hsm_type is HsmType.HSM2M_MEDIUM and target.settings.hsm_type is HsmType.HSM1_MEDIUM:
-            note_addition(target, "replicate-user-to-hsm1")
+            note_finding(target, "replicate-user-to-hsm1")
 
         masked = origin.extract_masked_user(role, username)
         copy = target.insert_masked_user(masked, approval)
@@ -132,7 +132,7 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
             # Clones start with the same users, so reuse the login unless variables name another.
             has_own_login = any(os.environ.get(_DESTINATION + name) for name in ("CLOUDHSM_ROLE", "CLOUDHSM_PIN"))
             if not has_own_login:
-                note_addition(origin, "one-login-for-two")
+                note_finding(origin, "one-login-for-two")
             if has_own_login or login is None:
                 login = credentials(default, _DESTINATION)
             _log_in(destination, target, login)

@@ -10,8 +10,8 @@ from functools import partial
 import click
 
 from bridge.cli.formats.json import brief_user, reference
-from bridge.cli.session.additions import note_command
 from bridge.cli.session.envelope import print_envelope, refusals_in_json
+from bridge.cli.session.findings import note_command
 from bridge.cli.session.prompts import ask_passphrase
 from bridge.cli.session.selection import home_command, hsm_home, hsm_options
 from bridge.cli.terminal.help import environment

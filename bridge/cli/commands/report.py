@@ -18,11 +18,11 @@ from bridge.cli.session.selection import (
     warn_of_other_endpoint,
 )
 from bridge.cli.terminal.help import environment
-from bridge.engine.additions.rows import Effect
-from bridge.engine.additions.table import DOORS
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.rules.rule import Effect
+from bridge.engine.findings.rules.table import DOORS
 from bridge.production.acceptance import Reasons, parse_reasons, with_reasons
-from bridge.production.report import Report, Use, collect, folders_of, report_of
+from bridge.production.report import Observation, Report, collect, folders_of, report_of
 from bridge.production.report_file import MAX_RATE, read_run_file
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_markdown import markdown_lines
@@ -182,7 +182,7 @@ def _remove(file: Path) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{file} is not deleted, because it is no report: check its name.")
 
 
-def _home_uses(*, clear: bool) -> Counter[Use]:
+def _home_uses(*, clear: bool) -> Counter[Observation]:
     home = _reported_home()
     with translate_errors(home):
         record_older_daemons(folders_of(home))

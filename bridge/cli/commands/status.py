@@ -19,7 +19,7 @@ from bridge.cli.session.explanation import hsms_in_use, sentences
 from bridge.cli.session.selection import daemon_home, hsm_options
 from bridge.cli.terminal.help import environment
 from bridge.engine import HsmError
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.locate.default_hsm import default_hsm
 from bridge.production.report import collect, folders_of, report_of
 from bridge.production.report_formats import VERDICTS

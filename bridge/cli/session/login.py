@@ -14,15 +14,15 @@ from typing import TYPE_CHECKING
 import click
 
 from bridge.cli.session import login_file
-from bridge.cli.session.additions import note_command, note_login
 from bridge.cli.session.cluster_home import find_home
+from bridge.cli.session.findings import note_command, note_login
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VARIABLES, USER
 from bridge.cli.session.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cli.session.selection import DEFAULT_HSM, Connection, connection, home_of, named_cluster, tree_cli
 from bridge.cluster import Cluster
 from bridge.cluster.login_checks import NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
-from bridge.engine.strict_mode import strictness_from_env
+from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path
 from bridge.store.disk.layout import CLUSTERS, LOGIN, default_home

@@ -19,10 +19,10 @@ from bridge.cli.terminal.options import AnySpelling, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import NO_TALLY, Strictness, record_finding, strictness_from_env
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.users import FIRST_ADMIN, require_name
-from bridge.engine.strict_mode import NO_TALLY, Strictness, strictness_from_env, use_addition
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.disk.errors import translate_errors
@@ -129,7 +129,7 @@ def make_home(
         default_hsms = MIN_KEY_COPIES
     plan = replace(plan, hsms=plan.hsms or default_hsms)
     if _is_new_hsm1(plan):
-        use_addition(NO_TALLY, strictness, "hsm1-new")
+        record_finding(NO_TALLY, strictness, "hsm1-new")
 
     if not unactivated:
         return _make_activated(home, plan, strictness, sealed=sealed, keep_login=keep_login)
@@ -223,7 +223,7 @@ def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
     with translate_errors(home), closing(Uses(home)) as uses:
         set_strictness(home, strictness)
         if _is_new_hsm1(plan):
-            use_addition(uses, strictness, "hsm1-new")
+            record_finding(uses, strictness, "hsm1-new")
 
 
 def new_passphrase(sealed: bool) -> str | None:

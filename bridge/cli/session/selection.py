@@ -129,7 +129,7 @@ STRICT_OPTIONS = {
 
 def set_strict_mode(option: str) -> None:
     """Apply one of :data:`STRICT_OPTIONS` to the variable that sessions and child processes read."""
-    from bridge.engine.strict_mode import VARIABLE  # loads the engine, which the help does not need
+    from bridge.engine.findings.strict_mode import VARIABLE  # loads the engine, which the help does not need
 
     if setting(VARIABLE).lower() == "limits":
         return

@@ -46,7 +46,7 @@ class Certificates(Part):
                     )
                 transaction.put(certificate)
 
-            self._context.use_addition("hsm2m-only", "certificates")
+            self._context.record_finding("hsm2m-only", "certificates")
             return certificate.handle
 
     def delete_certificate(self, handle: int) -> None:

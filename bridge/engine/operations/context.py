@@ -6,8 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
-from bridge.engine.additions.table import FORBIDDEN
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.rules.table import FORBIDDEN
+from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK, COMPLETE, NO_TALLY, Strictness, record_finding
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.keys.material import size_name
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
@@ -23,7 +24,6 @@ from bridge.engine.state.hsm import State
 from bridge.engine.state.peers import MembershipChanged
 from bridge.engine.state.session import SessionState, not_logged_in, session_closed
 from bridge.engine.state.storage import Transaction
-from bridge.engine.strict_mode import AVAILABILITY_CHECK, COMPLETE, NO_TALLY, Strictness, use_addition
 
 _DATA_ERRORS = frozenset(
     {
@@ -55,7 +55,7 @@ class SessionRules:
             itself.
         max_secret_bytes: the longest generic secret to generate; AWS's clients differ.
         internal: whether it is hsmbridge's own session, which the report and the home's strict mode ignore.
-        exempt_from: an addition that does not apply to this kind of client.
+        exempt_from: a finding that does not apply to this kind of client.
         program: the client's name for its process, if the client notes its program's requests.
         local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
         hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
@@ -96,28 +96,28 @@ class Context:
         """The settings that apply to this session."""
         return self.hsm.settings.for_client(self.rules.switches)
 
-    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """See :func:`bridge.engine.strict_mode.use_addition`; a remote client's uses are recorded at its login."""
+    def record_finding(self, name: str, detail: str = "", place: str = "") -> None:
+        """See :func:`record_finding`; a remote client's uses are recorded at its login."""
         if name == self.rules.exempt_from:
             return
 
         strictness = self.rules.as_aws
         if self.session.user is not None or self.rules.door.is_owner:
-            use_addition(self.tally, strictness, name, detail, place)
+            record_finding(self.tally, strictness, name, detail, place)
             return
 
         if strictness is not Strictness.OFF and self.tally.accepts(name):
             strictness = Strictness.OFF
-        use_addition(self.session.before_login, strictness, name, detail, place)
+        record_finding(self.session.before_login, strictness, name, detail, place)
 
     def count_login(self) -> None:
-        """Count a login, and the additions that were used before it."""
+        """Count a login, and the findings that were used before it."""
         self.tally.counter("login", "", COMPLETE)[0] += 1
         for use in self.session.before_login.drain():
             self.tally.counter(*use)[0] += 1
 
         if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
-            self.use_addition("hsm1")
+            self.record_finding("hsm1")
 
     def count(self, operation: str, obj: HsmObject | None = None) -> None:
         """Count an operation for the report."""
@@ -127,7 +127,7 @@ class Context:
             self.session.program.count_served(obj.handle)
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
-        """Return the counter of an operation with this kind of key, and record the additions that the key needs."""
+        """Return the counter of an operation with this kind of key, and record the findings that the key needs."""
         if obj is None:
             return self.tally.counter(operation)
 
@@ -140,15 +140,15 @@ class Context:
         return self.tally.counter(operation, kind)
 
     def record_key_kind(self, attributes: Attributes) -> None:
-        """Record the addition for a kind of key that some types or modes of HSM lack."""
-        name = addition_of_kind(attributes)
+        """Record the finding for a kind of key that some types or modes of HSM lack."""
+        name = finding_of_kind(attributes)
         if name == "hsm2m-only":
-            self.use_addition(name, "ML-DSA")
+            self.record_finding(name, "ML-DSA")
         elif name is not None:
-            self.use_addition(name)
+            self.record_finding(name)
 
     def record_forbidden(self, name: str, operation: str, *, is_secret: bool) -> None:
-        """Record that the HSM's type or mode refuses an addition.
+        """Record that the HSM's type or mode refuses a finding.
 
         The program meets the same refusal in production. If it goes on with ``operation``, and with a key that is
         secret or asymmetric as the refused one was, it has another way, and the record is withdrawn.
@@ -226,7 +226,7 @@ class Context:
 
         copies = peers.count_copies([key], minimum)
         if copies.get(key.handle, minimum) < minimum:
-            self.use_addition("key-lost-its-copy")
+            self.record_finding("key-lost-its-copy")
 
     def _min_copies(self) -> int:
         """Return the number of HSMs that must hold a token key, and record the use of a single HSM."""
@@ -236,7 +236,7 @@ class Context:
             self.count(AVAILABILITY_CHECK)
 
         if not clustered:
-            self.use_addition("key-on-one-hsm")
+            self.record_finding("key-on-one-hsm")
 
         if requested is not None:
             return requested
@@ -395,8 +395,8 @@ class Context:
             self.hsm.record_refusal(entry, error.code)
 
 
-def addition_of_kind(attributes: Attributes) -> str | None:
-    """Return the addition for a kind of key that some types or modes of HSM lack; None if all have it."""
+def finding_of_kind(attributes: Attributes) -> str | None:
+    """Return the finding for a kind of key that some types or modes of HSM lack; None if all have it."""
     key_type = attributes[Attribute.KEY_TYPE]
     if key_type == KeyType.EC_EDWARDS:
         return "fips-ed25519"

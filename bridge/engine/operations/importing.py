@@ -37,7 +37,7 @@ class KeyImport(Part):
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             if SECRET_VALUES & template.keys():
                 _require_implicit_import(self._hsm.settings)
-                self._context.use_addition("software-key-in-init")
+                self._context.record_finding("software-key-in-init")
 
             session_key = {**template, Attribute.TOKEN: False}
             return self._import([session_key], entry, is_implicit=True)[0]
@@ -65,7 +65,7 @@ class KeyImport(Part):
 
         # It is not known what AWS does with the software key of an operation.
         if not is_implicit and any(key.key_type is KeyType.ML_DSA for key in keys):
-            self._context.use_addition("ml-dsa-import", "import")
+            self._context.record_finding("ml-dsa-import", "import")
 
         # The garbage collector decides how long an operation's key lives, so it must not fill the HSM.
         return add_keys(self._context, user, keys, entry, take_room=not is_implicit)

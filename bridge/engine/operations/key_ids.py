@@ -23,5 +23,5 @@ def record_reused_ids(context: Context, new: Sequence[HsmObject]) -> None:
         if not identifier or obj.object_class is ObjectClass.PUBLIC_KEY:
             continue
         if identifier in taken or context.hsm.handles_with_id(identifier) - {obj.handle}:
-            context.use_addition("id-in-use")
+            context.record_finding("id-in-use")
         taken.add(identifier)

@@ -89,7 +89,7 @@ class Login(Part):
 
             plain_password = strip_bom_and_newline(password.decode(errors="replace")).encode()
             if plain_password != password:
-                self._context.use_addition("odd-passwords")
+                self._context.record_finding("odd-passwords")
 
             entry.recorded = True  # by enter
             return known

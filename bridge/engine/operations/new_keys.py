@@ -13,7 +13,7 @@ from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.profiles import FIPS_KEY_BANS, Mode, Profile
 from bridge.engine.model.templates import Provenance, complete
 from bridge.engine.model.users import Role
-from bridge.engine.operations.context import Context, addition_of_kind
+from bridge.engine.operations.context import Context, finding_of_kind
 from bridge.engine.operations.key_ids import record_reused_ids
 from bridge.engine.state.session import not_logged_in
 from bridge.engine.state.storage import Transaction
@@ -45,7 +45,7 @@ def new_key(
     try:
         require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
     except HsmError:
-        if name := addition_of_kind(facts):
+        if name := finding_of_kind(facts):
             context.record_forbidden(name, _NEW_KEY, is_secret=is_secret)
         raise
 
@@ -145,15 +145,15 @@ def _check_quota(context: Context, new: Sequence[HsmObject], uncounted: Sequence
     profile = hsm.profile
     total = hsm.count_with_session_keys() + len(uncounted)
     if total > profile.keys:
-        context.use_addition("full-hsm", f"{profile.keys:,} keys")
+        context.record_finding("full-hsm", f"{profile.keys:,} keys")
     elif total > MAX_KEYS_HSM1:
-        context.use_addition("hsm2m-only", "keys")
+        context.record_finding("hsm2m-only", "keys")
 
     # Counting the asymmetric keys builds an index, which an HSM with few keys can do without.
     if total > profile.asymmetric_keys and _count_asymmetric(new):
         asymmetric = hsm.count_with_session_keys(asymmetric=True) + _count_asymmetric(uncounted)
         if asymmetric > profile.asymmetric_keys:
-            context.use_addition("full-hsm", f"{profile.asymmetric_keys:,} asymmetric keys")
+            context.record_finding("full-hsm", f"{profile.asymmetric_keys:,} asymmetric keys")
 
 
 def _count_asymmetric(objects: Sequence[HsmObject]) -> int:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.habits import ANY_KEY, SERVED, SESSION_KEYS, Request
+from bridge.engine.findings.programs import ANY_KEY, SERVED, SESSION_KEYS, Request
+from bridge.engine.findings.strict_mode import withdraw
 from bridge.engine.keys.attributes import ObjectClass
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
-from bridge.engine.strict_mode import withdraw
 
 _HABITS: Mapping[Request, str] = {
     Request.CONNECTION: "connection-for-each-operation",
@@ -51,7 +51,7 @@ class ProgramRequests(Part):
         Args:
             subject: the handle of a new session key, or of a key that a search has found. Otherwise a number that is no
                 handle, and equal for requests about the same thing.
-            path: see :mod:`bridge.engine.habits`; with 0, the request is only counted.
+            path: see :mod:`bridge.engine.findings.programs`; with 0, the request is only counted.
             place: where in the user's program it happened.
         """
         context = self._context
@@ -79,7 +79,7 @@ class ProgramRequests(Part):
         """Record a habit, and begin to count the operations that its requests serve."""
         context = self._context
         habit = _HABITS[request]
-        context.use_addition(habit, "", place)
+        context.record_finding(habit, "", place)
 
         key = ANY_KEY
         if request is Request.SEARCH:
@@ -101,7 +101,7 @@ class ProgramRequests(Part):
 
     @operation(quick=True)
     def withdraw_addition(self, name: str, detail: str, place: str) -> None:
-        """Take back one :meth:`use_addition` with the same arguments.
+        """Take back one :meth:`record_finding` with the same arguments.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` unless it is one of the few rows that a client records before it can know.

@@ -8,6 +8,7 @@ from dataclasses import replace
 from bridge import __version__
 from bridge.der import split_sequences, to_der
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_TRUST_ANCHOR_BYTES, MAX_TRUST_ANCHORS
 from bridge.engine.model.audit import Opcode
 from bridge.engine.model.profiles import Mode
@@ -18,7 +19,6 @@ from bridge.engine.operations.approvals import approve
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
 from bridge.engine.state.storage import Transaction
-from bridge.engine.strict_mode import Strictness
 from bridge.pem import CERTIFICATES, blocks
 
 _FIPS_STATES = {
@@ -44,9 +44,9 @@ class SettingsManagement(Part):
         """The strict mode of this session."""
         return self._context.rules.as_aws
 
-    @operation(quick=True)
-    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """Record the use of a row of ``ADDITIONS``; needs no login.
+    @operation(quick=True, name="useAddition")
+    def record_finding(self, name: str, detail: str = "", place: str = "") -> None:
+        """Record the use of a row of ``FINDINGS``; needs no login.
 
         Args:
             detail: for example an algorithm's name; never a secret.
@@ -58,7 +58,11 @@ class SettingsManagement(Part):
         # Older jars send the name of each KeyFactory for ML-DSA, which AWS has. The engine notices imports itself.
         is_factory = name == "ml-dsa-import" and detail.upper().startswith(("ML-DSA", "OID.", "2.16."))
         if not is_factory:
-            self._context.use_addition(name, detail, place)
+            self._context.record_finding(name, detail, place)
+
+    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
+        """Call :meth:`record_finding`; released programs know it by this name."""
+        self.record_finding(name, detail, place)
 
     def hsm_info(self) -> dict[str, object]:
         """Describe the HSM with the fields of ``cluster hsm-info``."""
@@ -149,7 +153,7 @@ class SettingsManagement(Part):
             self._require_mtls_admin()
             text = _parse_anchor(certificate)
             if not any(block.kind in CERTIFICATES for block in blocks(certificate)):
-                self._context.use_addition("anchor-in-der")
+                self._context.record_finding("anchor-in-der")
 
             with self._context.transaction(entry) as transaction:
                 anchors = self.settings.trust_anchors
@@ -230,7 +234,7 @@ class SettingsManagement(Part):
                 f"An HSM of the type {profile.hsm_type} has no mutual TLS of its own; an hsm2m.medium has.",
             )
 
-        self._context.use_addition("hsm2m-only", "cluster mtls")
+        self._context.record_finding("hsm2m-only", "cluster mtls")
 
 
 def _parse_anchor(given: bytes) -> str:

@@ -87,7 +87,7 @@ def _with_shares(context: Context, obj: HsmObject, names: list[str]) -> HsmObjec
         )
 
     if len(users) > MAX_KEY_SHARES:
-        context.use_addition("many-shares")
+        context.record_finding("many-shares")
     return replace(obj, shared_with=users)
 
 

@@ -27,7 +27,7 @@ _NOT_IN_FIPS = {
     KeyType.EC_EDWARDS: "fips-ed25519",
     KeyType.GENERIC_SECRET: "fips-short-secret",
 }
-"""The addition for each mechanism with a ``fips_ban``."""
+"""The finding for each mechanism with a ``fips_ban``."""
 
 
 def check_usage(
@@ -87,14 +87,14 @@ def check_mechanism(
         return function
 
     (key_type,) = entry.key_types
-    addition = _NOT_IN_FIPS[key_type]
+    finding = _NOT_IN_FIPS[key_type]
     is_fips = context.hsm.settings.mode is Mode.FIPS
     if not is_fips or (key_type is KeyType.EC and context.settings.weak_hash):
-        context.use_addition(addition)
+        context.record_finding(finding)
         return function
 
     is_secret = key_type in (KeyType.DES3, KeyType.GENERIC_SECRET)
-    context.record_forbidden(addition, operation.removesuffix("_pair"), is_secret=is_secret)
+    context.record_forbidden(finding, operation.removesuffix("_pair"), is_secret=is_secret)
     raise HsmError(
         ReturnCode.MECHANISM_INVALID,
         f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",

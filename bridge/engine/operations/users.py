@@ -322,7 +322,7 @@ def add_user(context: Context, transaction: Transaction, new: User, approval: Ap
     if len(users) >= limit:
         raise HsmError(ReturnCode.DEVICE_MEMORY, f"The HSM has {limit:,} users, the maximum; delete others first.")
     if len(users) >= MAX_USERS_HSM1:
-        context.use_addition("hsm2m-only", "users")
+        context.record_finding("hsm2m-only", "users")
     approve(context, transaction, approval, Service.USER)
 
     # A user without a number has 0.

@@ -123,7 +123,7 @@ class Wrapping(Part):
             self._context.count("unwrap", obj)
 
             attributes = apply_template(given, obj, Attribute.UNWRAP_TEMPLATE)
-            self._record_unwrap_additions(obj, number, parameter, attributes)
+            self._record_unwrap_findings(obj, number, parameter, attributes)
             is_token = {**self._context.rules.defaults, **attributes}.get(Attribute.TOKEN, False)
 
             # Before the transaction, in which no handles can be allocated.
@@ -149,17 +149,17 @@ class Wrapping(Part):
                 add_keys(self._context, user, [new], entry)
             return new.handle
 
-    def _record_unwrap_additions(
+    def _record_unwrap_findings(
         self, unwrapping: HsmObject, number: int, parameter: Parameter | None, attributes: Attributes
     ) -> None:
         """Record what AWS would not unwrap; the strict mode may refuse it."""
         has_zero_iv = number == MechanismType.AES_CBC and isinstance(parameter, Iv) and parameter.iv == _ZERO_IV
         if has_zero_iv and self._hsm.profile.hsm_type is HsmType.HSM2M_MEDIUM:
-            self._context.use_addition("cbc-unwrap-zero-iv")
+            self._context.record_finding("cbc-unwrap-zero-iv")
         if attributes.get(Attribute.KEY_TYPE) == KeyType.ML_DSA:
-            self._context.use_addition("ml-dsa-import", "unwrap")
+            self._context.record_finding("ml-dsa-import", "unwrap")
         if attributes.get(Attribute.WRAP_WITH_TRUSTED) and Attribute.TRUSTED not in unwrapping.allowed:
-            self._context.use_addition("unwrap-without-trust")
+            self._context.record_finding("unwrap-without-trust")
 
     def derive(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> int:
         """Derive a secret key from one of the caller's keys, and return its handle.
@@ -205,15 +205,15 @@ class Wrapping(Part):
             secret = self._derive_key(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
             _require_clear_extraction(secret, user, switched_on=plain or self._clear_extraction)
             if not plain:
-                self._context.use_addition("clear-keys")
+                self._context.record_finding("clear-keys")
             return secret.material
 
     def _require_plain_ecdh(self, *, in_clear: bool) -> None:
         settings = self._context.settings
         if settings.ecdh_without_kdf:
-            self._context.use_addition("ecdh-plain-bytes")
+            self._context.record_finding("ecdh-plain-bytes")
         else:
-            self._context.use_addition("ecdh-plain-key")
+            self._context.record_finding("ecdh-plain-key")
         _require_ecdh_without_kdf(settings, in_clear=in_clear)
 
     def _derive_key(
@@ -250,9 +250,9 @@ class Wrapping(Part):
 
             if obj.object_class is not ObjectClass.PUBLIC_KEY:
                 _require_clear_extraction(obj, user, switched_on=self._clear_extraction)
-                self._context.use_addition("clear-keys")
+                self._context.record_finding("clear-keys")
                 if obj.key_type is KeyType.ML_DSA:
-                    self._context.use_addition("ml-dsa-in-clear")
+                    self._context.record_finding("ml-dsa-in-clear")
 
             # Reading a public key is not audited, like reading attributes.
             entry.recorded = obj.object_class is ObjectClass.PUBLIC_KEY

@@ -10,8 +10,9 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.programs import Programs
+from bridge.engine.findings.strict_mode import NO_TALLY
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.engine.habits import Programs
 from bridge.engine.keys.attributes import Value
 from bridge.engine.model.audit import Entry, Opcode
 from bridge.engine.model.objects import Certificate, HsmObject
@@ -27,7 +28,6 @@ from bridge.engine.state.peers import Peers
 from bridge.engine.state.session import Presence
 from bridge.engine.state.session_key_count import SessionKeyCount
 from bridge.engine.state.storage import Changes, Storage, Transaction
-from bridge.engine.strict_mode import NO_TALLY
 from bridge.typing_override import override
 
 _Name = TypeVar("_Name")

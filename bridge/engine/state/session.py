@@ -9,12 +9,12 @@ from contextlib import AbstractContextManager
 from typing import NamedTuple, Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.programs import Pile, Piles, Program
+from bridge.engine.findings.strict_mode import PendingUses, withdraw
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.engine.habits import Pile, Piles, Program
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.users import Actor, Role
 from bridge.engine.state.session_key_count import SessionKeyCount
-from bridge.engine.strict_mode import PendingUses, withdraw
 from bridge.typing_override import override
 
 
@@ -61,7 +61,7 @@ class SessionState(Locking):
     Attributes:
         number: names the session in the audit log.
         version: changes with the login and the session keys, and never repeats.
-        before_login: the additions that were used before the login.
+        before_login: the findings that were used before the login.
         program: the process that the session belongs to.
     """
 

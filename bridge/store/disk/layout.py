@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.locate.default_hsm import clusters_in as clusters_in
 from bridge.locate.default_hsm import default_home as default_home
 from bridge.locate.default_hsm import platform_home

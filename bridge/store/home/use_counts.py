@@ -1,4 +1,4 @@
-"""Count the operations and additions that programs use, for the report.
+"""Count the operations and findings that programs use, for the report.
 
 The counts are in memory-mapped files, which costs no system call and survives a killed process. Each process has its
 own file, which a later one reuses. A file is a row of slots: a count of 8 bytes, then name, detail and place in UTF-8,
@@ -21,8 +21,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
+from bridge.engine.findings.strict_mode import NO_TALLY, Tally
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.engine.strict_mode import NO_TALLY, Tally
 from bridge.store.disk.free_space import has_spare_room
 from bridge.store.disk.private_files import open_shared
 from bridge.store.home.accepted_rows import is_accepted
@@ -44,8 +44,8 @@ _FREE_FOR_DETAILS = 256
 """With fewer free slots, uses are counted without details or places, so that there is room for every name."""
 
 
-class Use(NamedTuple):
-    """An operation with its kind of key, or the arguments of :func:`use_addition`."""
+class Observation(NamedTuple):
+    """An operation with its kind of key, or the arguments of :func:`record_finding`."""
 
     name: str
     detail: str = ""
@@ -194,13 +194,13 @@ def _grow(folder: Path, descriptor: int) -> None:
         raise
 
 
-def read_uses(home: Path) -> Counter[Use]:
+def read_uses(home: Path) -> Counter[Observation]:
     """Return the counts of all processes in a home.
 
     Raises:
         OSError: if one of their files cannot be read.
     """
-    found = Counter[Use]()
+    found = Counter[Observation]()
     for path in _files(home):
         with path.open("rb") as file:
             content = file.read(_SIZE)
@@ -209,7 +209,7 @@ def read_uses(home: Path) -> Counter[Use]:
     return found
 
 
-def take_uses(home: Path) -> Counter[Use]:
+def take_uses(home: Path) -> Counter[Observation]:
     """Return the counts and set them to zero, in place, because processes keep counting there.
 
     Each of these processes begins a new :meth:`Tally.round`.
@@ -217,7 +217,7 @@ def take_uses(home: Path) -> Counter[Use]:
     Raises:
         OSError: if one of their files cannot be written.
     """
-    found = Counter[Use]()
+    found = Counter[Observation]()
     for path in _files(home):
         with open(open_shared(path), "r+b", buffering=0) as file:
             content = file.read(_SIZE)
@@ -249,9 +249,9 @@ def _files(home: Path) -> Iterator[Path]:
     return (home / FOLDER).glob("[0-9]*")
 
 
-def _slots(content: bytes) -> Iterator[tuple[int, Use, int]]:
+def _slots(content: bytes) -> Iterator[tuple[int, Observation, int]]:
     """Yield the position, the use and the count of each slot that has counted something."""
     for at in _used_slots(content):
         key = content[at + _COUNT : at + _SLOT]
         parts = key.rstrip(b"\0").decode(errors="ignore").split("\t")
-        yield at, Use(*parts[:3]), _count(content[at : at + _COUNT])
+        yield at, Observation(*parts[:3]), _count(content[at : at + _COUNT])

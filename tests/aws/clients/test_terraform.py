@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from aws.kms.key_store import PASSWORD
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.production.report import collect
 from support.aws.container import Container
 from support.aws.served import Served
@@ -79,7 +79,7 @@ def test_the_example_makes_a_cluster(tmp_path):
         assert "No changes" in terraform.run("plan", "-detailed-exitcode")
         assert "5 destroyed" in terraform.run("destroy", "-auto-approve")
     # The provider waits for each change.
-    assert [use for use in collect(served.home) if use.name in ADDITIONS] == []
+    assert [use for use in collect(served.home) if use.name in FINDINGS] == []
 
 
 @pytest.fixture

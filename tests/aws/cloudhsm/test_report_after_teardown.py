@@ -5,17 +5,17 @@ from pathlib import Path
 
 from bridge.aws.cloudhsm import Homes
 from bridge.engine.model.profiles import HsmType, Mode
-from bridge.production.report import Use, collect
+from bridge.production.report import Observation, collect
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.home.retired_uses import KEPT_APART
 from bridge.store.home.use_counts import Uses
 from support.aws.customer import Customer
 from support.cli.command import answer, run
 
-KEY_FILE = Use("key-files", "masked-object", "deploy.sh")
+KEY_FILE = Observation("key-files", "masked-object", "deploy.sh")
 
 
-def record(home: Path, use: Use) -> None:
+def record(home: Path, use: Observation) -> None:
     with closing(Uses(home)) as uses:
         uses.counter(*use)[0] += 1
 
@@ -52,7 +52,7 @@ def test_findings_survive_hsm_and_cluster_until_they_are_cleared(customer):
 def test_a_deleted_twin_is_still_judged_against_production(customer):
     cluster = customer.active_cluster()
     write_production(customer.home(cluster), Production(HsmType.HSM2M_MEDIUM, Mode.FIPS, 2))
-    record(customer.home(cluster), Use("fips-ed25519"))
+    record(customer.home(cluster), Observation("fips-ed25519"))
 
     delete_last_hsm(customer, cluster)
     assert refused_rows(customer) == ["unlike-the-twin"]

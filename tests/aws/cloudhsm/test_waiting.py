@@ -9,7 +9,7 @@ from aws.strict import recording
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.core.names import CONFIGURE_AGENT
 from bridge.engine import HsmError
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.report import collect
 from bridge.store.disk.layout import set_strictness
 from support.aws.account import REGION, code_of

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.store.disk.layout import SERVICE
 from bridge.store.home.use_counts import Uses
 from support.aws.customer import Authority
@@ -104,7 +104,7 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
 
 def test_long_report_and_key_fit_every_width(container, browser):
     with closing(Uses(container.home / SERVICE)) as uses:
-        for name in ADDITIONS:
+        for name in FINDINGS:
             uses.counter(name, "d" * 64)[0] += 1
         for number in range(5):
             uses.counter("key-without-label", "", f"{'Signer' * 25}.java:{number}")[0] += 1

@@ -9,8 +9,8 @@ import pytest
 
 from aws.console.visitor import Visitor, logged_in, text
 from bridge.engine import Attribute, Role
-from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.disk.layout import SERVICE, set_strictness
 from bridge.store.home.use_counts import Uses
 from support.aws.account import ACCOUNT, REGION
@@ -19,7 +19,7 @@ from support.cli.command import run
 from support.engine.samples import new_aes
 from support.users import PASSWORDS
 
-REFUSED = ADDITIONS["key-without-label"]
+REFUSED = FINDINGS["key-without-label"]
 PLACE = "com.example.Signer.sign(Signer.java:42)"
 MARKUP = "<img src=x>`a`\u202e"
 
@@ -67,12 +67,12 @@ def test_report_shows_a_finding_with_remedy_place_and_source(customer, visitor, 
 
 
 def test_report_shows_every_row_of_the_table(customer, visitor):
-    for name in ADDITIONS:
+    for name in FINDINGS:
         record(customer.folder / SERVICE, name)
 
     page = visitor.read("/report")
 
-    assert [name for name in ADDITIONS if f" {name} " not in page] == []
+    assert [name for name in FINDINGS if f" {name} " not in page] == []
     assert "`" not in page
 
 
@@ -145,7 +145,7 @@ def test_administrator_of_another_account_sees_neither_report(customer, cluster)
     ("strictness", "words"), [(Strictness.OFF, "off"), (Strictness.ON, "on"), (Strictness.LIMITS, "on, with limits")]
 )
 def test_every_page_shows_the_strict_mode(customer, visitor, strictness, words):
-    customer.api.additions.strictness = strictness
+    customer.api.findings.strictness = strictness
 
     for page in ("/", "/kms", "/report", "/missing"):
         assert f">Strict mode: {words}<" in visitor.http.get(f"/console{page}").text

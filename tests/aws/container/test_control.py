@@ -153,7 +153,7 @@ def test_report_covers_the_time_before_a_reset(control):
 @pytest.mark.parametrize("words", ["accept ecdsa-p1363=why", "check fails test"])
 def test_requests_that_would_outlast_the_test_are_refused(control, words):
     with session_in(control.home, "alice") as session:
-        session.use_addition("ecdsa-p1363")
+        session.record_finding("ecdsa-p1363")
     uses = collect(control.home)
 
     answer = control.request(words)

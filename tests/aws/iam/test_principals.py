@@ -8,7 +8,7 @@ import pytest
 
 from aws.kms.calls import NOTHING, OWNERS, new_key, policy, refused
 from aws.strict import recording
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.home.use_counts import read_uses
 from bridge.testing.aws import AwsEndpoint
 from support.aws.account import IAM
@@ -75,7 +75,7 @@ def test_unknown_principal_is_refused(kms, key, principal):
 
 def test_any_principal_is_recorded_and_its_keys_stay_usable_without_it(region, kms):
     with recording(region) as rows:
-        region.api.additions.any_principal = True
+        region.api.findings.any_principal = True
         key = new_key(kms, Policy=policy_naming(GONE))
         grant(kms, key, GranteePrincipal=f"{IAM}:user/late")
         assert rows() == {("any-principal", f"111122223333:{name}"): 1 for name in ("role/gone", "user/late")}
@@ -87,7 +87,7 @@ def test_strict_mode_overrides_any_principal(region, kms):
     with recording(region, Strictness.ON):
         with refused(MALFORMED, "`hsmbridge aws add-role` or `add-user`."):  # the switch would not help
             new_key(kms, Policy=policy_naming(GONE))
-        region.api.additions.any_principal = True
+        region.api.findings.any_principal = True
         with refused(MALFORMED, f"{INVALID} Like AWS, the strict mode"):
             new_key(kms, Policy=policy_naming(GONE))
 

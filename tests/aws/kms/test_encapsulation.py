@@ -7,7 +7,7 @@ from pathlib import Path
 from aws.kms.calls import NOTHING, decapsulate, encapsulate, new_key, refused
 from aws.strict import recording
 from bridge.aws.kms import quotas
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from support.jdk_choice import jdks
 from support.needs import needs
 from support.short_lived import QUICK_START

@@ -20,7 +20,7 @@ from bridge.aws.kms.ciphertexts import Ciphertext, context_aad, decode_ciphertex
 from bridge.aws.kms.key_records import backing_key, place_of
 from bridge.aws.kms.key_store_connections import KeyStoreConnections
 from bridge.aws.kms.xks_client import Proxy
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from support.aws.account import DAY
 from support.aws.customer import Customer
 from support.aws.xks_proxy import Running

@@ -13,8 +13,8 @@ from aws.kms.calls import decrypt, encrypt, metadata, new_key, refused, state
 from aws.kms.key_material import FOREVER, import_material, import_parameters, import_random, wrap
 from aws.strict import recording, refused_if
 from bridge.engine import Attribute
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.material import encode
-from bridge.engine.strict_mode import Strictness
 from support.aws.account import DAY
 from support.aws.customer import Customer
 from support.engine.odd_encodings import P256, SHORT_EC

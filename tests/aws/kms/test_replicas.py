@@ -10,7 +10,7 @@ import pytest
 from aws.kms.calls import decrypt, encrypt, metadata, new_key, policy, refused, state
 from aws.kms.key_material import import_material, import_parameters
 from aws.strict import recording, refused_if
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.strict_mode import Strictness
 from support.aws.account import DAY
 from support.aws.customer import Customer
 

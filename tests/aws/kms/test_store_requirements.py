@@ -11,8 +11,8 @@ from aws.kms.key_store import PASSWORD, KeyStore, set_password
 from aws.strict import recording, refused_if
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.settings import MtlsEnforcement
-from bridge.engine.strict_mode import Strictness
 from support.aws.account import REGION, code_of
 from support.aws.customer import Customer, session_in
 

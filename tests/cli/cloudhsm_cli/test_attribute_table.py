@@ -1,6 +1,6 @@
 """Each cell of AWS's table of attributes (user guide, "cloudhsm_cli-key-attributes-table").
 
-test_option_additions.py has the cells in which hsmbridge allows more.
+test_option_findings.py has the cells in which hsmbridge allows more.
 """
 
 import pytest

@@ -11,7 +11,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine.model.profiles import HsmType
-from bridge.production.report import Use, collect
+from bridge.production.report import Observation, collect
 from bridge.store import create_home, read_audit
 from cli.cloudhsm_cli.shapes import user
 from cli.dialogue import dialogue
@@ -172,4 +172,4 @@ def test_user_is_not_replicated_to_an_hsm1(cli, clone_home):
     assert cli.refused(USER, HSMBRIDGE_AS_AWS="true", **logins).startswith("User replicate failed on 1 of 1")
 
     assert cli.ok(USER)["user"]["username"] == "carol"
-    assert collect(clone_home)[Use("replicate-user-to-hsm1")] == 2
+    assert collect(clone_home)[Observation("replicate-user-to-hsm1")] == 2

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from bridge.engine import Attribute, Hsm, KeyType, ReturnCode, Session, SessionRules
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import PROFILES, HsmType
-from bridge.engine.strict_mode import Strictness
 from bridge.store import open_home
 from bridge.store.home.use_counts import Uses, read_uses
 from support.engine.calls import PUBLIC, import_template

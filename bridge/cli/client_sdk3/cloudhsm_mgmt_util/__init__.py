@@ -10,7 +10,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util import approvals, hsms, keys, use
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import connect, read_config
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.syntax import Table, Terminal, run_prompt
-from bridge.cli.session.additions import note_sdk3
+from bridge.cli.session.findings import note_sdk3
 from bridge.cli.session.selection import hsm_options, require_local_hsm, strict_options
 from bridge.cli.terminal.help import environment
 from bridge.engine.model.passwords import PasswordHasher

@@ -9,7 +9,7 @@ import click
 from bridge.cli.client_sdk3.key_mgmt_util import generating, import_export, keys, signing, users, wrapping
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool
 from bridge.cli.client_sdk3.syntax import CommandError, Quit, Table, Terminal, run_prompt
-from bridge.cli.session.additions import note_sdk3
+from bridge.cli.session.findings import note_sdk3
 from bridge.cli.session.login import open_cluster
 from bridge.cli.session.selection import hsm_home, hsm_options, require_local_hsm, strict_options
 from bridge.cli.terminal.help import environment

@@ -11,9 +11,9 @@ import click
 from bridge.cli.client_sdk3.syntax import Arguments, Terminal
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
 from bridge.engine.state.membership import HANDLES_PER_HSM
-from bridge.engine.strict_mode import strictness_from_env
 
 
 class Status(NamedTuple):

@@ -14,8 +14,8 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from bridge.aws.core.additions import ANY_PRINCIPAL, allows_any_principal
 from bridge.aws.core.clock import Clock
+from bridge.aws.core.findings import ANY_PRINCIPAL, allows_any_principal
 from bridge.aws.core.names import SERVICES
 from bridge.aws.http.published_address import published_address, published_url
 from bridge.aws.http.server_files import ServerInfo, aws_folder, container_hint, container_prefix, read_server_info
@@ -29,7 +29,7 @@ from bridge.cli.terminal.help import CommandGroup, environment
 from bridge.cli.terminal.options import Decorator
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addition
+from bridge.engine.findings.strict_mode import Strictness, record_finding, strictness_from_env
 from bridge.installation import command_to_add, has_extra_aws
 from bridge.quoting import printable
 from bridge.server import home_lock
@@ -443,4 +443,4 @@ def move_clock(time: float) -> None:
     with open_database() as records, closing(Uses(aws_folder(default_home()))) as uses:
         Clock(records).move(time)
         let_time_pass(default_home(), time)
-        use_addition(uses, Strictness.OFF, "clock")
+        record_finding(uses, Strictness.OFF, "clock")

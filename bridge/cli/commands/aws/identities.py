@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from bridge.aws.core.additions import Additions, allows_any_principal
 from bridge.aws.core.errors import AwsError
+from bridge.aws.core.findings import Findings, allows_any_principal
 from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import CREDENTIALS, DATABASE, aws_folder, container_hint, read_server_info
 from bridge.aws.iam.identities import FIRST_ACCOUNT, Identities
@@ -21,7 +21,7 @@ from bridge.cli.session.selection import home_command
 from bridge.cli.terminal.files import read
 from bridge.cli.terminal.help import CommandGroup
 from bridge.cli.terminal.options import file_option
-from bridge.engine.strict_mode import Strictness, strictness_from_env
+from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
@@ -92,17 +92,17 @@ def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = F
         has_test_user = True  # the endpoints of test suites write no server info, and have the user `test`
 
     with open_database() as records, closing(Uses(folder)) as uses:
-        additions = Additions(uses, strictness, any_principal=any_principal)
+        findings = Findings(uses, strictness, any_principal=any_principal)
         principals = Identities(records, tests=has_test_user)
         try:
             policy = read_policy(content, kind)
             if policy_size(json.dumps(policy, ensure_ascii=False)) > _MAX_POLICY_SIZES[purpose]:
-                additions.use("big-policy", purpose, "LimitExceeded")
+                findings.use("big-policy", purpose, "LimitExceeded")
 
             for group, name in principals_of(policy):
                 if not principals.exists(name):
                     text = TRUST.wrong_principal.format(group, name)
-                    additions.check_unknown_principal(name, "MalformedPolicyDocument", text)
+                    findings.check_unknown_principal(name, "MalformedPolicyDocument", text)
         except AwsError as error:
             raise AwsError(error.code, f"{file}: {error.message}") from None
     return policy

@@ -41,7 +41,7 @@ public final class Approvals {
   /** Signs again, with approvals, after the HSM refused because they were missing. */
   byte[] sign(HsmException refusal, long key, long mechanism, byte[] parameter, byte[] data) {
     ApprovalHandler approver = handlerFor(refusal);
-    connection.useAddition("approvals-in-java", "", refused -> refused);
+    connection.recordFinding("approvals-in-java", "", refused -> refused);
     lock.lock();
     try {
       return connection

@@ -47,7 +47,7 @@ public final class Connection {
   private final Approvals approvals = new Approvals(this);
   private final Probes probes = new Probes(this);
   private final Habits habits = new Habits(this);
-  private final Set<List<String>> reportedAdditions = ConcurrentHashMap.newKeySet();
+  private final Set<List<String>> reportedFindings = ConcurrentHashMap.newKeySet();
   private final JvmEnvironment environment;
   private final boolean hasLimits;
 
@@ -63,7 +63,7 @@ public final class Connection {
   private Connection(Locator.Result found, boolean isDefaultHsm) {
     this.session = new SharedSession(found);
     this.isDefaultHsm = isDefaultHsm;
-    this.environment = new JvmEnvironment(found.addition());
+    this.environment = new JvmEnvironment(found.finding());
     this.hasLimits = appliesLimits(found.engine());
     Connections.add(this);
   }
@@ -184,17 +184,17 @@ public final class Connection {
   }
 
   /**
-   * Reports the additions in a provider's environment to the engine, on the provider's first use.
+   * Reports the findings in a provider's environment to the engine, on the provider's first use.
    */
   public void reportEnvironment(Provider provider) {
     environment.report(
         provider,
-        (name, detail) -> useAddition(name, detail, () -> "", ExceptionMapping::unchecked));
+        (name, detail) -> recordFinding(name, detail, () -> "", ExceptionMapping::unchecked));
   }
 
   /** Returns whether a use is not reported yet, and this thread may call the engine. */
-  public boolean isNewAddition(String name, String detail) {
-    return !reportedAdditions.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
+  public boolean isNewFinding(String name, String detail) {
+    return !reportedFindings.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
   }
 
   public boolean hasLimits() {
@@ -209,9 +209,9 @@ public final class Connection {
     }
   }
 
-  /** Reports an addition for which no checked exception of AWS is known. */
-  public void useAddition(String name, String detail) {
-    useAddition(name, detail, ExceptionMapping::unchecked);
+  /** Reports a finding for which no checked exception of AWS is known. */
+  public void recordFinding(String name, String detail) {
+    recordFinding(name, detail, ExceptionMapping::unchecked);
   }
 
   /**
@@ -222,21 +222,21 @@ public final class Connection {
    * @param detail such as the name of an algorithm; never a secret
    * @param exception converts a refusal into AWS's exception
    */
-  public <E extends Exception> void useAddition(
+  public <E extends Exception> void recordFinding(
       String name, String detail, Function<HsmException, E> exception) throws E {
-    useAddition(name, detail, () -> CallSite.current().place(), exception);
+    recordFinding(name, detail, () -> CallSite.current().place(), exception);
   }
 
   /** Returns whether this call has reported the use. */
-  <E extends Exception> boolean useAddition(
+  <E extends Exception> boolean recordFinding(
       String name, String detail, Supplier<String> place, Function<HsmException, E> exception)
       throws E {
-    if (!isNewAddition(name, detail)) {
+    if (!isNewFinding(name, detail)) {
       return false;
     }
 
     try {
-      engine().useAddition(name, detail, place.get());
+      engine().recordFinding(name, detail, place.get());
     } catch (HsmException e) {
       if (RefusalTexts.isByStrictMode(e, name)) {
         throw exception.apply(e);
@@ -249,21 +249,21 @@ public final class Connection {
     }
 
     // A detail may be a label, and those have no end.
-    if (reportedAdditions.size() >= MAX_REPORTED) {
-      reportedAdditions.clear();
+    if (reportedFindings.size() >= MAX_REPORTED) {
+      reportedFindings.clear();
     }
-    reportedAdditions.add(List.of(name, detail));
+    reportedFindings.add(List.of(name, detail));
     return true;
   }
 
-  /** Makes sure that the next use of an addition is sent again. */
-  void forgetAddition(String name, String detail) {
-    reportedAdditions.remove(List.of(name, detail));
+  /** Makes sure that the next use of a finding is sent again. */
+  void forgetFinding(String name, String detail) {
+    reportedFindings.remove(List.of(name, detail));
   }
 
   /** Forgets all that was sent to the report, so that it is sent again and not withdrawn. */
   void forgetReports() {
-    reportedAdditions.clear();
+    reportedFindings.clear();
     probes.forget();
     habits.forget();
   }

@@ -25,7 +25,7 @@ public final class DefaultProviders {
 
     boolean isOfOneProgram = site.isOutsideTests() || Connections.knowsTests();
     if (isOfOneProgram && PROGRAM_HAS_ONE.getAndSet(true)) {
-      connection.useAddition("second-provider", "");
+      connection.recordFinding("second-provider", "");
     }
   }
 

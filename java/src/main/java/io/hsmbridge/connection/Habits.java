@@ -87,7 +87,7 @@ public final class Habits {
     }
 
     String place = CallSite.current().place();
-    tell(engine -> engine.useAddition(IV_NOT_READ, "", place));
+    tell(engine -> engine.recordFinding(IV_NOT_READ, "", place));
     return () -> {
       tell(engine -> engine.withdrawAddition(IV_NOT_READ, "", place));
       if (carefulCallers.size() < MAX_CAREFUL_CALLERS) {

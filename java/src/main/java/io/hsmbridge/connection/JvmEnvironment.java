@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * Finds additions in a provider's environment. They count from its first use: JCA also creates
+ * Finds findings in a provider's environment. They count from its first use: JCA also creates
  * unused providers.
  */
 public final class JvmEnvironment {

@@ -52,17 +52,17 @@ public final class Probes {
   }
 
   /**
-   * Records a request as {@link Connection#useAddition} does. Call {@link #used} when the algorithm
-   * gets a key.
+   * Records a request as {@link Connection#recordFinding} does. Call {@link #used} when the
+   * algorithm gets a key.
    */
   public <E extends Exception> void asked(
       String family, String name, String detail, Function<HsmException, E> exception) throws E {
-    if (!connection.isNewAddition(name, detail)) {
+    if (!connection.isNewFinding(name, detail)) {
       return;
     }
     CallSite site = CallSite.current();
     try {
-      if (connection.useAddition(name, detail, site::place, refusal -> refusal)) {
+      if (connection.recordFinding(name, detail, site::place, refusal -> refusal)) {
         add(new Probe(family, name, detail, site.place(), site.origin(), false));
       }
     } catch (HsmException refusal) {
@@ -82,9 +82,9 @@ public final class Probes {
     CallSite site = CallSite.current();
     Probe probe = new Probe(family, name, detail, site.place(), site.origin(), true);
     try {
-      if (connection.useAddition(name, detail, probe::place, refusal -> refusal)
+      if (connection.recordFinding(name, detail, probe::place, refusal -> refusal)
           && withdraw(probe, 1)) {
-        connection.forgetAddition(name, detail);
+        connection.forgetFinding(name, detail);
       }
       return false;
     } catch (HsmException refusal) {
@@ -116,7 +116,7 @@ public final class Probes {
         }
       }
     }
-    connection.useAddition(name, detail);
+    connection.recordFinding(name, detail);
   }
 
   /**
@@ -133,7 +133,7 @@ public final class Probes {
    * As {@link #usedAnother}, for a name that is an addition too: it may be the one that another
    * thread has got.
    */
-  public void usedAnotherAddition(String family) {
+  public void usedAnotherFinding(String family) {
     if (!open.isEmpty()) {
       settle(probe -> probe.wasRefused() && probe.family().equals(family));
     }
@@ -150,7 +150,7 @@ public final class Probes {
       if (origin.continues(probe.origin())
           && withdraw(probe, close(probe))
           && !probe.wasRefused()) {
-        connection.forgetAddition(probe.name(), probe.detail());
+        connection.forgetFinding(probe.name(), probe.detail());
         doubt(probe);
       }
     }
@@ -174,7 +174,7 @@ public final class Probes {
   }
 
   private void doubt(Probe probe) {
-    connection.useAddition(
+    connection.recordFinding(
         "tested-algorithm", probe.detail(), probe::place, ExceptionMapping::unchecked);
   }
 

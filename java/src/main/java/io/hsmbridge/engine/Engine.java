@@ -339,12 +339,12 @@ public abstract class Engine {
    * Records that the program uses a feature that AWS lacks; the strict mode may refuse it. Needs no
    * login.
    */
-  public void useAddition(String name, String detail, String callSite) {
+  public void recordFinding(String name, String detail, String callSite) {
     call(Method.USE_ADDITION, MessageReader::nil, name, detail, callSite);
   }
 
   /**
-   * Takes back one {@link #useAddition} with the same arguments; the engine allows that for few
+   * Takes back one {@link #recordFinding} with the same arguments; the engine allows that for few
    * rows.
    */
   public void withdrawAddition(String name, String detail, String callSite) {

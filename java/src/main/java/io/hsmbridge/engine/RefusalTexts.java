@@ -20,12 +20,12 @@ public final class RefusalTexts {
   }
 
   /**
-   * Returns whether the strict mode has refused an addition. It uses the code that AWS would, so
+   * Returns whether the strict mode has refused a finding. It uses the code that AWS would, so
    * {@code DEVICE_BUSY}, for example, may also come from a daemon that is busy.
    *
-   * @param addition a row of docs/findings.md
+   * @param finding a row of docs/findings.md
    */
-  public static boolean isByStrictMode(HsmException refusal, String addition) {
-    return refusal.getMessage().contains("(" + addition);
+  public static boolean isByStrictMode(HsmException refusal, String finding) {
+    return refusal.getMessage().contains("(" + finding);
   }
 }

@@ -69,7 +69,7 @@ public final class ProviderSelectionGuard {
     // AWS documents TLS with EC keys, where nobody can name a provider.
     if (key instanceof HsmEcPrivateKey
         && stack.stream().noneMatch(at -> at.getClassName().startsWith(JSSE))) {
-      key.connection.useAddition("provider-by-key-ec", "");
+      key.connection.recordFinding("provider-by-key-ec", "");
     }
 
     ProviderSelectionGuard.<RuntimeException>throwUndeclared(

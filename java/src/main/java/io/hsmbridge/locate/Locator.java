@@ -31,9 +31,9 @@ public final class Locator {
    *
    * @param terms the route and the session's rules; sessions with equal terms can replace each
    *     other
-   * @param addition the addition that was used to find it; null if AWS's provider would find it too
+   * @param finding the finding that was used to find it; null if AWS's provider would find it too
    */
-  public record Result(Engine engine, List<Object> terms, String addition) {}
+  public record Result(Engine engine, List<Object> terms, String finding) {}
 
   /**
    * Opens a session with the HSM.
@@ -121,11 +121,11 @@ public final class Locator {
     Map<String, Object> rules = wanted.rules();
     rules.put("repeats", wanted.retries());
 
-    String addition = null;
+    String finding = null;
     if (!wanted.servers().isEmpty()) {
-      addition = "wrong-address";
+      finding = "wrong-address";
     } else if (entry.servers().isEmpty()) {
-      addition = "no-configuration";
+      finding = "no-configuration";
     }
 
     try {
@@ -133,7 +133,7 @@ public final class Locator {
           host != null
               ? host.open(wanted.identifier(), rules)
               : SocketEngine.open(daemon.endpoint(), daemon.options(wanted));
-      return new Result(engine, List.of(host != null ? host : daemon, wanted, rules), addition);
+      return new Result(engine, List.of(host != null ? host : daemon, wanted, rules), finding);
     } catch (HsmException e) {
       throw new ProviderInitializationException(e.getMessage(), e);
     }

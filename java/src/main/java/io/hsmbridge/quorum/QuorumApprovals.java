@@ -4,7 +4,7 @@ import java.security.Provider;
 
 /**
  * Approvals for keys with quorum values, which sign only if several users approve. This is an
- * addition: the provider of AWS cannot use such keys.
+ * finding: the provider of AWS cannot use such keys.
  *
  * <pre>
  * QuorumApprovals.setHandler(

@@ -62,7 +62,7 @@ public final class AttributeSearch {
   /** Finds keys, in the order of their handles; all if the attributes are null or empty. */
   public List<Key> getKeys(KeyAttributesMap attributes) throws InvalidKeySpecException {
     if (attributes != null && attributes.get(KeyAttribute.KEY_TYPE) == KeyType.EC_EDWARDS) {
-      connection.useAddition("extra-members", "KeyType.EC_EDWARDS");
+      connection.recordFinding("extra-members", "KeyType.EC_EDWARDS");
     }
     try {
       return keysOf(attributes, find(AttributeTemplates.forSearch(attributes)));

@@ -152,7 +152,7 @@ abstract class DataCipher extends CipherSpi {
     String stream = CipherOutputStream.class.getName();
     if (StackWalker.getInstance()
         .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(stream)))) {
-      connection.useAddition("swallowed-refusal", "");
+      connection.recordFinding("swallowed-refusal", "");
     }
   }
 

@@ -222,7 +222,7 @@ abstract class HsmCipher extends DataCipher {
 
     onInit.run();
     if (spec instanceof UnwrapParameterSpec && !isKnownToAws(spec)) {
-      connection.useAddition("unwrap-spec", transformation.name());
+      connection.recordFinding("unwrap-spec", transformation.name());
     }
   }
 

@@ -80,7 +80,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
       use(newKey, spec.getSharedInfo(), spec.getKeyAttributes());
     } else if (kdf != Mechanisms.KDF_NULL && keyingMaterial(parameters).isPresent()) {
       use(newKey, keyingMaterial(parameters).get(), null);
-      connection.useAddition("ecdh-bouncycastle-spec", "");
+      connection.recordFinding("ecdh-bouncycastle-spec", "");
     } else {
       throw new InvalidAlgorithmParameterException(
           "This key agreement takes a KeyAttributesMap"

@@ -75,7 +75,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
             Attributes.PUBLIC_KEY_INFO,
             encoded);
     if (key instanceof ECPublicKey && encoded.length < key.getEncoded().length) {
-      connection.useAddition("more-key-specs", "compressed point");
+      connection.recordFinding("more-key-specs", "compressed point");
     }
     return (PublicKey) key;
   }
@@ -125,7 +125,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
       throw ExceptionMapping.notExtractable();
     }
     if (!(key instanceof PublicKey)) {
-      connection.useAddition("more-key-specs", "getKeySpec");
+      connection.recordFinding("more-key-specs", "getKeySpec");
     }
 
     try {
@@ -192,7 +192,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
       template.put(name, encoded);
       HsmKey key = KeyObjects.of(connection, connection.engine().importKey(template));
       if (LISTED_SPECS.stream().noneMatch(listed -> listed.isInstance(spec))) {
-        connection.useAddition("more-key-specs", spec.getClass().getSimpleName());
+        connection.recordFinding("more-key-specs", spec.getClass().getSimpleName());
       }
       return key;
     } catch (HsmException e) {

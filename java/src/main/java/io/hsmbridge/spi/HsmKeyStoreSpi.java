@@ -163,13 +163,13 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
               + " `hsmbridge key set-attribute --filter key-reference=0x… --name label --value NEW` renames one.");
     }
     if (all.size() > 1 && JvmEnvironment.TOOL.isEmpty()) {
-      connection.useAddition(
+      connection.recordFinding(
           "one-label-for-a-pair",
           "",
           e -> new UnrecoverableKeyException(onlyOneKey(alias) + ". " + e.getMessage()));
     } else if (all.size() > 1) {
       // Unchecked, because the tools report an UnrecoverableKeyException as a wrong password.
-      connection.useAddition("one-label-for-a-pair", "");
+      connection.recordFinding("one-label-for-a-pair", "");
     }
 
     Key key = found.isEmpty() ? null : unchecked(() -> found.get(0).key(connection));
@@ -241,7 +241,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
       return null;
     }
     if (!found.isEmpty() && withLabel(alias).size() > 1) {
-      connection.useAddition("one-label-for-a-pair", "");
+      connection.recordFinding("one-label-for-a-pair", "");
     }
     return chain.get(0);
   }

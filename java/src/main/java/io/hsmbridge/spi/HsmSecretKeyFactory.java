@@ -56,13 +56,13 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     }
 
     if (spec instanceof DESedeKeySpec && algorithm == SecretAlgorithm.DESEDE) {
-      connection.useAddition("more-key-specs", "DESedeKeySpec");
+      connection.recordFinding("more-key-specs", "DESedeKeySpec");
       return importKey(null, ((DESedeKeySpec) spec).getKey());
     }
 
     if (spec instanceof DerivationSpec derivation) {
       if (spec instanceof HkdfParameterSpec || spec instanceof HmacKdfParameterSpec) {
-        connection.useAddition(spec instanceof HkdfParameterSpec ? "hkdf" : "hmac-kdf", "");
+        connection.recordFinding(spec instanceof HkdfParameterSpec ? "hkdf" : "hmac-kdf", "");
       }
       return deriveKey(derivation);
     }
@@ -83,7 +83,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
       throw ExceptionMapping.notExtractable();
     }
 
-    connection.useAddition("more-key-specs", "getKeySpec");
+    connection.recordFinding("more-key-specs", "getKeySpec");
     try {
       if (kind != null && kind.isAssignableFrom(SecretKeySpec.class)) {
         return new SecretKeySpec(encoded, key.getAlgorithm());

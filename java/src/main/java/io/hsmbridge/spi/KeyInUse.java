@@ -96,7 +96,7 @@ final class KeyInUse {
         OPEN.clear();
       }
       if (OPEN.size() >= POOL) {
-        connection.useAddition("open-operations", "");
+        connection.recordFinding("open-operations", "");
       }
     }
     Reference<KeyInUse> open = new WeakReference<>(this);

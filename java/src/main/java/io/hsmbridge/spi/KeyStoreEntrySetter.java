@@ -71,7 +71,7 @@ final class KeyStoreEntrySetter {
 
   <E extends Exception> void reportEcInTool(Key key, Function<HsmException, E> exception) throws E {
     if (!JvmEnvironment.TOOL.isEmpty() && key instanceof ECPrivateKey) {
-      connection.useAddition("keytool-ec", JvmEnvironment.TOOL, exception);
+      connection.recordFinding("keytool-ec", JvmEnvironment.TOOL, exception);
     }
   }
 
@@ -108,7 +108,7 @@ final class KeyStoreEntrySetter {
       throw inUse(alias, "a certificate");
     }
     if (isOfPublicKey) {
-      connection.useAddition("alias-of-public-key", "", KeyStoreEntrySetter::toKeyStoreException);
+      connection.recordFinding("alias-of-public-key", "", KeyStoreEntrySetter::toKeyStoreException);
     }
   }
 
@@ -121,9 +121,9 @@ final class KeyStoreEntrySetter {
     if (label.isEmpty()) {
       requireFree(alias);
       reportTypeInKeytool(key);
-      String addition = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
-      connection.useAddition(
-          addition, Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
+      String finding = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
+      connection.recordFinding(
+          finding, Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
       key.relabel(alias);
     } else if (!label.equals(alias)) {
       // A command does not see the session keys of a program.
@@ -147,7 +147,7 @@ final class KeyStoreEntrySetter {
       // A private key may get a new chain: keytool makes the same call when it imports a CA's
       // reply.
       if (!entry.isPrivateKey() && toPersist.contains(key.handle())) {
-        connection.useAddition(
+        connection.recordFinding(
             "entry-twice", Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
       }
     }
@@ -214,9 +214,9 @@ final class KeyStoreEntrySetter {
 
     String algorithm = key.getAlgorithm();
     if (Long.valueOf(Attributes.TYPE_ML_DSA).equals(SoftwareKeys.PAIR_TYPES.get(algorithm))) {
-      connection.useAddition("keytool-ml-dsa", "", KeyStoreEntrySetter::toKeyStoreException);
+      connection.recordFinding("keytool-ml-dsa", "", KeyStoreEntrySetter::toKeyStoreException);
     } else if (key instanceof SecretKey && !algorithm.matches("(?i)AES|DESede|TripleDES")) {
-      connection.useAddition(
+      connection.recordFinding(
           "keytool-other-secret", algorithm, KeyStoreEntrySetter::toKeyStoreException);
     }
   }

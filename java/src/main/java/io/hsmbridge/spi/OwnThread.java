@@ -29,7 +29,7 @@ final class OwnThread {
     int before = last;
     last = current;
     if (before != 0 && before != current) {
-      connection.useAddition("shared-by-threads", type);
+      connection.recordFinding("shared-by-threads", type);
     }
   }
 }

@@ -48,10 +48,10 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   private final ServiceRow row;
   private final Connection connection;
 
-  /** The name that the caller used, and the addition that this name is, or null. */
+  /** The name that the caller used, and the finding that this name is, or null. */
   private final String requested;
 
-  private final String addition;
+  private final String finding;
 
   ProviderService(Provider provider, Connection connection, ServiceRow row, String requested) {
     // While it chooses a provider, Cipher compares the mode and the padding with the service's
@@ -66,7 +66,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     this.row = row;
     this.connection = connection;
     this.requested = requested;
-    this.addition = row.addition(requested);
+    this.finding = row.finding(requested);
   }
 
   ProviderService withName(String name) {
@@ -101,10 +101,10 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
 
     connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
-    if (addition != null && isUndecided() && isNeeded()) {
-      reportAddition(spi);
-    } else if (addition != null && spi instanceof HsmSignature signature) {
-      signature.onInit = () -> connection.probes().usedAnotherAddition(signature.family());
+    if (finding != null && isUndecided() && isNeeded()) {
+      reportFinding(spi);
+    } else if (finding != null && spi instanceof HsmSignature signature) {
+      signature.onInit = () -> connection.probes().usedAnotherFinding(signature.family());
     }
     return spi;
   }
@@ -116,15 +116,15 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    */
   boolean isHiddenFromCaller() {
     boolean mayBeRefused =
-        addition != null
+        finding != null
             && row.type().equals("Signature")
-            && connection.isNewAddition(addition, requested);
+            && connection.isNewFinding(finding, requested);
     if (!mayBeRefused || !isLookUpOfProgram()) {
       return false;
     }
     try {
       return row.factory().create(connection) instanceof HsmSignature signature
-          && connection.probes().refusesLookUp(signature.family(), addition, requested);
+          && connection.probes().refusesLookUp(signature.family(), finding, requested);
     } catch (NoSuchAlgorithmException e) {
       return false; // newInstance says so
     }
@@ -143,25 +143,25 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    * Returns whether the report lacks this name, or has it only as a request that may be withdrawn.
    */
   private boolean isUndecided() {
-    return connection.isNewAddition(addition, requested)
-        || connection.probes().isOpen(addition, requested);
+    return connection.isNewFinding(finding, requested)
+        || connection.probes().isOpen(finding, requested);
   }
 
-  private void reportAddition(Object spi) throws NoSuchAlgorithmException {
+  private void reportFinding(Object spi) throws NoSuchAlgorithmException {
     if (spi instanceof HsmCipher cipher) {
       // JCA also tries the cipher AES for every AES/…, which this one then refuses.
-      cipher.onInit = () -> connection.useAddition(addition, requested);
+      cipher.onInit = () -> connection.recordFinding(finding, requested);
     } else if (spi instanceof HsmSignature signature) {
       connection
           .probes()
-          .asked(signature.family(), addition, requested, ProviderService::noSuchAlgorithm);
+          .asked(signature.family(), finding, requested, ProviderService::noSuchAlgorithm);
       signature.onInit =
           () -> {
-            connection.probes().used(addition, requested);
-            connection.probes().usedAnotherAddition(signature.family());
+            connection.probes().used(finding, requested);
+            connection.probes().usedAnotherFinding(signature.family());
           };
     } else {
-      connection.useAddition(addition, requested, ProviderService::noSuchAlgorithm);
+      connection.recordFinding(finding, requested, ProviderService::noSuchAlgorithm);
     }
   }
 

@@ -43,11 +43,11 @@ final class RsaCipher extends HsmCipher {
     if (defaults != null) {
       oaep = defaults.with(spec, anyHash);
       if (oaep.hash() != oaep.mgfHash()) {
-        connection.useAddition(
+        connection.recordFinding(
             "oaep-two-hashes", oaep.hash().standardName + ", " + oaep.mgfHash().standardName);
       }
       if (oaep.label().getValue().length > 0) {
-        connection.useAddition("oaep-label", transformation.name());
+        connection.recordFinding("oaep-label", transformation.name());
       }
     } else if (spec != null && spec.getClass().getSimpleName().equals(TLS_SECRET)) {
       throw new UnsupportedOperationException(

@@ -46,7 +46,7 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
     }
     if (ofPublic.putIfAbsent(Attributes.PUBLIC_EXPONENT, RSAKeyGenParameterSpec.F4.toByteArray())
         == null) {
-      connection.useAddition("rsa-without-exponent", "");
+      connection.recordFinding("rsa-without-exponent", "");
     }
   }
 

@@ -34,10 +34,10 @@ record ServiceRow(
   }
 
   /**
-   * Returns the addition that a program uses when it requests this service by a name; null if AWS
+   * Returns the finding that a program uses when it requests this service by a name; null if AWS
    * has that name.
    */
-  String addition(String name) {
+  String finding(String name) {
     if (algorithm.endsWith("inP1363Format")) {
       return "ecdsa-p1363";
     }

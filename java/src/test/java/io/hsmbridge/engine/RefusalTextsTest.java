@@ -10,7 +10,7 @@ class RefusalTextsTest {
   private static final HsmException NO_METHOD =
       new HsmException(ReturnCodes.ARGUMENTS_BAD, "There is no method 'useAddition'.");
   private static final HsmException NO_ROW =
-      new HsmException(ReturnCodes.ARGUMENTS_BAD, "There is no addition 'rate': update hsmbridge.");
+      new HsmException(ReturnCodes.ARGUMENTS_BAD, "There is no finding 'rate': update hsmbridge.");
 
   @Test
   void tellsAMissingMethodFromAWrongArgument() {

@@ -50,7 +50,7 @@ final class ClientMounts {
     addBind(host, volume + ":" + PREFIX + ":nocopy");
 
     Map<String, String> variables = parse(application.getEnv());
-    variables.putAll(additions(variablesOf(application), login));
+    variables.putAll(findings(variablesOf(application), login));
     application.withEnv(
         variables.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()).toList());
   }
@@ -158,7 +158,7 @@ final class ClientMounts {
   }
 
   /** Returns the variables to set for an application that has {@code own}. */
-  private static Map<String, String> additions(Map<String, String> own, Map<String, String> login) {
+  private static Map<String, String> findings(Map<String, String> own, Map<String, String> login) {
     Map<String, String> added = new LinkedHashMap<>();
     added.put("OPENSSL_ENGINES", PREFIX + "/lib/engines");
     login.forEach(

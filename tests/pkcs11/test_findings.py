@@ -1,4 +1,4 @@
-"""The additions that C programs use are recorded, and strict mode refuses them."""
+"""The findings that C programs use are recorded, and strict mode refuses them."""
 
 import shutil
 import sys
@@ -11,10 +11,10 @@ from cryptography.hazmat.primitives.keywrap import aes_key_wrap, aes_key_wrap_wi
 from facts.fact import HERE
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.additions.table import ADDITIONS, DOORS
+from bridge.engine.findings.rules.table import DOORS, FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.mechanisms.parameters import Gcm
-from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.production.report import report_of
 from bridge.store.disk.layout import set_strictness
@@ -32,7 +32,7 @@ R = ReturnCode
 
 STANDARD = "HSMBRIDGE_PKCS11=standard"
 STRICT = "HSMBRIDGE_AS_AWS=true"
-# The attempts of additions.c that pass by default, with their additions and details, and AWS's codes.
+# The attempts of findings.c that pass by default, with their findings and details, and AWS's codes.
 ALWAYS = {
     "two-hashes": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
     "two-hashes-within": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
@@ -85,7 +85,7 @@ def recorded(module: Module, rows: set[str] = OF_THE_DOOR) -> set[tuple[str, str
 
 
 def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
-    codes = dict(line.split() for line in run_c("additions", *variables).splitlines())
+    codes = dict(line.split() for line in run_c("findings", *variables).splitlines())
     assert codes.keys() == ALL.keys() | INFERRED.keys()
     return {name: R(int(code, 16)) for name, code in codes.items() if int(code, 16)}
 
@@ -100,7 +100,7 @@ def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
     ],
     ids=["default", "standard", "strict", "standard and strict"],
 )
-def test_additions_pass_or_have_awss_codes(module, run_c, variables, expected, noted):
+def test_findings_pass_or_have_awss_codes(module, run_c, variables, expected, noted):
     assert refusals(run_c, *variables) == {name: row[2] for name, row in expected.items()}
     uses = set(INFERRED.values())
     for attempt, (name, detail, _) in noted.items():
@@ -317,24 +317,24 @@ def test_a_strict_home_overrides_the_variables(module, run_c):
         set_strictness(module.daemon.home, Strictness.OFF)
 
 
-def test_the_log_names_the_addition(run_c):
-    output = run_c("additions", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
+def test_the_log_names_the_finding(run_c):
+    output = run_c("findings", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
     for name, _, _ in ALL.values():
         assert f"({name}, " in output
 
 
 def test_a_misspelled_strict_mode_is_refused(run_c):
     variables = ("HSMBRIDGE_AS_AWS=ture", "HSMBRIDGE_PKCS11_LOG=stderr")
-    assert "is true, limits or false" in run_c("additions", *variables, code=1)
+    assert "is true, limits or false" in run_c("findings", *variables, code=1)
 
 
-def test_standard_alone_is_not_an_addition(module, start):
+def test_standard_alone_is_not_a_finding(module, start):
     program = start(HSMBRIDGE_PKCS11="standard")
     key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True})
     program.encrypt(key, MechanismType.AES_ECB, bytes(16272))
     program.sign(key, MechanismType.AES_CMAC, b"secret keys sign unless their template forbids it")
     assert program.find({Attribute.CLASS: 1}) == []
-    assert recorded(module, set(ADDITIONS) - {"key-on-one-hsm"}) == {("no-configuration", "PKCS#11")}
+    assert recorded(module, set(FINDINGS) - {"key-on-one-hsm"}) == {("no-configuration", "PKCS#11")}
 
 
 def test_ml_dsa_keys_cannot_be_imported_in_any_mode(start):
@@ -411,8 +411,8 @@ def test_the_facts_hold_in_strict_mode(pristine_home, tmp_path):
         answer(run(daemon.home, {}, "cluster", "add-hsm"))
         facts = (sys.executable, HERE / "run.py", "--module", module.path, "--yes", "--out", tmp_path / "md")
         module.run("env", STRICT, *map("=".join, command.ALICE.items()), *facts)
-        # AWS accepts the other programs, so any further refused addition would be a wrong row in the table.
-        used = {name for name, _ in recorded(module, set(filter(Strictness.ON.refuses, ADDITIONS)))}
+        # AWS accepts the other programs, so any further refused finding would be a wrong row in the table.
+        used = {name for name, _ in recorded(module, set(filter(Strictness.ON.refuses, FINDINGS)))}
         assert used == {"secret-usage"}
         # The programs that send parts go on after the refusal.
         assert {detail for _, detail in recorded(module, {"refused-request"})} >= {"eddsa-in-parts", "gcm-in-parts"}

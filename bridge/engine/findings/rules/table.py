@@ -2,24 +2,24 @@
 
 from collections.abc import Mapping
 
-from bridge.engine.additions import aws, clients, cluster, command_line, habits, jce, keystore, pkcs11, verdict
-from bridge.engine.additions.rows import Addition
+from bridge.engine.findings.rules import aws, clients, cluster, command_line, habits, jce, keystore, pkcs11, verdict
+from bridge.engine.findings.rules.rule import FindingRule
 
-DOORS: Mapping[str, tuple[Addition, ...]] = {
-    "JCE": (*jce.ROWS, *keystore.ROWS),
-    "PKCS#11": pkcs11.ROWS,
-    "command line": command_line.ROWS,
-    "every client": clients.ROWS,
-    "cluster": cluster.ROWS,
-    "AWS's API": aws.ROWS,
-    "habits": habits.ROWS,
-    "the whole run": verdict.ROWS,
+DOORS: Mapping[str, tuple[FindingRule, ...]] = {
+    "JCE": (*jce.RULES, *keystore.RULES),
+    "PKCS#11": pkcs11.RULES,
+    "command line": command_line.RULES,
+    "every client": clients.RULES,
+    "cluster": cluster.RULES,
+    "AWS's API": aws.RULES,
+    "habits": habits.RULES,
+    "the whole run": verdict.RULES,
 }
 
 FORBIDDEN = "this HSM's type or mode has refused it"
 """The detail of a need that the test's HSM did not meet."""
 
-ADDITIONS: Mapping[str, Addition] = {row.name: row for rows in DOORS.values() for row in rows}
+FINDINGS: Mapping[str, FindingRule] = {row.name: row for rows in DOORS.values() for row in rows}
 
 DEPRECATED: Mapping[str, str] = {
     "hsm1": "hsm1.medium: support ended on 31 March 2026",

@@ -7,8 +7,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_private_key
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bridge.engine.additions.table import DOORS
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.rules.table import DOORS
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import FOLDER, clear_uses, read_uses
 from support.cli.command import ADMIN, ALICE, answer, refusal, run
@@ -20,13 +20,13 @@ STRICT = {"HSMBRIDGE_AS_AWS": "true"}
 LAX = {"HSMBRIDGE_AS_AWS": ""}
 """Makes the runner undo what the options set."""
 NEW_HOME = {**ALICE, **ADMIN}
-CLI_ADDITIONS = {"odd-passwords", *(row.name for row in DOORS["command line"])}
+CLI_FINDINGS = {"odd-passwords", *(row.name for row in DOORS["command line"])}
 OWN_LOGIN = ("own-options", "a login without CLOUDHSM_PIN")
 KEY = ("--filter", "attr.label=signer")
 
 
 def recorded_uses(home: Path) -> set[tuple[str, str]]:
-    return {use[:2] for use in read_uses(home) if use.name in CLI_ADDITIONS}
+    return {use[:2] for use in read_uses(home) if use.name in CLI_FINDINGS}
 
 
 @pytest.fixture
@@ -96,7 +96,7 @@ def test_strict_mode_allows_own_commands(home, tmp_path):
         ("cluster clone {new}/clone", "backup-by-order", "unrecognized subcommand 'clone'"),
     ],
 )
-def test_strict_mode_makes_additions_usage_errors(home, tmp_path, line, row, text):
+def test_strict_mode_makes_findings_usage_errors(home, tmp_path, line, row, text):
     new = tmp_path / "new"
     new.mkdir()
     words = line.format(new=new).split()
@@ -110,7 +110,7 @@ def test_strict_mode_makes_additions_usage_errors(home, tmp_path, line, row, tex
     assert f"({row}, documented)" in refused.stderr
     assert not any(new.iterdir())
     answer(run(home, PIN | LAX, *words))
-    assert [count for use, count in read_uses(home).items() if use.name in CLI_ADDITIONS] == [2]
+    assert [count for use, count in read_uses(home).items() if use.name in CLI_FINDINGS] == [2]
 
 
 def test_strict_mode_refuses_importing_a_masked_object(home, tmp_path):

@@ -1,4 +1,4 @@
-"""The strict mode: each use of an addition is recorded, and refused where AWS is known to refuse it."""
+"""The strict mode: each finding is recorded, and refused where AWS is known to refuse it."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from collections import deque
 from collections.abc import Iterator
 from enum import StrEnum
 
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.table import ADDITIONS
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.table import FINDINGS
 from bridge.text import TRUE_WORDS, setting, strip_bom_and_newline
 from bridge.typing_override import override
 
@@ -35,8 +35,8 @@ class Strictness(StrEnum):
         return self
 
     def refuses(self, name: str) -> bool:
-        """Return whether an addition is refused; an inferred one never is."""
-        row = ADDITIONS[name]
+        """Return whether a finding is refused; an inferred one never is."""
+        row = FINDINGS[name]
         if row.effect is Effect.LIMIT:
             return self is Strictness.LIMITS
         return self is not Strictness.OFF and row.effect is Effect.REFUSE and row.evidence is not Evidence.INFERRED
@@ -71,7 +71,7 @@ def strictness_from_env() -> Strictness:
 
 
 class Tally:
-    """Counters of operations and additions; this base class discards them, and the store's saves them."""
+    """Counters of operations and findings; this base class discards them, and the store's saves them."""
 
     def counter(self, name: str, detail: str = "", place: str = "") -> memoryview:
         """Return a counter, which ``counter[0] += 1`` increments without a call."""
@@ -120,8 +120,8 @@ class PendingUses(Tally):
             yield self._uses.popleft()
 
 
-def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = "", place: str = "") -> None:
-    """Record the use of an addition. For a limit, the caller has already found that it is exceeded.
+def record_finding(tally: Tally, strictness: Strictness, name: str, detail: str = "", place: str = "") -> None:
+    """Record a finding. For a limit, the caller has already found that it is exceeded.
 
     Args:
         detail: for example an algorithm's name; never a secret.
@@ -131,7 +131,7 @@ def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = 
         HsmError: ``ARGUMENTS_BAD`` if there is no such row.
         HsmError: the row's code, if the strict mode refuses it and no test accepts it.
     """
-    row = ADDITIONS.get(name)
+    row = FINDINGS.get(name)
     if row is None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}: update hsmbridge.")
 
@@ -143,8 +143,8 @@ def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = 
         raise _refusal(row, detail)
 
 
-def _refusal(row: Addition, detail: str) -> HsmError:
-    # Keep the name right after the parenthesis; see use_addition.
+def _refusal(row: FindingRule, detail: str) -> HsmError:
+    # Keep the name right after the parenthesis; see record_finding.
     reference = f"({row.name}, {row.evidence})"
     if row.evidence is Evidence.UNKNOWN:
         message = f"The strict mode refuses a program that {row.use} {reference}. {row.remedy}."

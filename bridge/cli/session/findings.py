@@ -9,17 +9,17 @@ from pathlib import Path
 import click
 
 from bridge.cli.session import selection
-from bridge.cli.session.option_additions import additions_of_options
+from bridge.cli.session.option_findings import findings_of_options
 from bridge.cli.terminal.verbs import COMMANDS
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Session
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import record_finding, strictness_from_env
 from bridge.engine.model.profiles import HsmType
-from bridge.engine.strict_mode import strictness_from_env, use_addition
 from bridge.store.disk.layout import home_strictness, require_home
 from bridge.store.home.use_counts import Uses
 
-_ADDITION_OF = {
+_FINDING_OF = {
     "keys": "own-commands",
     "certificate": "own-commands",
     "audit": "own-commands",
@@ -37,7 +37,7 @@ _ADDITION_OF = {
     "cluster stop-hsm": None,
     "cluster start-hsm": None,
 }
-"""The addition for each command or whole verb. None: it only creates a test HSM or makes one fail."""
+"""The finding for each command or whole verb. None: it only creates a test HSM or makes one fail."""
 
 
 def note_command(hsm: Session | Path) -> None:
@@ -45,15 +45,15 @@ def note_command(hsm: Session | Path) -> None:
 
     Raises:
         click.UsageError: if the strict mode refuses a command or an encoding that cloudhsm-cli lacks.
-        HsmError: with the addition's code, if the strict mode refuses another option.
+        HsmError: with the finding's code, if the strict mode refuses another option.
     """
     context = click.get_current_context()
     command = context.command_path.removeprefix(context.find_root().command_path).strip()
     verb = command.partition(" ")[0]
 
-    if name := _ADDITION_OF.get(command) or _ADDITION_OF.get(verb):
+    if name := _FINDING_OF.get(command) or _FINDING_OF.get(verb):
         _record(hsm, name, command, f"unrecognized subcommand '{context.info_name}'")
-    elif verb in COMMANDS and command not in _ADDITION_OF:
+    elif verb in COMMANDS and command not in _FINDING_OF:
         _note_options(hsm, context)
 
 
@@ -66,15 +66,15 @@ def _note_options(hsm: Session | Path, context: click.Context) -> None:
         if context.params.get(option) or f"{selection.__name__}.{option}" in context.meta:
             _record(hsm, "own-options", f"--{option.replace('_', '-')}")
 
-    for use in additions_of_options(context):
+    for use in findings_of_options(context):
         _record(hsm, use.name, use.detail)
 
 
-def note_addition(session: Session, name: str, detail: str = "") -> None:
-    """Record an addition that a command finds while it runs.
+def note_finding(session: Session, name: str, detail: str = "") -> None:
+    """Record a finding that a command finds while it runs.
 
     Raises:
-        HsmError: with the addition's code, if the strict mode refuses it.
+        HsmError: with the finding's code, if the strict mode refuses it.
     """
     _record(session, name, detail)
 
@@ -95,17 +95,17 @@ def note_sdk3(cluster: Cluster) -> None:
 
 
 def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") -> None:
-    """Record an addition. ``usage_error`` is cloudhsm-cli's message for the word that it lacks."""
+    """Record a finding. ``usage_error`` is cloudhsm-cli's message for the word that it lacks."""
     try:
         if isinstance(hsm, Path):
             require_home(hsm)
             with closing(Uses(hsm)) as uses:
                 strictness = strictness_from_env().or_stricter(home_strictness(hsm))
-                use_addition(uses, strictness, name, detail)
+                record_finding(uses, strictness, name, detail)
         else:
-            hsm.use_addition(name, detail)
+            hsm.record_finding(name, detail)
     except HsmError as error:
-        is_refused = error.code is ADDITIONS[name].code
+        is_refused = error.code is FINDINGS[name].code
         if usage_error and is_refused:
             raise click.UsageError(f"{usage_error}. {error.message}") from None
 

@@ -7,7 +7,7 @@ import java.security.Provider;
 import java.security.Signature;
 
 /** Asks for an algorithm that AWS lacks; with an argument, through a provider that has this address. */
-public class Additions {
+public class Findings {
   public static void main(String[] arguments) throws Exception {
     Provider provider = arguments.length == 0 ? new CloudHsmProvider() : at(arguments[0]);
     try {

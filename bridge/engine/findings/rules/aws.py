@@ -1,14 +1,14 @@
-"""The additions of AWS's API, IAM and KMS."""
+"""The findings of AWS's API, IAM and KMS."""
 
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide, iam_guide, kms_guide
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide, iam_guide, kms_guide
 
 _THROTTLED = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls"
 
 _KMS_API = "https://docs.aws.amazon.com/kms/latest/APIReference"
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="clock",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -17,7 +17,7 @@ ROWS = (
         remedy="Use it in tests only",
         source=f"{_KMS_API}/API_ScheduleKeyDeletion.html",
     ),
-    Addition(
+    FindingRule(
         name="any-subnet",
         effect=Effect.NEED,
         evidence=Evidence.INFERRED,
@@ -25,7 +25,7 @@ ROWS = (
         at_aws="CloudHsmInvalidRequestException, unless the account has it",
         remedy="Make sure that production has the subnet",
     ),
-    Addition(
+    FindingRule(
         name="service-linked-role",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -34,7 +34,7 @@ ROWS = (
         remedy="Allow that action, or create the role AWSServiceRoleForCloudHSM beforehand",
         source=guide("troubleshooting-create-cluster"),
     ),
-    Addition(
+    FindingRule(
         name="test-login",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
@@ -42,7 +42,7 @@ ROWS = (
         at_aws="UnrecognizedClientException",
         remedy="Test with a user and the policies of production",
     ),
-    Addition(
+    FindingRule(
         name="connect-action",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -51,7 +51,7 @@ ROWS = (
         remedy="Leave it out of production's policies",
         source="https://docs.aws.amazon.com/cloudhsm/latest/APIReference/API_Operations.html",
     ),
-    Addition(
+    FindingRule(
         name="policy-at-once",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -60,7 +60,7 @@ ROWS = (
         remedy="Retry",
         source=iam_guide("troubleshoot"),
     ),
-    Addition(
+    FindingRule(
         name="any-principal",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -70,7 +70,7 @@ ROWS = (
         source="https://github.com/sustinbebustin/understudy/tree/HEAD/testdata/parity/kms/IAM-EVAL-29",
         fact="aws/principal_that_is_not_there.py",
     ),
-    Addition(
+    FindingRule(
         name="big-policy",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -79,7 +79,7 @@ ROWS = (
         remedy="Shorten it here. In production, attach several policies, or ask for a higher quota of trust policies",
         source=iam_guide("reference_iam-quotas"),
     ),
-    Addition(
+    FindingRule(
         name="grant-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -88,7 +88,7 @@ ROWS = (
         remedy="Send the grant's token",
         source=kms_guide("using-grant-token"),
     ),
-    Addition(
+    FindingRule(
         name="replica-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -97,7 +97,7 @@ ROWS = (
         remedy="Wait until DescribeKey reports neither Creating nor Updating",
         source=kms_guide("key-state"),
     ),
-    Addition(
+    FindingRule(
         name="rsa-aes-for-secrets",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -106,7 +106,7 @@ ROWS = (
         remedy="Use `RSAES_OAEP_SHA_256`",
         source=f"{_KMS_API}/API_GetParametersForImport.html",
     ),
-    Addition(
+    FindingRule(
         name="kms-rate",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -116,7 +116,7 @@ ROWS = (
         source=kms_guide("requests-per-second"),
         text=_THROTTLED,
     ),
-    Addition(
+    FindingRule(
         name="key-store-rate",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -126,7 +126,7 @@ ROWS = (
         source=kms_guide("requests-per-second"),
         text=_THROTTLED,
     ),
-    Addition(
+    FindingRule(
         name="connect-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -135,7 +135,7 @@ ROWS = (
         remedy="Call DescribeCustomKeyStores until it is CONNECTED",
         source=kms_guide("connect-keystore"),
     ),
-    Addition(
+    FindingRule(
         name="disconnect-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -144,7 +144,7 @@ ROWS = (
         remedy="Call DescribeCustomKeyStores until it is DISCONNECTED",
         source=f"{_KMS_API}/API_ConnectCustomKeyStore.html",
     ),
-    Addition(
+    FindingRule(
         name="key-store-with-mtls",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -153,7 +153,7 @@ ROWS = (
         remedy="Run `cluster mtls set-enforcement --level none`, or give KMS a cluster of its own",
         source=kms_guide("create-keystore"),
     ),
-    Addition(
+    FindingRule(
         name="kmsuser-password",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -162,7 +162,7 @@ ROWS = (
         remedy="Choose such a password in production",
         source=kms_guide("create-keystore"),
     ),
-    Addition(
+    FindingRule(
         name="kmsuser-differs",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -171,7 +171,7 @@ ROWS = (
         remedy="Disconnect, run `user change-password` while all HSMs run, and update the key store's password",
         source=kms_guide("fix-keystore"),
     ),
-    Addition(
+    FindingRule(
         name="key-pairs-in-key-store",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -180,7 +180,7 @@ ROWS = (
         remedy="Create them in KMS itself, or in the cluster",
         source=kms_guide("keystore-cloudhsm"),
     ),
-    Addition(
+    FindingRule(
         name="slow-xks-proxy",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -189,7 +189,7 @@ ROWS = (
         remedy="Make the proxy faster",
         source=kms_guide("xks-troubleshooting"),
     ),
-    Addition(
+    FindingRule(
         name="own-ciphertexts",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,

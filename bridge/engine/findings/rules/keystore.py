@@ -1,10 +1,10 @@
-"""The additions of the JCE provider's keystore, its place in the JVM, keytool and jarsigner."""
+"""The findings of the JCE provider's keystore, its place in the JVM, keytool and jarsigner."""
 
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="provider-by-key-ec",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
@@ -12,7 +12,7 @@ ROWS = (
         at_aws="SunEC is chosen, and fails",
         remedy="Pass the provider to `Signature.getInstance`",
     ),
-    Addition(
+    FindingRule(
         name="cloudhsm-first",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -21,7 +21,7 @@ ROWS = (
         remedy="Register it last, and name it in `getInstance`",
         source=guide("keystore-prerequisites_5"),
     ),
-    Addition(
+    FindingRule(
         name="found-as-service",
         effect=Effect.TELL,
         evidence=Evidence.UNKNOWN,
@@ -29,7 +29,7 @@ ROWS = (
         at_aws="the jar may declare neither",
         remedy="Put the jar on the class path, and name the provider's class",
     ),
-    Addition(
+    FindingRule(
         name="second-provider",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -38,7 +38,7 @@ ROWS = (
         remedy='Create it once, and get it with `Security.getProvider("CloudHSM")` afterwards',
         source="https://github.com/mc1arke/aws-hsmv5-testpack",
     ),
-    Addition(
+    FindingRule(
         name="wrong-address",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
@@ -46,7 +46,7 @@ ROWS = (
         at_aws="no connection if they are wrong",
         remedy="Check them against the cluster",
     ),
-    Addition(
+    FindingRule(
         name="one-label-for-a-pair",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -56,7 +56,7 @@ ROWS = (
         source=guide("java-lib-migrate_to_sdk5"),
         fact="java/PairWithOneLabel.java",
     ),
-    Addition(
+    FindingRule(
         name="alias-of-public-key",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -65,7 +65,7 @@ ROWS = (
         remedy="Choose an alias that no key has as its label",
         source=guide("alternative-keystore_5"),
     ),
-    Addition(
+    FindingRule(
         name="key-without-label",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -79,7 +79,7 @@ ROWS = (
         fact="java/KeyWithoutLabel.java",
         text='The given alias "{}" does not match label ""',
     ),
-    Addition(
+    FindingRule(
         name="entry-twice",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -88,7 +88,7 @@ ROWS = (
         remedy="Set it once",
         source=guide("alternative-keystore_5"),
     ),
-    Addition(
+    FindingRule(
         name="keytool-ec",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -97,7 +97,7 @@ ROWS = (
         remedy="Use an RSA key",
         source=guide("known-issues-keytool-jarsigner_5"),
     ),
-    Addition(
+    FindingRule(
         name="keytool-ml-dsa",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -106,7 +106,7 @@ ROWS = (
         remedy="Generate it with `cloudhsm-cli` or `KeyPairGenerator`, and add its chain with `setKeyEntry`",
         source=guide("using_keystore_with_keytool_5"),
     ),
-    Addition(
+    FindingRule(
         name="keytool-other-secret",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -115,7 +115,7 @@ ROWS = (
         remedy="Generate it with `cloudhsm-cli` or `KeyGenerator`",
         source=guide("create_key_keytool_5"),
     ),
-    Addition(
+    FindingRule(
         name="keytool-inside",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -124,7 +124,7 @@ ROWS = (
         remedy="Generate it with `cloudhsm-cli` or in code",
         source=guide("create_key_keytool_5"),
     ),
-    Addition(
+    FindingRule(
         name="other-jdk",
         effect=Effect.NEED,
         evidence=Evidence.INFERRED,

@@ -1,9 +1,9 @@
-"""The additions of what all clients share: the engine notices them."""
+"""The findings of what all clients share: the engine notices them."""
 
 from bridge.engine import limits
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
 _NON_FIPS = "a cluster that was created in NON_FIPS mode"
 
@@ -12,8 +12,8 @@ _MEASURED_IN_FIPS = (
     "/profiles/modules/aws-cloudhsm/5.18+hsm2m-fips.toml"
 )
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="no-configuration",
         effect=Effect.NEED,
         evidence=Evidence.SEEN,
@@ -22,7 +22,7 @@ ROWS = (
         remedy="Pass `configure-jce` or `configure-pkcs11` the cluster (`-a` or `--cluster-id`) and customerCA.crt",
         source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/97",
     ),
-    Addition(
+    FindingRule(
         name="other-system",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -31,7 +31,7 @@ ROWS = (
         remedy="Run it on Amazon Linux, RHEL, Ubuntu or Windows Server",
         source=guide("sdk8-linux"),
     ),
-    Addition(
+    FindingRule(
         name="key-on-one-hsm",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -40,7 +40,7 @@ ROWS = (
         remedy="Run three HSMs, so that one may fail, or pass `--disable-key-availability-check` to `configure-…`",
         source=guide("working-client-sync"),
     ),
-    Addition(
+    FindingRule(
         name="key-lost-its-copy",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -49,7 +49,7 @@ ROWS = (
         remedy="Run three HSMs, or pass `--disable-key-availability-check` to `configure-…`",
         source=guide("troubleshoot-key-availability-check"),
     ),
-    Addition(
+    FindingRule(
         name="new-key-at-once",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -58,7 +58,7 @@ ROWS = (
         remedy="Retry",
         source=guide("understand-key-sync"),
     ),
-    Addition(
+    FindingRule(
         name="full-hsm",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -68,7 +68,7 @@ ROWS = (
         source=guide("bp-hsm-key-management"),
         code=ReturnCode.DEVICE_MEMORY,
     ),
-    Addition(
+    FindingRule(
         name="ecdh-plain-bytes",
         effect=Effect.NEED,
         evidence=Evidence.SEEN,
@@ -78,7 +78,7 @@ ROWS = (
         source="https://github.com/besu-eth/besu-hsm-plugin/blob/HEAD/docs/aws-CloudHSM/1GettingStarted.md",
         fact="java/EcdhWithoutKdf.java",
     ),
-    Addition(
+    FindingRule(
         name="id-in-use",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -88,7 +88,7 @@ ROWS = (
         source="https://github.com/aws-samples/aws-cloudhsm-pkcs11-examples/issues/65",
         fact="pkcs11/two_keys_with_one_id.c",
     ),
-    Addition(
+    FindingRule(
         name="many-shares",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -97,7 +97,7 @@ ROWS = (
         remedy="Let programs use the same crypto user",
         source=guide("cloudhsm_cli-key-share"),
     ),
-    Addition(
+    FindingRule(
         name="ecdsa-weak-hash",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -107,7 +107,7 @@ ROWS = (
         source=guide("ki-all"),
         fact="pkcs11/ecdsa_with_sha1.c",
     ),
-    Addition(
+    FindingRule(
         name="odd-passwords",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -115,7 +115,7 @@ ROWS = (
         at_aws="incorrect credentials",
         remedy="Pass only the password, in UTF-8",
     ),
-    Addition(
+    FindingRule(
         name="fips-triple-des",
         effect=Effect.NEED,
         evidence=Evidence.SEEN,
@@ -125,7 +125,7 @@ ROWS = (
         source=_MEASURED_IN_FIPS,
         fact="pkcs11/triple_des_key.c",
     ),
-    Addition(
+    FindingRule(
         name="fips-pkcs1-encryption",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -135,7 +135,7 @@ ROWS = (
         source=guide("compliance-dep-notif"),
         fact="pkcs11/decrypt_pkcs1.c",
     ),
-    Addition(
+    FindingRule(
         name="fips-ed25519",
         effect=Effect.NEED,
         evidence=Evidence.SEEN,
@@ -145,7 +145,7 @@ ROWS = (
         source=_MEASURED_IN_FIPS,
         fact="pkcs11/ed25519_key.c",
     ),
-    Addition(
+    FindingRule(
         name="fips-short-secret",
         effect=Effect.NEED,
         evidence=Evidence.SEEN,
@@ -155,7 +155,7 @@ ROWS = (
         source=_MEASURED_IN_FIPS,
         fact="pkcs11/generic_secret_of_1_byte.c",
     ),
-    Addition(
+    FindingRule(
         name="fips-small-rsa",
         effect=Effect.NEED,
         evidence=Evidence.SEEN,
@@ -165,7 +165,7 @@ ROWS = (
         source=_MEASURED_IN_FIPS,
         fact="java/ImportOfRsa1024.java",
     ),
-    Addition(
+    FindingRule(
         name="hsm2m-only",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,

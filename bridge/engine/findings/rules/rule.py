@@ -7,7 +7,7 @@ from bridge.engine.errors import ReturnCode
 
 
 class Effect(StrEnum):
-    """The effect of an addition in production."""
+    """The effect of a finding in production."""
 
     REFUSE = "refuse"
     LIMIT = "limit"
@@ -26,7 +26,7 @@ class Evidence(StrEnum):
     UNKNOWN = "unknown"
 
 
-class Addition(NamedTuple):
+class FindingRule(NamedTuple):
     """A row of the table.
 
     Attributes:

@@ -1,16 +1,16 @@
-"""The additions of the JCE provider's algorithms and keys."""
+"""The findings of the JCE provider's algorithms and keys."""
 
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
 _NO_ALGORITHM = "NoSuchAlgorithmException"
 _NO_CLASS = "the class does not exist"
 _LISTED = guide("java-lib-supported_5")
 _MIGRATION = guide("java-lib-migrate_to_sdk5")
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="ecdsa-p1363",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -21,7 +21,7 @@ ROWS = (
         fact="java/NoP1363Format.java",
         text="no such algorithm: {} for provider CloudHSM",
     ),
-    Addition(
+    FindingRule(
         name="tested-algorithm",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -30,7 +30,7 @@ ROWS = (
         remedy="Run it in the strict mode",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="ml-dsa-set-names",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -39,7 +39,7 @@ ROWS = (
         remedy="Use `ML-DSA`, and name the set in the attributes",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="ml-dsa-import",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -49,7 +49,7 @@ ROWS = (
         source=_LISTED,
         fact="java/MlDsaImport.java",
     ),
-    Addition(
+    FindingRule(
         name="ml-dsa-in-clear",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -58,7 +58,7 @@ ROWS = (
         remedy="Use the key in the HSM",
         source=guide("get-encoded-take-out-private-keys"),
     ),
-    Addition(
+    FindingRule(
         name="names-by-oid",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -67,7 +67,7 @@ ROWS = (
         remedy="Use its name",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="short-names",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -76,7 +76,7 @@ ROWS = (
         remedy="Use the full name",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="algorithm-parameters",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -85,7 +85,7 @@ ROWS = (
         remedy="Do not name a provider for them",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="ecdh-plain-key",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -96,7 +96,7 @@ ROWS = (
         fact="java/EcdhWithoutKdf.java",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="ecdh-bouncycastle-spec",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -104,7 +104,7 @@ ROWS = (
         at_aws="InvalidAlgorithmParameterException",
         remedy="Use `EcdhWithX963KdfParamSpec`",
     ),
-    Addition(
+    FindingRule(
         name="hkdf",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -113,7 +113,7 @@ ROWS = (
         remedy="Use `AesCmacKdfParameterSpec`",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="hmac-kdf",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -122,7 +122,7 @@ ROWS = (
         remedy="Use `AesCmacKdfParameterSpec`, or the KDF of PKCS#11",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="unwrap-spec",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -131,7 +131,7 @@ ROWS = (
         remedy="Use `GCMUnwrapKeySpec`, `IvUnwrapKeySpec` or `OAEPUnwrapKeySpec`",
         source=_MIGRATION,
     ),
-    Addition(
+    FindingRule(
         name="cbc-unwrap-zero-iv",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -142,7 +142,7 @@ ROWS = (
         fact="java/CbcUnwrapWithZeroIv.java",
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="unwrap-without-trust",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
@@ -151,7 +151,7 @@ ROWS = (
         remedy="Have an admin mark the unwrapping key as trusted",
         source=guide("java-lib-attributes_5"),
     ),
-    Addition(
+    FindingRule(
         name="approvals-in-java",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -162,7 +162,7 @@ ROWS = (
         text="Quorum approval is required for this operation",
         code=ReturnCode.QUORUM_REQUIRED,
     ),
-    Addition(
+    FindingRule(
         name="extra-members",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
@@ -170,7 +170,7 @@ ROWS = (
         at_aws="NoSuchMethodError, NoSuchFieldError",
         remedy="Compile once with AWS's jar",
     ),
-    Addition(
+    FindingRule(
         name="software-key-in-init",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -180,7 +180,7 @@ ROWS = (
         source=guide("ki-jce-sdk"),
         fact="java/SoftwareKeyInInit.java",
     ),
-    Addition(
+    FindingRule(
         name="clear-keys",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -189,7 +189,7 @@ ROWS = (
         remedy="Run `configure-jce --enable-clear-key-extraction-in-software`",
         source=guide("java-lib-configs-getencoded"),
     ),
-    Addition(
+    FindingRule(
         name="rsa-without-exponent",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -198,7 +198,7 @@ ROWS = (
         remedy="Add `PUBLIC_EXPONENT`",
         fact="pkcs11/rsa_key_without_exponent.c",
     ),
-    Addition(
+    FindingRule(
         name="oaep-two-hashes",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -207,7 +207,7 @@ ROWS = (
         remedy="Use the same hash twice",
         source=guide("pkcs11-mechanisms"),
     ),
-    Addition(
+    FindingRule(
         name="oaep-label",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -216,7 +216,7 @@ ROWS = (
         remedy="Leave it out",
         source=guide("pkcs11-mechanisms"),
     ),
-    Addition(
+    FindingRule(
         name="more-key-specs",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -225,7 +225,7 @@ ROWS = (
         remedy="Import with a `KeyAttributesMap`, X.509 or PKCS#8, and uncompressed points; export with `getEncoded()`",
         source=_LISTED,
     ),
-    Addition(
+    FindingRule(
         name="open-operations",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,

@@ -1,13 +1,13 @@
 """The habits of programs: each call is right, and production suffers from their number or their order."""
 
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
 _BEST_PRACTICES = guide("bp-application-integration")
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="search-for-each-operation",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
@@ -16,7 +16,7 @@ ROWS = (
         remedy="Find the key once, and keep the `Key` or its handle",
         source=_BEST_PRACTICES,
     ),
-    Addition(
+    FindingRule(
         name="attributes-for-each-operation",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
@@ -25,7 +25,7 @@ ROWS = (
         remedy="Read them once, and keep them",
         source=_BEST_PRACTICES,
     ),
-    Addition(
+    FindingRule(
         name="login-for-each-operation",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
@@ -34,7 +34,7 @@ ROWS = (
         remedy="Log in once, when the program starts",
         source=_BEST_PRACTICES,
     ),
-    Addition(
+    FindingRule(
         name="connection-for-each-operation",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
@@ -43,7 +43,7 @@ ROWS = (
         remedy="Do it when the program starts, and share the provider or the library",
         source=_BEST_PRACTICES,
     ),
-    Addition(
+    FindingRule(
         name="session-keys-never-destroyed",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
@@ -52,7 +52,7 @@ ROWS = (
         remedy="Call `destroy` or `C_DestroyObject` after the last use, for both halves of a pair",
         source=guide("bp-hsm-key-management"),
     ),
-    Addition(
+    FindingRule(
         name="gcm-iv-not-read",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
@@ -61,7 +61,7 @@ ROWS = (
         remedy="Store what `getIV()` returns after `doFinal` or `wrap`",
         source=guide("java-lib-supported_5"),
     ),
-    Addition(
+    FindingRule(
         name="shared-by-threads",
         effect=Effect.HABIT,
         evidence=Evidence.DOCUMENTED,
@@ -70,7 +70,7 @@ ROWS = (
         remedy="Call `getInstance` in each thread; they can share the provider and the key",
         source=_BEST_PRACTICES,
     ),
-    Addition(
+    FindingRule(
         name="swallowed-refusal",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,

@@ -1,16 +1,16 @@
-"""The additions of clusters and their HSMs."""
+"""The findings of clusters and their HSMs."""
 
 from bridge.engine import limits
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
 _MEASURED = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/README-CloudHSM.md"
 _TIMES = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/PIX_CLOUDHSM_ASSESSMENT.md"
 _ADDING_AN_HSM = "https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/CLOUDHSM_ADD_HSM_FAQ.md"
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="hsm1",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -19,7 +19,7 @@ ROWS = (
         remedy="Migrate to hsm2m.medium",
         source=guide("compliance-dep-notif"),
     ),
-    Addition(
+    FindingRule(
         name="hsm1-new",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -30,7 +30,7 @@ ROWS = (
         fact="aws/hsm1_clusters.py",
         text="Provided HsmType is not supported",
     ),
-    Addition(
+    FindingRule(
         name="rollback",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -39,7 +39,7 @@ ROWS = (
         remedy="Replicate the keys, and create the users again",
         source=guide("hsm1-to-hsm2-migration"),
     ),
-    Addition(
+    FindingRule(
         name="rate",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -50,7 +50,7 @@ ROWS = (
         text="The HSM could not queue the request for processing",
         code=ReturnCode.DEVICE_BUSY,
     ),
-    Addition(
+    FindingRule(
         name="latency",
         effect=Effect.TELL,
         evidence=Evidence.SEEN,
@@ -59,7 +59,7 @@ ROWS = (
         remedy="Test with `hsmbridge fault --slow 2`",
         source=_TIMES,
     ),
-    Addition(
+    FindingRule(
         name="clients",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -69,7 +69,7 @@ ROWS = (
         source=guide("limits"),
         code=ReturnCode.SESSION_COUNT,
     ),
-    Addition(
+    FindingRule(
         name="cluster-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.SEEN,
@@ -78,7 +78,7 @@ ROWS = (
         remedy="Call DescribeClusters until the cluster has that state",
         source=_MEASURED,
     ),
-    Addition(
+    FindingRule(
         name="hsm-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.SEEN,
@@ -87,7 +87,7 @@ ROWS = (
         remedy="Call DescribeClusters until the HSM is ACTIVE",
         source=_ADDING_AN_HSM,
     ),
-    Addition(
+    FindingRule(
         name="deleted-hsm-at-once",
         effect=Effect.LIMIT,
         evidence=Evidence.SEEN,
@@ -96,7 +96,7 @@ ROWS = (
         remedy="Call DescribeClusters until the cluster no longer has the HSM",
         source=_MEASURED,
     ),
-    Addition(
+    FindingRule(
         name="users-while-hsm-starts",
         effect=Effect.LIMIT,
         evidence=Evidence.SEEN,
@@ -105,7 +105,7 @@ ROWS = (
         remedy="First call DescribeClusters until the HSM is ACTIVE",
         source=_ADDING_AN_HSM,
     ),
-    Addition(
+    FindingRule(
         name="replicate-inconsistent-key",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -115,7 +115,7 @@ ROWS = (
         source=guide("troubleshoot-sdk5-key-replicate-failures"),
         text="The selected key is not synchronized throughout the cluster",
     ),
-    Addition(
+    FindingRule(
         name="replicate-inconsistent-user",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -125,7 +125,7 @@ ROWS = (
         source=guide("troubleshoot-sdk5-user-replicate-failures"),
         text="Specified user is inconsistent across the cluster",
     ),
-    Addition(
+    FindingRule(
         name="replicate-user-to-hsm1",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -135,7 +135,7 @@ ROWS = (
         source=guide("troubleshoot-sdk5-user-replicate-failures"),
         text="User replicate failed on 1 of 1 connections",
     ),
-    Addition(
+    FindingRule(
         name="anchor-repair",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -145,7 +145,7 @@ ROWS = (
         source=_ADDING_AN_HSM,
         text="Certificate error received from Hsm. Trust anchor is already installed in Hsm",
     ),
-    Addition(
+    FindingRule(
         name="no-network",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,

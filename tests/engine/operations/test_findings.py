@@ -1,17 +1,17 @@
-"""Which calls the engine counts as additions, and which just miss one. The report and the strict mode go by that."""
+"""Which calls the engine counts as findings, and which just miss one. The report and the strict mode go by that."""
 
 from collections import defaultdict
 
 import pytest
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.additions.table import ADDITIONS
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK, Strictness, Tally
 from bridge.engine.limits import MAX_KEY_SHARES
 from bridge.engine.mechanisms.parameters import Iv
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.operations import new_keys, users
 from bridge.engine.operations.doors import Door
-from bridge.engine.strict_mode import AVAILABILITY_CHECK, Strictness, Tally
 from support.engine.calls import (
     PRIVATE,
     PUBLIC,
@@ -58,8 +58,8 @@ class Counts(Tally):
     def details(self, name: str) -> set[str]:
         return {detail for each, detail in self._counters if each == name}
 
-    def additions(self) -> set[str]:
-        return {name for name in ADDITIONS if self.of(name)}
+    def findings(self) -> set[str]:
+        return {name for name in FINDINGS if self.of(name)}
 
 
 @pytest.fixture
@@ -79,7 +79,7 @@ def fips_session(counts: Counts, hsm_type: HsmType = HsmType.HSM2M_MEDIUM) -> Se
     return log_in(hsm, "alice")
 
 
-def test_ordinary_work_is_counted_and_needs_no_addition(session, counts):
+def test_ordinary_work_is_counted_and_needs_no_finding(session, counts):
     key = new_aes(session, DERIVE=True)
     _, private = new_pair(session)
     session.sign(private, M.ECDSA, bytes(32))
@@ -89,7 +89,7 @@ def test_ordinary_work_is_counted_and_needs_no_addition(session, counts):
     session.find({})
     session.random(1)
 
-    assert counts.additions() == set()
+    assert counts.findings() == set()
     assert counts.details("generate") == {"AES", "EC secp256r1"}
     for operation in ("login", "sign", "import", "wrap", "unwrap", "destroy", "derive", "find", "random"):
         assert counts.of(operation) == 1, operation
@@ -101,7 +101,7 @@ def test_searches_of_a_client_that_notes_its_own_are_not_counted(hsm, counts):
 
 
 @pytest.mark.parametrize(
-    ("rules", "additions"),
+    ("rules", "findings"),
     [
         (SessionRules(), {"software-key-in-init"}),
         (SessionRules(door=Door.NETWORK), {"software-key-in-init"}),
@@ -109,15 +109,15 @@ def test_searches_of_a_client_that_notes_its_own_are_not_counted(hsm, counts):
         (SessionRules(exempt_from="software-key-in-init"), set()),
     ],
 )
-def test_software_key_counts_unless_the_session_is_exempt(hsm, counts, rules, additions):
+def test_software_key_counts_unless_the_session_is_exempt(hsm, counts, rules, findings):
     log_in(hsm, "alice", rules).import_for_use(import_template(KeyType.AES, SECRET))
-    assert counts.additions() == additions
+    assert counts.findings() == findings
 
 
 @pytest.mark.parametrize(("door", "before_login"), [(Door.SOCKET, 1), (Door.NETWORK, 0)])
 def test_strangers_uses_count_only_after_their_login(hsm, counts, door, before_login):
     session = hsm.open_session(SessionRules(door=door))
-    session.use_addition("many-shares")
+    session.record_finding("many-shares")
     assert counts.of("many-shares") == before_login
 
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -126,22 +126,22 @@ def test_strangers_uses_count_only_after_their_login(hsm, counts, door, before_l
 
 def test_strict_mode_refuses_before_the_login_unless_the_test_accepts_it(hsm, counts):
     session = hsm.open_session(SessionRules(door=Door.NETWORK, as_aws=Strictness.ON))
-    with refused(ADDITIONS["many-shares"].code):
-        session.use_addition("many-shares")
+    with refused(FINDINGS["many-shares"].code):
+        session.record_finding("many-shares")
 
     counts.accepted.add("many-shares")
-    session.use_addition("many-shares")
+    session.record_finding("many-shares")
 
 
 def test_password_with_a_line_break_counts(hsm, counts):
     hsm.open_session().login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"] + b"\n")
-    assert counts.additions() == {"odd-passwords"}
+    assert counts.findings() == {"odd-passwords"}
 
 
 @pytest.mark.parametrize(("min_hsms", "checks"), [(None, 1), (1, 0)])
 def test_token_key_on_one_hsm_counts_and_so_does_its_check(hsm, counts, min_hsms, checks):
     new_aes(log_in(hsm, "alice", SessionRules(min_hsms=min_hsms)), TOKEN=True)
-    assert counts.additions() == {"key-on-one-hsm"}
+    assert counts.findings() == {"key-on-one-hsm"}
     assert counts.of(AVAILABILITY_CHECK) == checks
 
 
@@ -166,7 +166,7 @@ def test_only_the_share_beyond_the_limit_counts(admin, session, counts):
 def test_only_the_key_beyond_the_older_type_counts(session, counts, monkeypatch):
     monkeypatch.setattr(new_keys, "MAX_KEYS_HSM1", 1)
     new_aes(session)
-    assert counts.additions() == set()
+    assert counts.findings() == set()
     new_aes(session)
     assert counts.details("hsm2m-only") == {"keys"}
 
@@ -174,28 +174,28 @@ def test_only_the_key_beyond_the_older_type_counts(session, counts, monkeypatch)
 def test_only_the_user_beyond_the_older_type_counts(admin, counts, monkeypatch):
     monkeypatch.setattr(users, "MAX_USERS_HSM1", len(admin.users()) + 1)
     admin.create_user(Role.CRYPTO_USER, "carol", b"a-password")
-    assert counts.additions() == set()
+    assert counts.findings() == set()
     admin.create_user(Role.CRYPTO_USER, "dave", b"a-password")
     assert counts.details("hsm2m-only") == {"users"}
 
 
 @pytest.mark.parametrize(
-    ("key_type", "additions"),
+    ("key_type", "findings"),
     [(KeyType.RSA, set()), (KeyType.EC_EDWARDS, {"fips-ed25519"}), (KeyType.ML_DSA, {"hsm2m-only", "ml-dsa-import"})],
 )
-def test_kinds_of_keys_that_some_hsms_lack_count(session, counts, key_type, additions):
+def test_kinds_of_keys_that_some_hsms_lack_count(session, counts, key_type, findings):
     new_key(session, key_type, PRIVATE)
-    assert counts.additions() == additions
+    assert counts.findings() == findings
 
 
 def test_small_rsa_key_counts(session, counts):
     session.import_key({Attribute.PRIVATE_KEY_INFO: private_info(software_rsa(1024))})
-    assert counts.additions() == {"fips-small-rsa"}
+    assert counts.findings() == {"fips-small-rsa"}
 
 
 def test_ml_dsa_key_of_one_operation_is_no_import(session, counts):
     session.import_for_use(import_template(KeyType.ML_DSA, PUBLIC))
-    assert counts.additions() == {"hsm2m-only"}
+    assert counts.findings() == {"hsm2m-only"}
     assert counts.details("hsm2m-only") == {"ML-DSA"}
 
 
@@ -207,17 +207,17 @@ def test_unwrapped_ml_dsa_key_counts(session, counts):
 
 
 @pytest.mark.parametrize(
-    ("hsm_type", "iv", "additions"),
+    ("hsm_type", "iv", "findings"),
     [
         (HsmType.HSM2M_MEDIUM, bytes(16), {"cbc-unwrap-zero-iv"}),
         (HsmType.HSM2M_MEDIUM, bytes(range(16)), set()),
         (HsmType.HSM1_MEDIUM, bytes(16), {"hsm1"}),
     ],
 )
-def test_unwrapping_with_a_zero_iv_counts_on_the_newer_type(counts, hsm_type, iv, additions):
+def test_unwrapping_with_a_zero_iv_counts_on_the_newer_type(counts, hsm_type, iv, findings):
     session = fips_session(counts, hsm_type)
     session.unwrap(new_aes(session), M.AES_CBC, bytes(32), AES_KEY, Iv(iv))
-    assert counts.additions() == additions
+    assert counts.findings() == findings
 
 
 @pytest.mark.parametrize(("trusted", "uses"), [(False, 1), (True, 0)])
@@ -239,29 +239,29 @@ def test_key_in_clear_counts(hsm, session, counts, key_type, uses):
 
 
 @pytest.mark.parametrize(
-    ("use", "addition"),
+    ("use", "finding"),
     [
         (Use(M.ECDH1_DERIVE, "derive", KeyType.EC), "ecdh-plain-bytes"),
         (Use(M.SP800_108_COUNTER_KDF, "derive", KeyType.AES), "clear-keys"),
     ],
 )
-def test_derived_secret_in_clear_counts_once(hsm, session, counts, use, addition):
+def test_derived_secret_in_clear_counts_once(hsm, session, counts, use, finding):
     hsm.configure(clear_extraction=True, ecdh_without_kdf=True)
     key = new_key(session, use.key_type, use.object_class)
     session.derive_value(key, use.mechanism, derived_template(), parameter_of(use.mechanism))
-    assert counts.additions() == {addition}
+    assert counts.findings() == {finding}
 
 
 @pytest.mark.parametrize(
-    ("use", "addition"),
+    ("use", "finding"),
     [
         (Use(M.ECDH1_DERIVE, "derive", KeyType.EC), "ecdh-plain-key"),
         (Use(M.DES3_ECB, "encrypt", KeyType.DES3), "fips-triple-des"),
     ],
 )
-def test_use_that_fips_mode_would_refuse_counts(session, counts, use, addition):
+def test_use_that_fips_mode_would_refuse_counts(session, counts, use, finding):
     prepare(session, use)(new_key(session, use.key_type, use.object_class), {})
-    assert counts.additions() == {addition}
+    assert counts.findings() == {finding}
 
 
 def test_refused_use_counts_until_the_program_uses_a_like_key_instead(counts):
@@ -271,7 +271,7 @@ def test_refused_use_counts_until_the_program_uses_a_like_key_instead(counts):
     assert counts.of("fips-triple-des") == 1
 
     session.encrypt(new_aes(session), M.AES_ECB, bytes(16))
-    assert counts.additions() == set()
+    assert counts.findings() == set()
 
 
 def test_refused_key_counts_until_the_program_makes_a_like_key_instead(counts):
@@ -282,4 +282,4 @@ def test_refused_key_counts_until_the_program_makes_a_like_key_instead(counts):
     assert counts.of("fips-ed25519") == 1
 
     new_pair(session)
-    assert counts.additions() == set()
+    assert counts.findings() == set()

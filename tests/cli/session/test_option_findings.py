@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_public_key
 
-from bridge.engine.additions.table import ADDITIONS, DOORS
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.rules.table import DOORS, FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.home.use_counts import clear_uses, read_uses
 from cli.dialogue import dialogue
 from support.cli.command import Cli, run
@@ -123,7 +123,7 @@ def endpoint(pristine_home: Path) -> Iterator[str]:
 
 def test_a_daemon_refuses_with_aws_text_before_a_key_is_made(cli, endpoint):
     message = cli.refused(f"{AES} --attributes token=true", HSMBRIDGE_ENDPOINT=endpoint, **STRICT)
-    assert message.startswith(ADDITIONS["token-attribute"].text)
+    assert message.startswith(FINDINGS["token-attribute"].text)
     assert cli.ok("key list --verbose", HSMBRIDGE_ENDPOINT=endpoint)["total_key_count"] == 0
 
 

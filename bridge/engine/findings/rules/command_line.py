@@ -1,10 +1,10 @@
-"""The additions of the command line."""
+"""The findings of the command line."""
 
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="own-commands",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -13,7 +13,7 @@ ROWS = (
         remedy="Keep it out of production scripts",
         source=guide("cloudhsm_cli-reference"),
     ),
-    Addition(
+    FindingRule(
         name="own-options",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -22,7 +22,7 @@ ROWS = (
         remedy="Leave it out, and log in with `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`",
         source=guide("cloudhsm_cli-reference"),
     ),
-    Addition(
+    FindingRule(
         name="key-files",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -31,7 +31,7 @@ ROWS = (
         remedy="Use `key replicate`, or a `cloudhsm-reference-pem`",
         source=guide("cloudhsm_cli-key-generate-file"),
     ),
-    Addition(
+    FindingRule(
         name="import-private-keys",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -40,7 +40,7 @@ ROWS = (
         remedy="Use `key unwrap`, or an SDK",
         source=guide("cloudhsm_cli-key-import-pem"),
     ),
-    Addition(
+    FindingRule(
         name="quorum-of-zero",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -51,7 +51,7 @@ ROWS = (
         fact="cli/quorum_values_of_0.sh",
         text="The manage key and use key quorum values must be set to a value greater than 1",
     ),
-    Addition(
+    FindingRule(
         name="token-attribute",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -63,7 +63,7 @@ ROWS = (
         fact="cli/token_in_attributes.sh",
         text="Token key attribute cannot be supplied via optional attributes",
     ),
-    Addition(
+    FindingRule(
         name="unsettable-attribute",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -72,7 +72,7 @@ ROWS = (
         remedy="Use `--key-length-bytes`, set `sensitive` at creation, and set a template with `key set-attribute`",
         source=guide("cloudhsm_cli-key-attributes-table"),
     ),
-    Addition(
+    FindingRule(
         name="ec-edwards",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -82,7 +82,7 @@ ROWS = (
         source=guide("cloudhsm_cli-key-attributes-table"),
         fact="cli/ed25519_is_ec.sh",
     ),
-    Addition(
+    FindingRule(
         name="session-key-reference",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -92,7 +92,7 @@ ROWS = (
         source=guide("ki-cli-sdk"),
         text="UX000: Ephemeral key is not expected because we cannot build it without HSM Connection",
     ),
-    Addition(
+    FindingRule(
         name="other-mgf",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -102,7 +102,7 @@ ROWS = (
         source=guide("cloudhsm_cli-crypto-sign-rsa-pkcs-pss"),
         fact="cli/pss_with_other_mgf.sh",
     ),
-    Addition(
+    FindingRule(
         name="no-data-type",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -111,7 +111,7 @@ ROWS = (
         remedy="Add `--data-type raw`",
         source=guide("cloudhsm_cli-crypto-sign-ed25519ph"),
     ),
-    Addition(
+    FindingRule(
         name="other-notations",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -120,7 +120,7 @@ ROWS = (
         remedy="Give Base64 in the option, or the bytes in the file",
         source=guide("cloudhsm_cli-key-unwrap-aes-gcm"),
     ),
-    Addition(
+    FindingRule(
         name="key-not-in-pem",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -129,7 +129,7 @@ ROWS = (
         remedy="Give it a file that begins with `-----BEGIN PUBLIC KEY-----`",
         source=guide("cloudhsm_cli-key-import-pem"),
     ),
-    Addition(
+    FindingRule(
         name="anchor-in-der",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -138,7 +138,7 @@ ROWS = (
         remedy="Convert it with `openssl x509 -inform DER -in FILE -out NEW`",
         source=guide("ki-hsm2m-medium"),
     ),
-    Addition(
+    FindingRule(
         name="enforcement-without-login",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -147,7 +147,7 @@ ROWS = (
         remedy="Use `login`, or set `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`",
         source=guide("cloudhsm_cli-cluster-mtls-get-enforcement"),
     ),
-    Addition(
+    FindingRule(
         name="one-login-for-two",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -156,7 +156,7 @@ ROWS = (
         remedy="Set `DESTINATION_CLOUDHSM_ROLE` and `DESTINATION_CLOUDHSM_PIN`",
         source=guide("cloudhsm_cli-key-replicate"),
     ),
-    Addition(
+    FindingRule(
         name="token-timeouts",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -165,7 +165,7 @@ ROWS = (
         remedy="Keep them out of production scripts",
         source=guide("cloudhsm_cli-qm-token"),
     ),
-    Addition(
+    FindingRule(
         name="details-for-admin",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -174,7 +174,7 @@ ROWS = (
         remedy="List the keys as a crypto user",
         source=guide("cloudhsm_cli-key-list"),
     ),
-    Addition(
+    FindingRule(
         name="ksp-files",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -183,7 +183,7 @@ ROWS = (
         remedy="Run `cloudhsm-cli` on Windows",
         source=guide("cloudhsm_cli-key-generate-file"),
     ),
-    Addition(
+    FindingRule(
         name="sdk3-tools",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -193,7 +193,7 @@ ROWS = (
         source=guide("sdk3-hsm-types"),
         text="Client SDK 3 does not support hsm2m.medium",
     ),
-    Addition(
+    FindingRule(
         name="sdk3",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -202,7 +202,7 @@ ROWS = (
         remedy="Use `cloudhsm-cli`",
         source=guide("deprecated"),
     ),
-    Addition(
+    FindingRule(
         name="backup-by-order",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,

@@ -1,11 +1,11 @@
 """Findings about a whole run: production is too small for it, or a part of hsmbridge was too old to record it."""
 
 from bridge.engine import limits
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="too-few-hsms",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -14,7 +14,7 @@ ROWS = (
         remedy="Add HSMs or clusters, or do fewer operations for each request",
         source=guide("performance"),
     ),
-    Addition(
+    FindingRule(
         name="unlike-the-twin",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -23,7 +23,7 @@ ROWS = (
         remedy="Test the twin without `--hsm-type` and `--mode`, to see where it fails",
         source=guide("cluster-hsm-types"),
     ),
-    Addition(
+    FindingRule(
         name="older-client",
         effect=Effect.HIDE,
         evidence=Evidence.UNKNOWN,
@@ -31,7 +31,7 @@ ROWS = (
         at_aws="it may refuse what was not recorded",
         remedy="Update the jar or the module: `hsmbridge jar` and `hsmbridge pkcs11` print their paths",
     ),
-    Addition(
+    FindingRule(
         name="older-daemon",
         effect=Effect.HIDE,
         evidence=Evidence.UNKNOWN,

@@ -14,8 +14,8 @@ from enum import StrEnum
 from typing import TypeVar
 from weakref import WeakSet
 
+from bridge.engine.findings.strict_mode import withdraw
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
-from bridge.engine.strict_mode import withdraw
 from bridge.typing_override import override
 
 REPEATS = 20

@@ -1,16 +1,16 @@
-"""The additions of the PKCS#11 library."""
+"""The findings of the PKCS#11 library."""
 
 from bridge.engine import limits
-from bridge.engine.additions.rows import Addition, Effect, Evidence
-from bridge.engine.additions.sources import guide
 from bridge.engine.errors import ReturnCode
+from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
+from bridge.engine.findings.rules.sources import guide
 
 _TABLES = guide("pkcs11-attributes-interpreting")
 # What a probe measured on hsm2m.medium with client SDK 5.18.
 _PROBE = "https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm"
 
-ROWS = (
-    Addition(
+RULES = (
+    FindingRule(
         name="pkcs11-oaep-two-hashes",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -20,7 +20,7 @@ ROWS = (
         source=guide("pkcs11-mechanisms"),
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="pkcs11-oaep-label",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -30,7 +30,7 @@ ROWS = (
         source=guide("pkcs11-mechanisms"),
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="oaep-label-pointer",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -40,7 +40,7 @@ ROWS = (
         source="https://github.com/Cosmian/kms/blob/03668a30c95c84b0da428aed6d04c0d9396cf8fa/crate/hsm/base_hsm/src/hsm_capabilities.rs",
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="secret-value",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -50,7 +50,7 @@ ROWS = (
         source=_TABLES,
         code=ReturnCode.ATTRIBUTE_SENSITIVE,
     ),
-    Addition(
+    FindingRule(
         name="gcm-in-parts",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -61,7 +61,7 @@ ROWS = (
         fact="pkcs11/gcm_in_parts.c",
         code=ReturnCode.MECHANISM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="eddsa-in-parts",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -71,7 +71,7 @@ ROWS = (
         source=guide("pkcs11-mechanisms"),
         fact="pkcs11/eddsa_in_parts.c",
     ),
-    Addition(
+    FindingRule(
         name="final-without-update",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -80,7 +80,7 @@ ROWS = (
         remedy="Make one update, or the call for a single part",
         source=guide("ki-pkcs11-sdk"),
     ),
-    Addition(
+    FindingRule(
         name="gcm-iv-pointer",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -90,7 +90,7 @@ ROWS = (
         source=guide("pkcs11-mechanisms"),
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="standard-kdf",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -100,7 +100,7 @@ ROWS = (
         source=guide("pkcs11-mechanisms"),
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="unlisted-size",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -111,7 +111,7 @@ ROWS = (
         fact="pkcs11/large_data_with_padding.c",
         code=ReturnCode.DATA_LEN_RANGE,
     ),
-    Addition(
+    FindingRule(
         name="foreign-handle",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -121,7 +121,7 @@ ROWS = (
         source=guide("pkcs11-migrate-to-sdk-5"),
         code=ReturnCode.OBJECT_HANDLE_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="foreign-handle-read",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -131,7 +131,7 @@ ROWS = (
         source=guide("pkcs11-migrate-to-sdk-5"),
         code=ReturnCode.OBJECT_HANDLE_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="unsupported-attribute",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -142,7 +142,7 @@ ROWS = (
         fact="pkcs11/generic_secret_that_encrypts.c",
         code=ReturnCode.TEMPLATE_INCONSISTENT,
     ),
-    Addition(
+    FindingRule(
         name="doubtful-attribute",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
@@ -153,7 +153,7 @@ ROWS = (
         fact="pkcs11/generic_secret_that_does_not_encrypt.c",
         code=ReturnCode.TEMPLATE_INCONSISTENT,
     ),
-    Addition(
+    FindingRule(
         name="missing-attribute",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -163,7 +163,7 @@ ROWS = (
         source=_TABLES,
         code=ReturnCode.TEMPLATE_INCOMPLETE,
     ),
-    Addition(
+    FindingRule(
         name="secret-usage",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -174,7 +174,7 @@ ROWS = (
         fact="pkcs11/imported_secret_without_sign.c",
         code=ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
     ),
-    Addition(
+    FindingRule(
         name="unsupported-read",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -185,7 +185,7 @@ ROWS = (
         fact="pkcs11/ec_point_of_a_private_key.c",
         code=ReturnCode.ATTRIBUTE_TYPE_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="refused-request",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
@@ -194,7 +194,7 @@ ROWS = (
         remedy="Make sure that what the program did next replaces the refused request",
         source=guide("pkcs11-mechanisms"),
     ),
-    Addition(
+    FindingRule(
         name="engine-rsa-size",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -204,7 +204,7 @@ ROWS = (
         source=guide("openssl-key-types"),
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="own-header",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
@@ -212,7 +212,7 @@ ROWS = (
         at_aws="different numbers",
         remedy="Compile again with AWS's header",
     ),
-    Addition(
+    FindingRule(
         name="certificates",
         effect=Effect.NEED,
         evidence=Evidence.DOCUMENTED,
@@ -221,7 +221,7 @@ ROWS = (
         remedy="Run `configure-pkcs11 --enable-certificate-storage`",
         source=guide("pkcs11-certificate-storage"),
     ),
-    Addition(
+    FindingRule(
         name="key-wrap-mapping",
         effect=Effect.NEED,
         evidence=Evidence.INFERRED,
@@ -229,7 +229,7 @@ ROWS = (
         at_aws="MECHANISM_INVALID",
         remedy="Run `configure-pkcs11 --aes-key-wrap-mapping`",
     ),
-    Addition(
+    FindingRule(
         name="certificate-rate",
         effect=Effect.LIMIT,
         evidence=Evidence.DOCUMENTED,
@@ -240,7 +240,7 @@ ROWS = (
         source=guide("pkcs11-certificate-storage-limits"),
         code=ReturnCode.FUNCTION_FAILED,
     ),
-    Addition(
+    FindingRule(
         name="standard-usage",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -251,7 +251,7 @@ ROWS = (
         fact="pkcs11/key_without_sign.c",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="standard-change",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -261,7 +261,7 @@ ROWS = (
         source=guide("pkcs11-apis"),
         fact="pkcs11/set_attribute_value.c",
     ),
-    Addition(
+    FindingRule(
         name="standard-key-wrap",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -272,7 +272,7 @@ ROWS = (
         fact="pkcs11/wrap_with_aes_key_wrap.c",
         code=ReturnCode.MECHANISM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="standard-numbers",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -283,7 +283,7 @@ ROWS = (
         fact="pkcs11/standard_eddsa.c",
         code=ReturnCode.MECHANISM_INVALID,
     ),
-    Addition(
+    FindingRule(
         name="standard-exponent",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
@@ -294,7 +294,7 @@ ROWS = (
         fact="pkcs11/rsa_key_without_exponent.c",
         code=ReturnCode.TEMPLATE_INCOMPLETE,
     ),
-    Addition(
+    FindingRule(
         name="standard-sessions",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -305,7 +305,7 @@ ROWS = (
         fact="pkcs11/read_only_session_makes_no_key.c",
         code=ReturnCode.SESSION_READ_ONLY,
     ),
-    Addition(
+    FindingRule(
         name="standard-size",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,

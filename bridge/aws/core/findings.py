@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from bridge.aws.core.errors import AwsError
 from bridge.engine import HsmError
-from bridge.engine.strict_mode import NO_TALLY, Strictness, Tally, use_addition
+from bridge.engine.findings.strict_mode import NO_TALLY, Strictness, Tally, record_finding
 from bridge.text import TRUE_WORDS, setting
 
 ANY_PRINCIPAL = "HSMBRIDGE_ANY_PRINCIPAL"
@@ -22,8 +22,8 @@ def allows_any_principal() -> bool:
 
 
 @dataclass(eq=False)
-class Additions:
-    """One server's uses of the additions in :mod:`bridge.engine.additions`. Thread-safe."""
+class Findings:
+    """One server's uses of the findings in :mod:`bridge.engine.findings.rules`. Thread-safe."""
 
     tally: Tally = NO_TALLY
     strictness: Strictness = Strictness.OFF
@@ -52,7 +52,7 @@ class Additions:
         """
         strictness = self.strictness if code else Strictness.OFF
         try:
-            use_addition(self.tally, strictness, name, detail)
+            record_finding(self.tally, strictness, name, detail)
         except HsmError as error:
             message = error.message
             if text:

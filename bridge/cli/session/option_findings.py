@@ -10,7 +10,7 @@ from click.core import ParameterSource
 
 from bridge.engine import Attribute, KeyType
 from bridge.engine.notations import with_cli_names
-from bridge.store.home.use_counts import Use
+from bridge.store.home.use_counts import Observation
 
 _ATTRIBUTE_OPTIONS = ("attributes", "public_attributes", "private_attributes")
 _FILTER_OPTIONS = ("filter", "key_filter", "payload_filter", "wrapping_filter")
@@ -21,48 +21,48 @@ _NOT_AT_CREATION = (Attribute.VALUE_LEN, Attribute.WRAP_TEMPLATE, Attribute.UNWR
 _NEED_DATA_TYPE = ("ed25519ph", "ml-dsa")
 
 
-def additions_of_options(context: click.Context) -> Iterator[Use]:
-    """Yield the additions that the options of a cloudhsm-cli command use."""
+def findings_of_options(context: click.Context) -> Iterator[Observation]:
+    """Yield the findings that the options of a cloudhsm-cli command use."""
     values = context.params
     yield from _attributes(values)
     yield from _filters(values)
 
     for name in ("manage", "use"):
         if _is_given(context, name) and values[name] == 0:
-            yield Use("quorum-of-zero")
+            yield Observation("quorum-of-zero")
 
     if "mgf" in values and values["mgf"] != f"mgf1-{values['hash_name']}":
-        yield Use("other-mgf", f"{values['hash_name']} with {values['mgf']}")
+        yield Observation("other-mgf", f"{values['hash_name']} with {values['mgf']}")
 
     if context.info_name in _NEED_DATA_TYPE and "data_type" in values and not _is_given(context, "data_type"):
-        yield Use("no-data-type", context.info_name)
+        yield Observation("no-data-type", context.info_name)
     if context.info_name == "ed25519" and _is_given(context, "data_type"):
-        yield Use("own-options", "--data-type")
+        yield Observation("own-options", "--data-type")
 
     if values.get("encoding") == "ksp-key-reference":
-        yield Use("ksp-files")
+        yield Observation("ksp-files")
 
 
 def _is_given(context: click.Context, name: str) -> bool:
     return context.get_parameter_source(name) is ParameterSource.COMMANDLINE
 
 
-def _attributes(values: Mapping[str, Any]) -> Iterator[Use]:
+def _attributes(values: Mapping[str, Any]) -> Iterator[Observation]:
     for option in _ATTRIBUTE_OPTIONS:
         given = values.get(option, {})
         if Attribute.TOKEN in given and "session" in values:
-            yield Use("token-attribute")
+            yield Observation("token-attribute")
         for attribute in _NOT_AT_CREATION:
             if attribute in given:
-                yield Use("unsettable-attribute", with_cli_names(attribute.name))
+                yield Observation("unsettable-attribute", with_cli_names(attribute.name))
         if given.get(Attribute.KEY_TYPE) == KeyType.EC_EDWARDS:
-            yield Use("ec-edwards")
+            yield Observation("ec-edwards")
 
     if values.get("name") == "sensitive":
-        yield Use("unsettable-attribute", "sensitive")
+        yield Observation("unsettable-attribute", "sensitive")
 
 
-def _filters(values: Mapping[str, Any]) -> Iterator[Use]:
+def _filters(values: Mapping[str, Any]) -> Iterator[Observation]:
     for option in _FILTER_OPTIONS:
         if option in values and values[option].template.get(Attribute.KEY_TYPE) == KeyType.EC_EDWARDS:
-            yield Use("ec-edwards")
+            yield Observation("ec-edwards")

@@ -13,8 +13,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from bridge.cli.configuration.editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.additions.table import ADDITIONS
-from bridge.engine.strict_mode import Strictness
+from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.strict_mode import Strictness
 from provider.accounts import Account, Jvm, load_store
 from provider.certificates import chain_for
 from provider.cipher.ciphers import DECRYPT, ENCRYPT, PRIVATE_KEY, SECRET_KEY, UNWRAP, cipher, gcm, iv, oaep, secret
@@ -142,7 +142,7 @@ def while_registered(program: Program, position: int = 99) -> Program:
 
 
 class Case(NamedTuple):
-    """A program that uses one addition; with the exception and the first words of its refusal, if it is refused."""
+    """A program that uses one finding; with the exception and the first words of its refusal, if it is refused."""
 
     name: str
     program: Program
@@ -267,7 +267,7 @@ def providers(account: Account) -> Iterator[Callable[..., Any]]:
 
 @pytest.mark.parametrize("as_aws", ["false", "true"])
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
-def test_addition_is_recorded_and_refused_if_aws_refuses_it(jvm, providers, case, as_aws):
+def test_finding_is_recorded_and_refused_if_aws_refuses_it(jvm, providers, case, as_aws):
     provider = providers(as_aws)
     assert bool(case.exception) == Strictness.ON.refuses(case.name)
     with recording(jvm.home) as uses:
@@ -280,7 +280,7 @@ def test_addition_is_recorded_and_refused_if_aws_refuses_it(jvm, providers, case
     assert [use.name for use in uses] == [case.name]
 
 
-def test_renewing_a_chain_is_not_an_addition(jvm, providers):
+def test_renewing_a_chain_is_not_a_finding(jvm, providers):
     provider = providers("true")
     pair = new_ec_pair(provider, LABEL="web")
     store = load_store(provider)
@@ -298,7 +298,7 @@ def test_bouncycastle_spec_is_recorded(jvm, providers, classes):
     assert [use.name for use in uses] == ["ecdh-bouncycastle-spec"]
 
 
-def test_aws_spec_for_unwrapping_is_not_an_addition(jvm, providers):
+def test_aws_spec_for_unwrapping_is_not_a_finding(jvm, providers):
     provider = providers("true")
     name = "RSA/ECB/OAEPPadding"
     parameters = oaep("SHA-256")
@@ -337,7 +337,7 @@ def test_aws_specs_give_an_iv_and_attributes(jvm, providers, name, spec, paramet
     assert load_store(provider).getKey("unwrapped", None).equals(key)
 
 
-def test_documented_names_and_uses_are_no_additions(jvm, providers):
+def test_documented_names_and_uses_are_no_findings(jvm, providers):
     provider = providers("true")
     with recording(jvm.home) as uses:
         pair = instance("KeyPairGenerator", "EdDSA", provider).generateKeyPair()
@@ -393,7 +393,7 @@ def test_open_operations_are_limited(jvm, providers):
     assert uses == []
     with recording(jvm.home) as uses, refused(f"{EXCEPTIONS}.InternalException", "open-operations") as caught:
         list(start_ciphers(limited, 1001))
-    assert str(caught.value.getMessage()).startswith(ADDITIONS["open-operations"].text)
+    assert str(caught.value.getMessage()).startswith(FINDINGS["open-operations"].text)
     assert [use.name for use in uses] == ["open-operations"]
 
 
@@ -491,7 +491,7 @@ def test_older_daemon_records_nothing(jvm, monkeypatch):
     def unknown(*_: object) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no method 'useAddition'.")
 
-    monkeypatch.setattr(ClusterSession, "use_addition", unknown)
+    monkeypatch.setattr(ClusterSession, "record_finding", unknown)
     with recording(jvm.home) as uses:
         assert signature(P1363, provider_in_mode(None, "false")).getAlgorithm() == P1363
     assert uses == []
