@@ -331,6 +331,8 @@ public final class KeyStoreFile {
       KeyPairGenerator generator = Software.keyPairGenerator(algorithm);
       if (algorithm.startsWith("RSA")) {
         generator.initialize(512);
+      } else if (algorithm.equals("EC")) {
+        generator.initialize(256); // other programs cannot read BouncyCastle's default curve
       }
       STAND_INS.put(algorithm, generator.generateKeyPair().getPrivate());
     }
