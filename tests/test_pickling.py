@@ -40,7 +40,9 @@ def test_exceptions_survive_pickling_and_copying():
     assert {"HsmError", "NotActivated", "NoJdk", "InvalidInput"} <= {kind.__name__ for kind in kinds}
     for kind in kinds:
         annotations = inspect.get_annotations(kind.__init__) if inspect.isfunction(kind.__init__) else {"text": "str"}
-        error = kind(*(SAMPLES[annotation] for name, annotation in annotations.items() if name != "return"))
+        error = kind(
+            *(SAMPLES[annotation] for name, annotation in annotations.items() if name not in ("return", "finding"))
+        )
         error.add_note("a note")
         for again in pickle.loads(pickle.dumps(error)), copy.copy(error):  # noqa: S301 - our own bytes
             assert type(again) is kind

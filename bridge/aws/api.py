@@ -27,6 +27,7 @@ from bridge.aws.iam.authorization import authorize
 from bridge.aws.iam.identities import FIRST_REGION, Identities
 from bridge.aws.iam.policies import names_operation
 from bridge.engine import HsmError
+from bridge.engine.findings.observations import SET_UP, Observation
 from bridge.upgrades import explain_failure
 
 _log = logging.getLogger(__name__)
@@ -180,6 +181,8 @@ class Api:
             authorize(service, call)
             self.inject_fault(name, call.operation)
             result = method(call) or {}
+            if name == "cloudhsmv2" and not call.operation.startswith(("Describe", "Get", "List")):
+                self.findings.tally.add(Observation(SET_UP, call.operation))
         except HsmError as error:
             failure = service.translate_error(error)
             raise failure from None

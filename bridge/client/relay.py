@@ -25,7 +25,7 @@ from pathlib import Path
 from bridge.client.configuration import Configuration, default_log
 from bridge.client.target import Target
 from bridge.client.tree import Component, Tree
-from bridge.contract.protocol_frames import encode_refusal
+from bridge.contract.protocol_frames import LENGTH_BYTES, MalformedFrame, decode_request, encode_refusal
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.slot_options import SlotOptions
 from bridge.process_privacy import forget_secrets
@@ -34,7 +34,6 @@ from bridge.quoting import printable
 _DESCRIBE = b"describe\n"
 _NAME_LENGTH = 24
 _CHUNK_BYTES = 64 * 1024  # more than a TLS record, so that nothing stays in OpenSSL's buffer unseen by poll
-_HELLO_NUMBER = 1
 _SPIN_SECONDS = 0.0003  # about as long as a quick request takes
 _ALONE_SECONDS = 0.01
 
@@ -142,7 +141,9 @@ def _connect(library: socket.socket, target: Target | None, traffic: _Traffic) -
             server.settimeout(None)
             _copy(library, server, traffic)
     except HsmError as error:
-        library.sendall(encode_refusal(_HELLO_NUMBER, error.code, error.message))
+        with suppress(MalformedFrame):  # the program has gone
+            number, _, _ = decode_request(hello[LENGTH_BYTES:])
+            library.sendall(encode_refusal(number, error.code, error.message))
 
 
 def _first_answer(server: socket.socket, hello: bytes, target: Target) -> bytes:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bridge.cluster.drill_faults import end_abandoned_drill
 from bridge.cluster.hsm_group import HsmGroup
 from bridge.cluster.session import ClusterSession
 from bridge.engine import Session, SessionRules
@@ -17,6 +18,7 @@ class Cluster(HsmGroup):
     def open_session(self, rules: SessionRules | None = None, state: SessionState | None = None) -> Session:
         """Open a session without a login; see :meth:`bridge.engine.Hsm.open_session`."""
         self.finish_copies(self.refreshed_hsms())
+        end_abandoned_drill(self)
 
         rules = rules or SessionRules()
         if not rules.internal:

@@ -8,7 +8,6 @@ from typing import TypedDict, Unpack
 
 from bridge.cluster import hsm_lifecycle
 from bridge.cluster.cluster import Cluster
-from bridge.cluster.faults import operations_since_order
 from bridge.cluster.key_sync import replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.state.membership import ALL, NO_FAULTS, Faults, Power
@@ -59,7 +58,11 @@ def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for an unknown HSM, kind or code.
     """
-    ordered = _parse_order(faults)
+    set_faults(cluster, _parse_order(faults), hsm)
+
+
+def set_faults(cluster: Cluster, ordered: Faults, hsm: str = "") -> None:
+    """Replace the faults as :func:`order` does."""
     with cluster.exclusive_access():
         existing = hsm_lifecycle.existing_hsms(cluster)
         selected = _select_hsms(cluster, hsm)
@@ -105,12 +108,6 @@ def current_faults(cluster: Cluster, hsm: str = "") -> dict[str, dict[str, objec
         if faults := describe_faults(membership.faults):
             by_hsm[membership.identifier] = {"address": membership.address, **faults}
     return by_hsm
-
-
-def count_operations(cluster: Cluster) -> int:
-    """Return the highest number of operations of the failing kind that an HSM has received."""
-    counts = [operations_since_order(hsm, cluster.home) for hsm in hsm_lifecycle.existing_hsms(cluster)]
-    return max(counts, default=0)
 
 
 def describe_faults(faults: Faults) -> dict[str, object]:

@@ -8,9 +8,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from bridge.cluster.operation_counts import count_operation, failing_operations
+from bridge.cluster.operation_counts import count_operation
 from bridge.cluster.rates import real_rate
 from bridge.engine import Hsm, HsmError, ReturnCode, Session
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.operations.marks import marks_of
 from bridge.engine.state.membership import ALL, Faults
 
@@ -23,7 +24,7 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
     faults = hsm.membership.faults
     kind, _, _ = name.partition("_")
     fails = faults.fail in (ALL, kind)
-    if not (faults.slow or faults.limit or faults.real_limit or fails) or not _can_have_faults(name):
+    if not (faults.slow or faults.limit or faults.real_limit or fails) or not can_have_faults(name):
         return operation
 
     def call(*arguments: Any, **keywords: Any) -> Any:
@@ -41,23 +42,19 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
                     ReturnCode.DEVICE_BUSY, "There are more operations than `hsmbridge fault --limit` lets through."
                 )
             if fails and _should_fail(faults, before):
-                raise HsmError(ReturnCode[faults.code], f"The operation {name} failed: `hsmbridge fault` ordered it.")
+                message = f"The operation {name} failed: `hsmbridge fault` ordered it."
+                raise HsmError(ReturnCode[faults.code], message, finding=NO_FINDING)
 
         return operation(*arguments, **keywords)
 
     return call
 
 
-def _can_have_faults(name: str) -> bool:
+def can_have_faults(name: str) -> bool:
     """Return False for the end of a session, and for operations that AWS's client does without the HSM."""
     if name in _ALWAYS_WORK:
         return False
     return name in _WITH_KEYS or not marks_of(getattr(Session, name)).quick
-
-
-def operations_since_order(hsm: Hsm, home: Path) -> int:
-    """Return the number of operations of the failing kind that an HSM has received."""
-    return failing_operations(_count_file(hsm, home), hsm.membership.faults.order)
 
 
 def _count_file(hsm: Hsm, home: Path) -> Path:

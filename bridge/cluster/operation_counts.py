@@ -62,15 +62,6 @@ def count_operation(path: Path, now: float, rate: int, *, order: int = 0, is_fai
     return counts.operations
 
 
-def failing_operations(path: Path, order: int) -> int:
-    """Return the number of operations of the failing kind since an order."""
-    try:
-        content = path.read_bytes()
-    except FileNotFoundError:
-        return 0
-    return _counts_since(order, content).operations
-
-
 def _counts_since(order: int, content: bytes) -> _Counts:
     """Parse a file's counts; they are zero if the file is new, or is that of another order."""
     if len(content) == _COUNTS.size:

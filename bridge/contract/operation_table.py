@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from bridge.contract.value_encoding import InvalidValue, attributes_to_wire, from_wire, to_wire
 from bridge.engine import KeyInfo, Role, Session
+from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attribute_rules import parse
@@ -115,7 +116,18 @@ _CODECS: Mapping[str, Codec] = {
     },
     **{
         record.__name__: Codec((dict,), partial(from_wire, record), to_wire)
-        for record in (Approval, Certificate, KeyInfo, KeyQuorum, Settings, Timeouts, TokenInfo, TrustAnchor, UserInfo)
+        for record in (
+            Approval,
+            Certificate,
+            KeyInfo,
+            KeyQuorum,
+            Settings,
+            Timeouts,
+            TokenInfo,
+            TrustAnchor,
+            UserInfo,
+            Work,
+        )
     },
 }
 """By type annotation."""

@@ -13,6 +13,7 @@ from bridge.contract.operation_table import OPERATIONS, PARAMETER_INDEX, Codec, 
 from bridge.contract.protocol_frames import encode_refusal, encode_success
 from bridge.contract.value_encoding import InvalidValue, from_wire
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
+from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.strict_mode import Strictness, strictness_of
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.model.quorum import Service, approval_of
@@ -32,6 +33,7 @@ RULES = {
     "unique_labels": bool,
     "as_aws": str,
     "program": str,
+    "notes_ivs": bool,
     "component": str,
     "ecdh_without_kdf": bool,
     "weak_hash": bool,
@@ -178,7 +180,8 @@ METHODS: Mapping[str, Method] = {
 class RequestContext(NamedTuple):
     """The session that requests go to, the home, the client's name for the log, and the methods on offer.
 
-    ``reword`` makes the message of a refusal name the commands that this client has.
+    ``reword`` makes the message of a refusal name the commands that this client has. With ``names_threads``, the
+    number of a request is that of the client's thread; otherwise all its threads count as one.
     """
 
     session: Any
@@ -186,6 +189,7 @@ class RequestContext(NamedTuple):
     client: str = ""
     methods: Mapping[str, Method] = METHODS
     reword: Callable[[str], str] = str
+    names_threads: bool = False
 
 
 class Interface(NamedTuple):
@@ -212,6 +216,7 @@ def interface_of(cls: Callable[[RequestContext, Mapping[str, object]], Any]) -> 
 
 def execute(number: int, name: str, context: RequestContext, arguments: tuple[object, ...]) -> tuple[bytes, bool]:
     """Execute a request; return the response as a frame, and whether it is an error."""
+    CALLER.thread = number if context.names_threads else 0
     try:
         method = context.methods[name]
         call = method.call

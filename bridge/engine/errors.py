@@ -7,6 +7,9 @@ from enum import IntEnum
 from bridge.quoting import message_line
 from bridge.typing_override import override
 
+NO_FINDING = ""
+"""For an error that a software provider has too, or that is recorded already."""
+
 
 class ReturnCode(IntEnum):
     """Return codes of PKCS#11 v3.1, section 6.1, without the ``CKR_`` prefix."""
@@ -92,9 +95,14 @@ class HsmError(Picklable):
 
     The message names the key, attribute or limit, and the remedy. It is one printable line without key bytes, passwords
     or plaintext, so every door may show it.
+
+    Attributes:
+        finding: the rule of CloudHSM that the report names for it, or :data:`NO_FINDING`. With None, the code decides;
+            see :mod:`bridge.engine.findings.rules.refusals`.
     """
 
-    def __init__(self, code: ReturnCode, message: str) -> None:
+    def __init__(self, code: ReturnCode, message: str, *, finding: str | None = None) -> None:
         self.code = code
+        self.finding = finding
         self.message = message_line(message)
         super().__init__(self.message)

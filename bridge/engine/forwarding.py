@@ -48,6 +48,7 @@ class ForwardingSession(Session, ABC):
     strictness = forward_property(Session.strictness)
     record_finding = forward(Session.record_finding)
     use_addition = Session.use_addition
+    record_refusal = forward(Session.record_refusal)
     withdraw_addition = forward(Session.withdraw_addition)
     note_request = forward(Session.note_request)
     hsm_info = forward(Session.hsm_info)

@@ -18,6 +18,8 @@ from bridge.cluster import Clusters
 from bridge.contract.protocol_frames import LENGTH_BYTES, decode_request
 from bridge.contract.request_dispatch import RULES, RequestContext, execute, refusal, session_rules
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.callers import CALLER
+from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
 
@@ -47,11 +49,11 @@ class Sessions(dict[int, RequestContext]):
         raise HsmError(ReturnCode.SESSION_CLOSED, "This session is closed; open a new one.")
 
 
-_REQUEST = struct.Struct("<QQQIiII")
+_REQUEST = struct.Struct("<IIQQIiII")
 _RESULT_LENGTH = struct.Struct("<I")
 _HEADER = _REQUEST.size + _RESULT_LENGTH.size
 
-_SIGN, _VERIFY, _ENCRYPT, _DECRYPT = range(4)
+_SIGN, _VERIFY, _ENCRYPT, _DECRYPT, _NOTE_IV = range(5)
 """In the order of ``METHODS`` in ``io.hsmbridge.hosted.InProcess``."""
 
 _IN_PLACE = frozenset(number for number, entry in MECHANISMS.items() if entry.in_place)
@@ -69,7 +71,7 @@ class Channel:
     def run(self) -> None:
         """Run the call."""
         memory = self._memory
-        number, key, mechanism, operation, options, length, signature = _REQUEST.unpack_from(memory)
+        number, CALLER.thread, key, mechanism, operation, options, length, signature = _REQUEST.unpack_from(memory)
         session = self._sessions[number].session
 
         end = _HEADER + length
@@ -90,6 +92,8 @@ class Channel:
             session.verify(key, mechanism, payload, bytes(memory[end : end + signature]), parameter)
         elif operation == _ENCRYPT:
             result = session.encrypt(key, mechanism, payload, parameter)
+        elif operation == _NOTE_IV:
+            session.note_request(Request.IV, 0, 0, "")
         else:
             result = session.decrypt(key, mechanism, payload, parameter)
 
@@ -133,7 +137,7 @@ class JPypeHost:
             session.record_finding("older-client", "hsmbridge-jce")
 
         number = next(self._numbers)
-        self._sessions[number] = RequestContext(session, os.fspath(found.home))
+        self._sessions[number] = RequestContext(session, os.fspath(found.home), names_threads="numbers" in requested)
         return number
 
     @java_method

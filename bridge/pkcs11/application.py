@@ -27,6 +27,16 @@ _HARDWARE = (5, 4)
 _FIRMWARE = (10, 23)
 _NO_TIME = b" " * 16
 
+_OPTIONAL_FUNCTIONS = frozenset(
+    {
+        "C_GetObjectSize",
+        "C_GetOperationState",
+        "C_SeedRandom",
+        "C_WaitForSlotEvent",
+    }
+)
+"""Libraries such as SunPKCS11 and NSS try these on any module, and need no answer."""
+
 
 class Application(ObjectCalls, Operations):
     """All calls of a C program over one connection."""
@@ -78,6 +88,11 @@ class Application(ObjectCalls, Operations):
     def callback(self, _session: int) -> None:
         """Record a session with a callback; the code sets a refusal apart from an older daemon's unknown method."""
         self._record_finding("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
+
+    def refused(self, _session: int, name: str, detail: str) -> None:
+        """Record a call that the module has refused by itself."""
+        if detail not in _OPTIONAL_FUNCTIONS:
+            self._session.record_refusal(name, detail, "", None)
 
     def login(self, session: int, user_type: int, pin: bytes) -> None:
         """Log a crypto user in, whose PIN is ``user:password``.

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
+from bridge.engine.findings.fallbacks import Work, fingerprint
 from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.mechanisms.gcm import GCM_TAG_BITS, IV_BYTES
@@ -41,6 +42,7 @@ def with_gcm_iv(session: Session, parameter: Parameter | None) -> tuple[Paramete
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} zero bytes, into which it is written.",
+            finding="unsupported-algorithm",
         )
 
     iv = session.make_iv()
@@ -60,13 +62,17 @@ class Ciphering:
         parameter: Parameter | None,
         attributes: Attributes,
         encrypts: bool,
-        refuse_as_aws: Callable[[str, str, ReturnCode, str], None],
+        refuse_size: Callable[[Work, str, ReturnCode, str], None],
     ) -> None:
         if isinstance(parameter, Gcm) and parameter.tag_bits not in GCM_TAG_BITS:
-            raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(GCM_TAG_BITS)} bits.")
+            raise HsmError(
+                ReturnCode.MECHANISM_PARAM_INVALID,
+                f"The tag has {max(GCM_TAG_BITS)} bits.",
+                finding="unsupported-algorithm",
+            )
 
         self._session = session
-        self._refuse_as_aws = refuse_as_aws
+        self._refuse_size = refuse_size
         self.encrypts = encrypts
         # A ciphertext's size is known exactly, so a short buffer is detected without using up the HSM's IV.
         self.exact = encrypts
@@ -111,16 +117,19 @@ class Ciphering:
     def compute(self, data: bytes) -> bytes:
         """Return the final result with the remaining data; CloudHSM's library accepts less at once than in parts."""
         if self._limit and len(data) > self._limit:
-            self._use_large_data(len(data))
+            self._use_large_data(data)
 
         rest = self._buffer + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""
         return bytes(self._transform(self._key, self._mechanism, rest, self._parameter))
 
-    def _use_large_data(self, length: int) -> None:
+    def _use_large_data(self, data: bytes) -> None:
         """Refuse or record more data in one call than AWS's library is known to accept."""
+        length = len(data)
+        work = Work("encrypt" if self.encrypts else "decrypt", self._key, fingerprint(data))
         if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
+            self._session.record_refusal("too-much-data", self._range_code.name, "", work)
             raise HsmError(
                 self._range_code,
                 f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: "
@@ -129,7 +138,7 @@ class Ciphering:
 
         if self._mechanism in _WITH_PUBLISHED_LIMIT:
             why = f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: send them in parts."
-            self._refuse_as_aws("standard-size", self._mechanism.name, self._range_code, why)
+            self._refuse_size(work, self._mechanism.name, self._range_code, why)
         else:
             self._session.record_finding("unlisted-size", self._mechanism.name)
 

@@ -12,7 +12,9 @@ from contextlib import contextmanager
 from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
-from bridge.engine.findings.rules.table import FINDINGS
+from bridge.engine.findings.fallbacks import GET_INSTANCE, Work
+from bridge.engine.findings.programs import Request
+from bridge.engine.model.profiles import Mode
 from bridge.engine.operations.marks import operation
 from bridge.pkcs11.ciphers import Ciphering, with_gcm_iv
 from bridge.pkcs11.program_state import (
@@ -42,6 +44,11 @@ class Operations(Calls):
             HsmError: ``OPERATION_ACTIVE``, ``MECHANISM_INVALID``, ``MECHANISM_PARAM_INVALID``, ``KEY_HANDLE_INVALID``;
                 ``FUNCTION_FAILED`` for what FIPS mode forbids; and like :meth:`Session.check_use`.
         """
+        # A digest has no key and never reaches the engine, so any other replaces it, as with Java's getInstance.
+        with self._attempt(Work(GET_INSTANCE) if name == "digest" else Work(name, key)):
+            return self._begin(session, name, mechanism, key)
+
+    def _begin(self, session: int, name: str, mechanism: tuple[object, ...], key: int) -> bytes | None:
         state = self._state(session)
         operations = state.operations
         if name in operations:
@@ -53,10 +60,11 @@ class Operations(Calls):
                 raise HsmError(ReturnCode.MECHANISM_INVALID, "The mechanism is not a digest.")
             row.parameter(sent, {})
             operations[name] = Digest(row.digest)
+            self._session.note_request(Request.ALGORITHM, 0, 0, "")
             return None
 
         with map_codes(KEY_CODES):
-            if state.key_attributes is None or state.key != key:
+            if state.key_attributes is None or state.key != key or key not in self._keys.handles:
                 state.key_attributes = self._key_attributes(key)
                 state.key = key
             attributes = state.key_attributes
@@ -72,29 +80,29 @@ class Operations(Calls):
             data = _SAMPLE_DATA
             if row.digest:
                 data = bytes(hashlib.new(row.digest).digest_size)
-            try:
-                self._session.check_use(name, key, row.data_mechanism, parameter, data)
-            except HsmError as error:
-                code = row.fips_codes(name).get(error.code, error.code)
-                if name != "decrypt" or code is not ReturnCode.FUNCTION_FAILED:  # decryption fails later, with the data
-                    raise HsmError(code, error.message) from None
+            is_pkcs1 = name == "decrypt" and row.engine is MechanismType.RSA_PKCS and Attribute.MODULUS in attributes
+            # FIPS mode refuses that later, with the data.
+            if not (is_pkcs1 and self._session.settings.mode is Mode.FIPS):
+                with map_codes(row.fips_codes(name)):
+                    self._session.check_use(name, key, row.data_mechanism, parameter, data)
 
             if name in ("sign", "verify"):
                 operations[name] = Signing(self._session, key, row, parameter, attributes)
             else:
                 encrypts = name == "encrypt"
                 operations[name] = Ciphering(
-                    self._session, key, row, parameter, attributes, encrypts, self._refuse_as_aws
+                    self._session, key, row, parameter, attributes, encrypts, self._refuse_size
                 )
 
-        if iv:
-            state.last = None  # an IV serves only once
+        if iv or self._has_finding:
+            state.last = None  # an IV serves only once, and a finding counts each time
         else:
             state.last = (name, mechanism, key), operations[name]
-
-        if self._refused.open:
-            self._refused.settle(self._session)
         return iv
+
+    def _refuse_size(self, work: Work, mechanism: str, code: ReturnCode, message: str) -> None:
+        with self._attempt(work):
+            self._refuse_as_aws("standard-size", mechanism, code, message)
 
     @contextmanager
     def _continue_operation(self, session: int, name: str) -> Iterator[Any]:
@@ -120,7 +128,7 @@ class Operations(Calls):
             return
 
         try:
-            self._ask_for(running.parts_finding, "", FINDINGS[running.parts_finding].code)
+            self._session.record_finding(running.parts_finding, work=Work(name, state.key))
         except HsmError:
             state.last = None
             del state.operations[name]
@@ -187,7 +195,7 @@ class Operations(Calls):
     ) -> int | bytes:
         """Run :meth:`begin` and :meth:`process_whole`, reusing the last operation if it is the same."""
         state = self._states.get(session)
-        if state and state.last and not state.operations and init == name and not self._refused.open:
+        if state and state.last and not state.operations and init == name:
             begun, running = state.last
             if isinstance(running, Ciphering) and running.exact:
                 size = running.max_size(len(data))

@@ -8,6 +8,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from bridge.der import OCTET_STRING
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import Value
 from bridge.engine.keys.curves import curve_of
 from bridge.engine.keys.material import PrivateKey, PublicKey, encode
@@ -40,7 +41,9 @@ def import_template(template: Mapping[int, object]) -> dict[Attribute, Value]:
             return {**others, A.PUBLIC_KEY_INFO: encode(_public_key(template))}
         return {**others, A.PRIVATE_KEY_INFO: encode(_private_key(template))}
     except ValueError:
-        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, "The key's components do not belong together.") from None
+        raise HsmError(
+            ReturnCode.ATTRIBUTE_VALUE_INVALID, "The key's components do not belong together.", finding=NO_FINDING
+        ) from None
 
 
 def _key_class(template: Mapping[int, object]) -> int:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
+from bridge.engine.findings.fallbacks import GENERATE, GENERATE_PAIR, Work, fingerprint
 from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attributes import KEY_TYPES, Attributes, Template, Value, number
 from bridge.engine.keys.attributes import template as nested_template
@@ -13,6 +14,7 @@ from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.mechanisms import mechanism as engine_mechanism
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.mechanisms.parameters import CounterKdf, Ecdh, Gcm
+from bridge.engine.operations.wrapping import wrapping_work
 from bridge.pkcs11.attribute_tables import Call, Finding, findings_in, kind_of
 from bridge.pkcs11.attributes import RECOVER, asks_for_token, engine_template, with_defaults
 from bridge.pkcs11.program_state import KEY_CODES, READ_WRITE_BIT, Calls, map_codes
@@ -58,13 +60,13 @@ class KeyCalls(Calls):
             raise HsmError(
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
                 "The HSM has no keys of this KEY_TYPE. Those for HMAC are CKK_GENERIC_SECRET.",
+                finding="unsupported-key",
             )
 
         # Tools ask for keys that are visible without login, and for public keys that derive; the HSM has neither.
         if wanted.pop(Attribute.PRIVATE, True) is False:
             why = "PRIVATE is true on all keys: leave it out."
-            self._require_standard(ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
-            self._ask_for("standard-usage", "CKA_PRIVATE false", ReturnCode.ATTRIBUTE_VALUE_INVALID)
+            self._refuse_as_aws("standard-usage", "CKA_PRIVATE false", ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
         if object_class is ObjectClass.PUBLIC_KEY:
             wanted.pop(Attribute.DERIVE, None)
 
@@ -87,12 +89,12 @@ class KeyCalls(Calls):
         accepted = []
         for finding in findings:
             if self._session.strictness.refuses(finding.row):
-                self._ask_for(*finding)
+                self._record_finding(*finding)
             accepted.append(finding)
 
         yield
         for finding in accepted:
-            self._ask_for(*finding)
+            self._record_finding(*finding)
 
     def _require_plain_ecdh(self, wanted: Attributes) -> None:
         """Refuse ECDH without a KDF where CloudHSM's library does; with ``standard`` the engine checks the setting."""
@@ -101,24 +103,22 @@ class KeyCalls(Calls):
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
                 "ECDH without a KDF is off: use one of CloudHSM's KDFs, or switch it on with "
                 "`hsmbridge configure --enable-ecdh-without-kdf`.",
+                finding="ecdh-plain-key",
             )
 
         if Attribute.VALUE_LEN not in wanted:
             why = "A secret of ECDH without a KDF needs VALUE_LEN."
-            self._require_standard(ReturnCode.TEMPLATE_INCOMPLETE, why)
-            self._ask_for("standard-usage", "ECDH without CKA_VALUE_LEN", ReturnCode.TEMPLATE_INCOMPLETE)
+            self._refuse_as_aws("standard-usage", "ECDH without CKA_VALUE_LEN", ReturnCode.TEMPLATE_INCOMPLETE, why)
 
         if False in (wanted.get(Attribute.SENSITIVE), wanted.get(Attribute.EXTRACTABLE)):
             why = "SENSITIVE and EXTRACTABLE are true on a secret of ECDH without a KDF: leave them out."
             detail = "ECDH with CKA_SENSITIVE or CKA_EXTRACTABLE false"
-            self._require_standard(ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
-            self._ask_for("standard-usage", detail, ReturnCode.ATTRIBUTE_VALUE_INVALID)
+            self._refuse_as_aws("standard-usage", detail, ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
 
     def _register_key(self, session: int, key: int, template: Iterable[object], call: Call) -> int:
         """Note a new key as the program's, with the uses that AWS's library would deny it; return its handle."""
         attributes = self._session.attributes(key)
         self._keys.handles.add(key)
-        self._refused.settle(self._session)
         if not attributes[Attribute.TOKEN]:
             self._state(session).keys.add(key)
             self._note(Request.SESSION_KEY, key, _FUNCTIONS[call])
@@ -150,14 +150,15 @@ class KeyCalls(Calls):
             HsmError: ``SESSION_READ_ONLY``; ``ATTRIBUTE_VALUE_INVALID`` for a size that the HSM lacks;
                 ``FUNCTION_FAILED`` for what FIPS mode forbids; and like :meth:`Session.generate_key`.
         """
-        self._require_write(session, template)
-        row, _ = self._mechanism(mechanism)
+        with self._attempt(_generation(GENERATE, template)):
+            self._require_write(session, template)
+            row, _ = self._mechanism(mechanism)
 
-        with map_codes({**NEW_KEY_CODES, **row.fips_codes("generate")}):
-            found = self._parse_template(template)
-            wanted = self._template(found, ObjectClass.SECRET_KEY)
-            with self._with_findings(_generation_findings(row.key_mechanism, ObjectClass.SECRET_KEY, found)):
-                key = self._session.generate_key(row.key_mechanism, wanted)
+            with map_codes({**NEW_KEY_CODES, **row.fips_codes("generate")}):
+                found = self._parse_template(template)
+                wanted = self._template(found, ObjectClass.SECRET_KEY)
+                with self._with_findings(_generation_findings(row.key_mechanism, ObjectClass.SECRET_KEY, found)):
+                    key = self._session.generate_key(row.key_mechanism, wanted)
         return self._register_key(session, key, template, Call.GENERATE)
 
     def generate_key_pair(
@@ -169,8 +170,8 @@ class KeyCalls(Calls):
             HsmError: ``SESSION_READ_ONLY``; ``ATTRIBUTE_VALUE_INVALID`` for a size or a curve that the HSM lacks;
                 and like :meth:`Session.generate_key_pair`.
         """
-        self._require_write(session, public, private)
-        with map_codes(NEW_KEY_CODES):
+        with self._attempt(_generation(GENERATE_PAIR, public)), map_codes(NEW_KEY_CODES):
+            self._require_write(session, public, private)
             public_found = self._parse_template(public)
             private_found = self._parse_template(private)
             public_template = self._template(public_found, ObjectClass.PUBLIC_KEY)
@@ -186,8 +187,7 @@ class KeyCalls(Calls):
 
             if engine is MechanismType.RSA_PKCS_KEY_PAIR_GEN and Attribute.PUBLIC_EXPONENT not in public_template:
                 why = "An RSA key pair needs PUBLIC_EXPONENT, such as 65537."
-                self._require_standard(ReturnCode.TEMPLATE_INCOMPLETE, why)
-                self._ask_for("standard-exponent", "", ReturnCode.TEMPLATE_INCOMPLETE)
+                self._refuse_as_aws("standard-exponent", "", ReturnCode.TEMPLATE_INCOMPLETE, why)
 
             findings = [
                 *_generation_findings(engine, ObjectClass.PUBLIC_KEY, public_found),
@@ -220,16 +220,18 @@ class KeyCalls(Calls):
             HsmError: ``WRAPPING_KEY_HANDLE_INVALID``; ``WRAPPING_KEY_TYPE_INCONSISTENT``; ``KEY_HANDLE_INVALID``, also
                 for a key that does not match ``CKA_WRAP_TEMPLATE``; and like :meth:`Session.wrap`.
         """
-        row, sent = self._mechanism(mechanism)
-        with map_codes(_WRAPPING_KEY_CODES):
-            attributes = self._key_attributes(wrapping)
-            self._record_use(wrapping, Attribute.WRAP)
-            parameter = self._parameter(row, sent, attributes)
-        if row.engine is MechanismType.AES_GCM and isinstance(parameter, Gcm) and len(parameter.iv) != IV_BYTES:
-            raise HsmError(
-                ReturnCode.MECHANISM_PARAM_INVALID,
-                f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} bytes, into which it is written.",
-            )
+        with self._attempt(wrapping_work(wrapping, key)):
+            row, sent = self._mechanism(mechanism)
+            with map_codes(_WRAPPING_KEY_CODES):
+                attributes = self._key_attributes(wrapping)
+                self._record_use(wrapping, Attribute.WRAP)
+                parameter = self._parameter(row, sent, attributes)
+            if row.engine is MechanismType.AES_GCM and isinstance(parameter, Gcm) and len(parameter.iv) != IV_BYTES:
+                raise HsmError(
+                    ReturnCode.MECHANISM_PARAM_INVALID,
+                    f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} bytes, into which it is written.",
+                    finding="unsupported-algorithm",
+                )
 
         mismatch = {}
         if nested_template(attributes, Attribute.WRAP_TEMPLATE):
@@ -237,7 +239,6 @@ class KeyCalls(Calls):
         with map_codes({**_WRAP_CODES, **mismatch}):
             self._key_attributes(key)
             wrapped = self._session.wrap(wrapping, row.key_mechanism, key, parameter)
-        self._refused.settle(self._session)
 
         iv = None
         if row.engine is MechanismType.AES_GCM:
@@ -256,9 +257,9 @@ class KeyCalls(Calls):
             HsmError: ``SESSION_READ_ONLY``; ``UNWRAPPING_KEY_HANDLE_INVALID``; ``UNWRAPPING_KEY_TYPE_INCONSISTENT``;
                 ``ATTRIBUTE_TYPE_INVALID`` for ``CKA_VALUE_LEN``; and like :meth:`Session.unwrap`.
         """
-        self._require_write(session, template)
-        row, sent = self._mechanism(mechanism)
-        with map_codes(_UNWRAP_CODES):
+        with self._attempt(Work("unwrap", unwrapping, fingerprint(wrapped))), map_codes(_UNWRAP_CODES):
+            self._require_write(session, template)
+            row, sent = self._mechanism(mechanism)
             attributes = self._key_attributes(unwrapping)
             self._record_use(unwrapping, Attribute.UNWRAP)
             parameter = self._parameter(row, sent, attributes)
@@ -287,9 +288,9 @@ class KeyCalls(Calls):
             HsmError: ``SESSION_READ_ONLY``; ``KEY_HANDLE_INVALID``; ``ATTRIBUTE_VALUE_INVALID`` if ECDH without a KDF
                 is off; and like :meth:`Session.derive`.
         """
-        self._require_write(session, template)
-        row, sent = self._mechanism(mechanism)
-        with map_codes({**KEY_CODES, **NEW_KEY_CODES}):
+        with self._attempt(Work("derive", base)), map_codes({**KEY_CODES, **NEW_KEY_CODES}):
+            self._require_write(session, template)
+            row, sent = self._mechanism(mechanism)
             attributes = self._key_attributes(base)
             self._record_use(base, Attribute.DERIVE)
 
@@ -312,6 +313,15 @@ class KeyCalls(Calls):
                 given = self._without_implicit_uses(wanted, named)
                 key = self._session.derive(base, engine, given, parameter)
         return self._register_key(session, key, named, Call.DERIVE)
+
+
+def _generation(operation: str, template: Iterable[object]) -> Work:
+    """Return the work of generating a key, as the engine would know it: by its label."""
+    for pair in template:
+        match pair:
+            case (Attribute.LABEL, bytes(label)):
+                return Work(operation, data=fingerprint(label))
+    return Work(operation, data=fingerprint(b""))
 
 
 def _named(template: Iterable[object]) -> set[object]:

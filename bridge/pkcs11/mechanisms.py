@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from bridge.engine import HsmError, MechanismType, ReturnCode, limits
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.mechanisms.parameters import Parameter
 from bridge.pkcs11 import parameters
@@ -241,5 +242,5 @@ def find_mechanism(mechanisms: Mapping[int, Row], number: int) -> Row:
         HsmError: ``MECHANISM_INVALID`` if the table lacks it.
     """
     if (row := mechanisms.get(number)) is None:
-        raise HsmError(ReturnCode.MECHANISM_INVALID, f"The module has no mechanism 0x{number:x}.")
+        raise HsmError(ReturnCode.MECHANISM_INVALID, f"The module has no mechanism 0x{number:x}.", finding=NO_FINDING)
     return row

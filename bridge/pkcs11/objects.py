@@ -8,11 +8,13 @@ from contextlib import suppress
 
 from bridge.cluster.rates import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
+from bridge.engine.findings.fallbacks import IMPORT, Work
 from bridge.engine.findings.programs import Request
 from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.limits import CERTIFICATE_RATES
 from bridge.engine.model.objects import Certificate
 from bridge.engine.operations.marks import operation
+from bridge.engine.operations.new_keys import work_of
 from bridge.pkcs11 import certificates
 from bridge.pkcs11.attribute_tables import Call, findings_in, is_readable, kind_of
 from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute
@@ -37,16 +39,18 @@ class ObjectCalls(KeyCalls):
             HsmError: ``SESSION_READ_ONLY``; ``FUNCTION_FAILED`` for a private key of a size that the HSM lacks, or if
                 the storage of certificates is off or full; and like :func:`import_template` and the engine's import.
         """
-        self._require_write(session, template)
-        with map_codes(_IMPORT_CODES):
+        with self._attempt(Work(IMPORT)), map_codes(_IMPORT_CODES):
+            self._require_write(session, template)
             found = self._parse_template(template)
             if certificates.is_certificate(found):
+                self._work = None
                 return self._create_certificate(found)
             if not self._session.logged_in:
                 # This raises: without a login, do not start on the key's numbers, which can take long.
                 self._session.import_key({})
 
             wanted = import_template(found)
+            self._work = work_of(IMPORT, wanted)
             object_class = ObjectClass(number(wanted, Attribute.CLASS))
             given = self._without_implicit_uses(self._add_defaults(wanted, object_class), template)
             findings = findings_in(Call.CREATE, kind_of(object_class, wanted.get(Attribute.KEY_TYPE)), found)
@@ -60,12 +64,11 @@ class ObjectCalls(KeyCalls):
 
     def _create_certificate(self, template: Mapping[int, object]) -> int:
         if not self._stores_certificates:
-            if self._wants_standard:
-                self._session.record_finding("certificates")  # strict mode requires the setting
             raise HsmError(
                 ReturnCode.FUNCTION_FAILED,
                 "Certificates are stored only if that is configured: "
                 "`hsmbridge configure --enable-certificate-storage`, or HSMBRIDGE_PKCS11=certificates.",
+                finding="certificates",
             )
 
         with map_codes({ReturnCode.DEVICE_MEMORY: ReturnCode.FUNCTION_FAILED}):

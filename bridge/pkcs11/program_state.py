@@ -9,7 +9,10 @@ from pathlib import Path
 
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
+from bridge.engine.errors import NO_FINDING
+from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.programs import Request
+from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attributes import Attributes
@@ -22,7 +25,6 @@ from bridge.pkcs11.ciphers import Ciphering
 from bridge.pkcs11.constants import Ckd
 from bridge.pkcs11.mechanisms import Row
 from bridge.pkcs11.program_keys import keys_of
-from bridge.pkcs11.refused_requests import refusals_of
 from bridge.pkcs11.signatures import Digest, Signing
 from bridge.pkcs11.vendor_numbers import numbers_in
 
@@ -53,7 +55,9 @@ def map_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
 
 def with_mapped_code(error: HsmError, codes: Mapping[ReturnCode, ReturnCode]) -> HsmError:
     """Return a refusal with the code that PKCS#11 specifies."""
-    return HsmError(codes.get(error.code) or _CODES_2_40.get(error.code, error.code), error.message)
+    return HsmError(
+        codes.get(error.code) or _CODES_2_40.get(error.code, error.code), error.message, finding=finding_of(error)
+    )
 
 
 @dataclass
@@ -103,7 +107,8 @@ class Calls:
 
         self._states: dict[int, SessionState] = {}
         self._keys = keys_of(self._session)
-        self._refused = refusals_of(self._session)
+        self._work: Work | None = None
+        self._has_finding = False
         self._program_name = str(options.get("program", "")).partition(" ")[2]
         self._is_initializing = "session" not in options
 
@@ -112,10 +117,25 @@ class Calls:
         if "no-address" in configuration and self._is_initializing:
             self._session.record_finding("no-configuration", "PKCS#11")
 
-    def _record_finding(self, name: str, detail: str, code: ReturnCode) -> None:
-        """Record a finding, which the strict mode refuses with this code."""
-        with map_codes({FINDINGS[name].code: code}):
-            self._session.record_finding(name, detail)
+    @contextmanager
+    def _attempt(self, work: Work | None) -> Iterator[None]:
+        """Record the block's refusal, if the engine has not, as one of this work. The block may refine ``_work``."""
+        self._work = work
+        self._has_finding = False
+        try:
+            yield
+        except HsmError as error:
+            if name := finding_of(error):
+                self._session.record_refusal(name, error.code.name, "", self._work)
+            raise
+        finally:
+            self._work = None
+
+    def _record_finding(self, name: str, detail: str = "", code: ReturnCode | None = None) -> None:
+        """Record a finding, which the strict mode refuses with this code, or else with the finding's own."""
+        self._has_finding = True
+        with map_codes({FINDINGS[name].code: code or FINDINGS[name].code}):
+            self._session.record_finding(name, detail, "", self._work)
 
     def _note(self, request: Request, subject: int, function: str) -> None:
         """Note a request for the report on habits. The module knows no callers, so the whole program is one path."""
@@ -124,30 +144,16 @@ class Calls:
             place = f"{function} in {self._program_name}"
         self._session.note_request(request, subject, _ONLY_PATH, place)
 
-    def _ask_for(self, name: str, detail: str, code: ReturnCode) -> None:
-        """Record the use of a mechanism, parameter or attribute that AWS lacks, or refuse it with this code.
-
-        Programs ask for such things to learn whether the library has them. So a refusal becomes a mere note in the
-        report once the program goes on, see :class:`RefusedRequests`.
-        """
-        try:
-            self._record_finding(name, detail, code)
-        except HsmError:
-            self._refused.add(name, detail)
-            raise
-
-    def _require_standard(self, code: ReturnCode, message: str) -> None:
-        """Refuse what PKCS#11 allows and AWS does not, unless the program runs with ``standard``."""
+    def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
+        """Record what PKCS#11 allows and AWS does not, and refuse it unless the program runs with ``standard``."""
         if self._wants_standard:
+            self._record_finding(name, detail, code)
             return
+
+        self._session.record_refusal(name, detail, "", self._work)
         if self._session.strictness is Strictness.OFF:
             message += " HSMBRIDGE_PKCS11=standard allows it."
-        raise HsmError(code, message)
-
-    def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
-        """Refuse a use that PKCS#11 allows and AWS does not; with ``standard``, record a finding."""
-        self._require_standard(code, message)
-        self._record_finding(name, detail, code)
+        raise HsmError(code, message, finding=NO_FINDING)
 
     def _key_attributes(self, key: int, row: str = "foreign-handle") -> Attributes:
         """Return the attributes of a key that a call names, and record it if the library never gave out its handle.
@@ -157,7 +163,7 @@ class Calls:
         """
         attributes = self._session.attributes(key)
         if key not in self._keys.handles and not self._keys.has_any_handle:
-            self._session.record_finding(row)
+            self._record_finding(row)
         return attributes
 
     def _record_use(self, key: int, use: Attribute) -> None:
@@ -186,21 +192,22 @@ class Calls:
     def _use_numbers(self, names: str) -> None:
         """Record the use of hsmbridge's own vendor numbers, unless the home has AWS's header."""
         if self._numbers.are_ours:
-            self._session.record_finding("own-header", names)
+            self._record_finding("own-header", names)
 
     def _mechanism(self, encoded: tuple[object, ...]) -> tuple[Row, object]:
         """Return the row of a mechanism, and its parameter with our vendor numbers."""
         match encoded:
             case (int(number), parameter):
                 if number == mechanisms.AES_KEY_WRAP and self._key_wrap:
-                    self._session.record_finding("key-wrap-mapping", self._key_wrap)
+                    self._record_finding("key-wrap-mapping", self._key_wrap)
                     return mechanisms.MECHANISMS[mechanisms.MAPPED_KEY_WRAPS[self._key_wrap]], parameter
 
                 if number in mechanisms.ONLY_STANDARD:
                     name, advice = mechanisms.ONLY_STANDARD[number]
-                    self._require_standard(ReturnCode.MECHANISM_INVALID, advice)
-                    self._ask_for(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID)
+                    self._refuse_as_aws(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID, advice)
 
+                if number not in self._mechanisms:
+                    self._session.record_refusal("unsupported-algorithm", f"mechanism 0x{number:x}", "", self._work)
                 row = mechanisms.find_mechanism(self._mechanisms, number)
                 if isinstance(parameter, tuple):
                     parameter = self._translate_parameter(row.engine, parameter)
@@ -214,7 +221,7 @@ class Calls:
                 if kdf in self._numbers.kdfs:
                     self._use_numbers("CKD_CLOUDHSM_X963_…_KDF")
                 elif kdf in _STANDARD_KDFS:
-                    self._ask_for("standard-kdf", "", ReturnCode.MECHANISM_PARAM_INVALID)
+                    self._record_finding("standard-kdf", "", ReturnCode.MECHANISM_PARAM_INVALID)
                 return (self._numbers.kdfs.get(kdf, kdf), *others)
             case (prf, tuple(data)) if engine is MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF:
                 # Labels are in AWS's public header, whose numbers are ours.
@@ -232,13 +239,13 @@ class Calls:
         parameter = row.parameter(encoded, key)
         if isinstance(parameter, Oaep | RsaAesKeyWrap):
             if parameter.hash != parameter.mgf_hash:
-                self._ask_for("pkcs11-oaep-two-hashes", "", ReturnCode.MECHANISM_PARAM_INVALID)
+                self._record_finding("pkcs11-oaep-two-hashes", "", ReturnCode.MECHANISM_PARAM_INVALID)
             if parameter.label:
-                self._ask_for("pkcs11-oaep-label", "", ReturnCode.MECHANISM_PARAM_INVALID)
+                self._record_finding("pkcs11-oaep-label", "", ReturnCode.MECHANISM_PARAM_INVALID)
             elif parameters.points_to_empty_label(encoded):
-                self._ask_for("oaep-label-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
+                self._record_finding("oaep-label-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
         elif row.engine is MechanismType.CLOUDHSM_AES_GCM and isinstance(parameter, Gcm) and parameter.iv:
-            self._ask_for("gcm-iv-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
+            self._record_finding("gcm-iv-pointer", "", ReturnCode.MECHANISM_PARAM_INVALID)
         return parameter
 
 

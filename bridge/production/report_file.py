@@ -1,19 +1,30 @@
-"""The file of a run: its report in JSON, with a part for each process that has written to it."""
+"""The file of a run: its report in JSON, with a part for each process that has written to it.
+
+Results add up. Those of a named run are judged apart from other named runs, and a finding of a run without a name ends
+when the classes that caused it change.
+"""
 
 from __future__ import annotations
 
+import errno
+import json
+import os
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
+from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.production.acceptance import Reasons, with_reasons
-from bridge.production.report import SECTIONS, Report, report_of
-from bridge.production.runs import RUN, Origin, code_files, named_run
-from bridge.production.settled_uses import replace_former_rows
-from bridge.store.home.use_counts import Observation
+from bridge.production.code_versions import Code, Versions
+from bridge.production.declarations import Declarations
+from bridge.production.earlier_releases import upgraded
+from bridge.production.judge import SECTIONS
+from bridge.production.report import Report, report_of
+from bridge.production.runs import KEPT_RUNS, RUN, is_named
+from bridge.store.disk.private_files import replace_file
 from bridge.text import MAX_FILE_BYTES, file_bytes, json_value
 
 UNFINISHED = "unfinished"
@@ -21,9 +32,13 @@ UNFINISHED = "unfinished"
 
 MAX_RATE = 10**9
 
+Rows = list[Sequence[Any]]
+"""Observations in JSON: the name with any declaration, the detail, the place, the count, and any outcome."""
+
+_SEPARATE_PARTS = 32
 _MAX_COUNT = 2**63
 _LAST_TIME = datetime(9999, 1, 1, tzinfo=UTC).timestamp()
-_UNKNOWN = Origin("a release before 0.5.0")
+_UNKNOWN = "a release before 0.5.0"
 
 _Value = TypeVar("_Value")
 
@@ -32,19 +47,22 @@ class Part(NamedTuple):
     """What one process has written.
 
     Attributes:
-        writer: the identity of that process, a ``#``, and random digits.
+        writer: random digits.
+        run: the name of its run, or else words for the process.
         written: seconds since 1970.
+        versions: of its code; none in a named run, which tests one version.
     """
 
     writer: str
-    origin: Origin
+    run: str
     written: float
     is_finished: bool
     uses: Mapping[Observation, int]
+    versions: Versions
 
 
 class RunFile(NamedTuple):
-    """The content of a file; ``rate`` is that of its last writer."""
+    """The content of a file, with the parts in the order of writing; ``rate`` is that of its last writer."""
 
     parts: Sequence[Part]
     rate: int | None = None
@@ -57,52 +75,122 @@ class RunFile(NamedTuple):
             uses.update(part.uses)
         return uses
 
-    def report(self, reasons: Reasons) -> Report:
-        """Return the report, in which these further findings are accepted."""
-        report = report_of(with_reasons(self.uses, reasons), self.rate)
+    def of_run(self, run: str) -> RunFile:
+        """Return the parts of a named run, with those without a name that came later.
+
+        Without such a run, return all since the latest named one began.
+        """
+        runs = [part.run for part in self.parts]
+        if run in runs:
+            parts = [part for part in self.parts[runs.index(run) :] if part.run == run or not is_named(part.run)]
+            return self._replace(parts=parts)
+
+        latest = next(filter(is_named, reversed(runs)), runs[0])
+        return self._replace(parts=self.parts[runs.index(latest) :])
+
+    def report(self, declarations: Declarations) -> Report:
+        """Return the report of all parts, with these further declarations."""
+        report = report_of(declarations.applied_to(self.uses), self.rate)
         if not all(part.is_finished for part in self.parts):
             report["verdict"] = UNFINISHED
 
         last = max(self.parts, key=lambda part: part.written)
         written = datetime.fromtimestamp(last.written, UTC).isoformat(timespec="seconds")
-        return {**report, "run": last.origin.run, "written": written}
+        return {**report, "run": last.run, "written": written}
 
-    def as_json(self) -> Report:
-        """Return what :func:`read_run_file` reads."""
-        return {**self.report({}), "uses": _rows(self.uses), "parts": list(map(_part_as_json, self.parts))}
+    def why_outdated(self, run: str) -> str:
+        """Return a sentence if the parts are not of this run, if it has a name, or of today's code; else nothing."""
+        first = self.parts[0].run
+        if run and first == _UNKNOWN:
+            return "A release before 0.5.0 wrote it, and those name no run. Run the tests with this release."
+        if run and first != run:
+            return (
+                f"It is from {first}, but this run is {run}. Run the tests first; "
+                f"if they do not see the same variables as this command, give both the same {RUN}."
+            )
 
-    def why_outdated(self) -> str:
-        """Return a sentence if the file is not of the latest run, as far as that can be known; else nothing."""
-        run = named_run()
-        for part in self.parts:
-            if run and part.origin == _UNKNOWN:
-                return "A release before 0.5.0 wrote it, and those name no run. Run the tests with this release."
-            if run and part.origin.run != run:
-                return (
-                    f"It is from {part.origin.run}, but this run is {run}. Run the tests first; "
-                    f"if they do not see the same variables as this command, give both the same {RUN}."
-                )
-            if not part.is_finished:
-                continue
-
-            for file, changed in code_files(part.origin.code):
-                if changed > part.written:
-                    return f"{file} has changed since. Delete the report, and run the tests again."
+        latest = {path: digests for part in self.parts for path, digests in part.versions.items()}
+        if changed := Code().changed_path(latest):
+            return f"{changed} has changed since. Run its tests again, or delete the report."
         return ""
 
 
-def _part_as_json(part: Part) -> Report:
+def still_valid(parts: Sequence[Part], code: Code) -> list[Part]:
+    """Return the parts of the latest runs, without what came from code that has changed. Old parts are joined."""
+    runs = list(dict.fromkeys(part.run for part in reversed(parts) if is_named(part.run)))
+    valid: dict[object, Part] = {}
+    for number, part in enumerate(parts):
+        if part.run in runs[KEPT_RUNS:] or (not part.is_finished and code.changed_path(part.versions)):
+            continue
+
+        uses = Counter({each: n for each, n in part.uses.items() if not code.changed_path(part.versions, each.place)})
+        is_old = part.is_finished and not is_named(part.run) and number < len(parts) - _SEPARATE_PARTS
+        key = tuple(part.versions) if is_old else number
+        if earlier := valid.pop(key, None):
+            uses.update(earlier.uses)
+            versions = {path: {**earlier.versions[path], **digests} for path, digests in part.versions.items()}
+            part = part._replace(versions=versions)
+        valid[key] = part._replace(uses=uses)
+    return list(valid.values())
+
+
+def update_run_file(file: Path, rate: int | None, change: Callable[[Sequence[Part]], Sequence[Part]]) -> None:
+    """Replace the parts of a file, which other processes may write too.
+
+    Raises:
+        OSError, HsmError: if it cannot be locked or written.
+        ValueError: as :func:`read_run_file`.
+    """
+    path = Path(os.path.realpath(file))
+    if path.exists() and not path.is_file() and not path.is_dir():
+        raise OSError(errno.EINVAL, "it is a device or a pipe; name a regular file")
+
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with InterProcessLock(path.parent):
+        has_parts = path.is_file() and path.stat().st_size
+        parts = change(read_run_file(path).parts if has_parts else [])
+        latest = RunFile(parts, rate).of_run("")
+        content = latest.report(Declarations()) | {"uses": rows_of(latest.uses), "parts": list(map(_as_json, parts))}
+        replace_file(path, f"{json.dumps(content, indent=2)}\n".encode(), private=False)
+
+
+def _as_json(part: Part) -> Report:
     return {
         "writer": part.writer,
-        **part.origin._asdict(),
+        "run": part.run,
+        # Release 0.5.0 needs the next three.
+        "program": "",
+        "launch": "",
+        "code": list(part.versions),
+        "versions": part.versions,
         "written": part.written,
         "finished": part.is_finished,
-        "uses": _rows(part.uses),
+        "uses": rows_of(part.uses),
     }
 
 
-def _rows(uses: Mapping[Observation, int]) -> list[Sequence[object]]:
-    return [(*use, count) for use, count in uses.items()]
+def rows_of(uses: Mapping[Observation, int]) -> Rows:
+    """Return observations for JSON."""
+    rows: Rows = []
+    for each, count in uses.items():
+        name = f"{each.name} is {each.declared}" if each.declared else each.name
+        row = (name, each.detail, each.place, count)
+        rows.append((*row, str(each.outcome)) if each.outcome else row)
+    return rows
+
+
+def uses_of(rows: Iterable[Any]) -> Counter[Observation]:
+    """Undo :func:`rows_of`, and add up equal observations.
+
+    Raises:
+        LookupError, TypeError: if a row has another form.
+    """
+    uses = Counter[Observation]()
+    for row in rows:
+        name, _, declared = _typed(row[0], str).partition(" is ")
+        observation = Observation(name, _typed(row[1], str), _typed(row[2], str), "".join(row[4:5]), declared)
+        uses[observation] += _number(_typed(row[3], int), 1, _MAX_COUNT)
+    return uses
 
 
 def read_run_file(path: Path) -> RunFile:
@@ -128,11 +216,10 @@ def _parse(content: Report, changed: float) -> RunFile:
         rate = _number(rate, 1, MAX_RATE)
 
     if "parts" not in content:
-        uses = _parse_uses(content["uses"])
-        replace_former_rows(uses)
-        return RunFile([Part(writer="", origin=_UNKNOWN, written=changed, is_finished=True, uses=uses)], rate)
+        uses = upgraded(uses_of(content["uses"]))
+        return RunFile([Part(writer="", run=_UNKNOWN, written=changed, is_finished=True, uses=uses, versions={})], rate)
 
-    # Such a row would be taken for an operation, and pass.
+    # Such a finding would be taken for an operation, and pass.
     if any(finding["row"] not in FINDINGS for section in SECTIONS for finding in content[section]):
         raise ValueError("it has findings of a newer release of hsmbridge, which you need to judge it")
     if not content["parts"]:
@@ -141,27 +228,14 @@ def _parse(content: Report, changed: float) -> RunFile:
 
 
 def _parse_part(part: Any) -> Part:
-    origin = Origin(
-        run=_typed(part["run"], str),
-        program=_typed(part["program"], str),
-        launch=_typed(part["launch"], str),
-        code=[_typed(path, str) for path in _typed(part["code"], list)],
-    )
     return Part(
         writer=_typed(part["writer"], str),
-        origin=origin,
+        run=_typed(part["run"], str),
         written=_number(part["written"], 0, _LAST_TIME),
         is_finished=_typed(part["finished"], bool),
-        uses=_parse_uses(part["uses"]),
+        uses=upgraded(uses_of(part["uses"])),
+        versions={path: _typed(digests, dict) for path, digests in _typed(part.get("versions", {}), dict).items()},
     )
-
-
-def _parse_uses(rows: Iterable[Any]) -> Counter[Observation]:
-    uses = Counter[Observation]()
-    for row in rows:
-        use = Observation(name=_typed(row[0], str), detail=_typed(row[1], str), place=_typed(row[2], str))
-        uses[use] += _number(_typed(row[3], int), 1, _MAX_COUNT)
-    return uses
 
 
 def _typed(value: object, kind: type[_Value]) -> _Value:

@@ -5,9 +5,13 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 
+from bridge.engine.findings.observations import (
+    SET_UP,
+)
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
 from bridge.engine.limits import MAX_HSMS
-from bridge.production.report import SECTIONS, Finding, Report, Sections
+from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, WITH_KEYS, Finding
+from bridge.production.report import Report
 from bridge.production.sizing import SOURCE
 from bridge.quoting import printable
 
@@ -26,7 +30,7 @@ _MAX_KINDS = 4
 
 
 def lines(report: Report, *, verbose: bool = False, how_to_ask: str = "--verbose") -> Iterator[str]:
-    """Return the report as lines of text: at most five if it has no finding about the program, unless ``verbose``.
+    """Return the report as lines of text: at most six if it has no finding about the program, unless ``verbose``.
 
     Args:
         how_to_ask: what the reader types for the verbose form.
@@ -34,25 +38,26 @@ def lines(report: Report, *, verbose: bool = False, how_to_ask: str = "--verbose
     return map(printable, _lines(report, verbose, how_to_ask))
 
 
-def shown_findings(report: Report, *, verbose: bool) -> Sections:
+def shown_findings(report: Report, *, verbose: bool) -> dict[str, list[Finding]]:
     """Return the findings of each section; those about the machine and the set-up only if ``verbose``."""
     if verbose:
         return {section: report[section] for section in SECTIONS}
 
     hidden = ABOUT_THE_MACHINE | ABOUT_THE_SET_UP
-    return {section: [each for each in report[section] if each["row"] not in hidden] for section in SECTIONS}
+    return {
+        section: [each for each in report[section] if each["row"] not in hidden or each["refusals"]]
+        for section in SECTIONS
+    }
 
 
 def failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
-    """Describe the ``failing_findings`` of a test. The first line can stand alone: CI pages show no more."""
+    """Describe the findings that fail a test. The first line can stand alone: CI pages show no more."""
     return map(printable, _failure_lines(findings, test))
 
 
 def _failure_summary(findings: Sequence[Finding]) -> str:
     first, *others = findings
-    verdict = "fails" if first["section"] == "refused" else "may-fail"
-
-    summary = f"{VERDICTS[verdict]} The program {first['use']} ({first['row']})."
+    summary = f"{VERDICTS[first['verdict']]} The program {first['use']} ({first['row']})."
     if others:
         rows = [finding["row"] for finding in others]
         summary += f" Also: {_first_few(rows)}."
@@ -86,8 +91,11 @@ def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
 def _lines(report: Report, verbose: bool, how_to_ask: str) -> Iterator[str]:
     yield f"hsmbridge: {VERDICTS[report['verdict']]}"
 
+    if report["verdict"] == "passes":
+        yield f"  {coverage(report)}"
+
     shown = shown_findings(report, verbose=verbose)
-    if verbose or report["deprecated"] or report["accepted"] or any(shown.values()):
+    if verbose or any(report[section] for section in ("deprecated", *SETTLED_SECTIONS)) or any(shown.values()):
         yield from _findings(report, shown)
         yield from _operations(report)
         yield ""
@@ -112,6 +120,30 @@ def _summary(report: Report) -> Iterator[str]:
         yield f"  {rate_sentence(report)}"
 
 
+def coverage(report: Report) -> str:
+    """Say what a verdict covers."""
+    kinds = " and ".join(f"{each['hsm-type']} in {each['mode']} mode" for each in report["tested"])
+    operations = {each["operation"] for each in report["operations"]}
+    if SET_UP in operations and operations.isdisjoint({*WITH_KEYS, "KMS"}):
+        return f"The run has only set up {kinds or 'a cluster'}, and used no key."
+    if not kinds:
+        return "The run has recorded no type or mode of HSM."
+    if keys := report["twin-keys"]:
+        return f"Tested on {kinds}, with {keys['used']:,} of the twin's {keys['total']:,} keys."
+    return f"Tested on {kinds}."
+
+
+def how_to_expect(finding: Finding) -> str:
+    """Return the sentence that says how to declare a refusal."""
+    return f'If the program is meant to meet this refusal, add `--expect "{finding["row"]}=REASON"` to the check.'
+
+
+def why_settled(finding: Finding) -> str:
+    """Return the team's reason for a finding, or what the program has done about it."""
+    times = "once" if finding["refusals"] == 1 else f"{finding['refusals']:,} times"
+    return finding.get("reason", f"refused {times}, and then done in another way")
+
+
 def needed_cluster(report: Report) -> str:
     """Describe the cluster that the run needs."""
     hsm_type = report["hsm-type"]
@@ -129,7 +161,7 @@ def needed_cluster(report: Report) -> str:
     return f"{text}, and {advised} HSMs to keep running while AWS replaces one"
 
 
-def _findings(report: Report, shown: Sections) -> Iterator[str]:
+def _findings(report: Report, shown: dict[str, list[Finding]]) -> Iterator[str]:
     for section, title in SECTIONS.items():
         if shown[section] or section == "needs":
             yield from ("", title)
@@ -138,10 +170,11 @@ def _findings(report: Report, shown: Sections) -> Iterator[str]:
         for finding in shown[section]:
             yield from _finding_lines(finding)
 
-    if report["accepted"]:
-        yield from ("", "Accepted")
-        for finding in report["accepted"]:
-            yield from _wrap(f"{finding['row']}: {finding['reason']}", "  ")
+    for section, title in SETTLED_SECTIONS.items():
+        if report[section]:
+            yield from ("", title)
+        for finding in report[section]:
+            yield from _wrap(f"{finding['row']}: {why_settled(finding)}", "  ")
             yield from _place_lines(finding["places"])
 
     if report["deprecated"]:
@@ -158,6 +191,8 @@ def _finding_lines(finding: Finding) -> Iterator[str]:
     yield f"  {finding['row']} ({evidence})"
     yield from _wrap(f"{_use_sentence(finding)} AWS: {finding['at-aws']}. {finding['remedy']}.")
     yield from _place_lines(finding["places"])
+    if finding["refusals"]:
+        yield f"    {how_to_expect(finding)}"
 
 
 def _place_lines(places: Sequence[str]) -> Iterator[str]:

@@ -5,12 +5,21 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bridge.production.report import SECTIONS, Finding, Report, was_forbidden
-from bridge.production.report_formats import VERDICTS, needed_cluster, rate_sentence, shown_findings
+from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, Finding
+from bridge.production.report import Report
+from bridge.production.report_formats import (
+    VERDICTS,
+    coverage,
+    how_to_expect,
+    needed_cluster,
+    rate_sentence,
+    shown_findings,
+    why_settled,
+)
 from bridge.quoting import printable, shorten
 
 _MAX_SHOWN = 3
-_MAX_ACCEPTED = 50
+_MAX_SETTLED = 50
 _ONLY_NAMED = ("needs", "notes")
 
 
@@ -24,14 +33,15 @@ def markdown_lines(report: Report, *, verbose: bool = False, warning: str = "") 
     shown = shown_findings(report, verbose=verbose)
     named: list[str] = []
     for section, title in SECTIONS.items():
-        described = [each for each in shown[section] if verbose or section not in _ONLY_NAMED or was_forbidden(each)]
+        described = [each for each in shown[section] if verbose or section not in _ONLY_NAMED]
         named += [each["row"] for each in shown[section] if each not in described]
         if described:
             yield from ("", f"#### {title}", "")
         for finding in described:
             yield from _finding(finding)
 
-    yield from _accepted(report["accepted"])
+    for section, title in SETTLED_SECTIONS.items():
+        yield from _settled(title, report[section])
     if report["verdict"] != "empty":
         yield from ("", " ".join(_closing_sentences(report, named)))
     if "written" in report:
@@ -49,16 +59,18 @@ def _finding(finding: Finding) -> Iterator[str]:
     yield f"- **{finding['row']}**: The program {finding['use']}{details}. AWS: {finding['at-aws']} ({evidence})."
     yield f"  - {finding['remedy']}."
     yield from _places(finding)
+    if finding["refusals"]:
+        yield f"  - {how_to_expect(finding)}"
 
 
-def _accepted(findings: Sequence[Finding]) -> Iterator[str]:
+def _settled(title: str, findings: Sequence[Finding]) -> Iterator[str]:
     if findings:
-        yield from ("", "#### Accepted", "")
-    for finding in findings[:_MAX_ACCEPTED]:
-        yield f"- **{finding['row']}**: {_code(finding['reason'])}"
+        yield from ("", f"#### {title}", "")
+    for finding in findings[:_MAX_SETTLED]:
+        yield f"- **{finding['row']}**: {_code(why_settled(finding))}"
         yield from _places(finding)
-    if len(findings) > _MAX_ACCEPTED:
-        yield f"- and {len(findings) - _MAX_ACCEPTED} more"
+    if len(findings) > _MAX_SETTLED:
+        yield f"- and {len(findings) - _MAX_SETTLED} more"
 
 
 def _places(finding: Finding) -> Iterator[str]:
@@ -67,6 +79,8 @@ def _places(finding: Finding) -> Iterator[str]:
 
 
 def _closing_sentences(report: Report, named: Sequence[str]) -> Iterator[str]:
+    if report["verdict"] == "passes":
+        yield printable(coverage(report))
     yield f"Production needs {needed_cluster(report)}."
     if report["rate"] is not None:
         yield rate_sentence(report)

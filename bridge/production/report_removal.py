@@ -1,4 +1,4 @@
-"""Remove the file of a run. pytest does so at each start, so this imports nothing of the engine."""
+"""Remove the file of a run."""
 
 import os
 from pathlib import Path

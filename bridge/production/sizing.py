@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from bridge.cluster.rates import RATES
 from bridge.engine import KeyType
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Evidence
 from bridge.engine.findings.rules.sources import guide
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.profiles import HsmType
-from bridge.store.home.use_counts import Observation
 
 SOURCE = guide("performance")
 NO_CLUSTER_IS_ENOUGH = MAX_HSMS + 1

@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from bridge.engine.findings.observations import Observation, Outcome
 from bridge.engine.findings.rules.table import FORBIDDEN, needs_hsm2m, needs_non_fips
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store.disk.private_files import replace_file
-from bridge.store.home.use_counts import Observation
 
 TWIN = "twin"
-"""The name of the file in a home, and of the use that carries its content to the report."""
+"""The name of the file in a home, and of the observation that carries its content to the report."""
+
+TWIN_KEYS = "twin-keys"
+"""The same for the handles of its keys. The detail is their number, and the place that of one that was used."""
 
 
 class Production(NamedTuple):
@@ -26,11 +29,11 @@ class Production(NamedTuple):
     def __str__(self) -> str:
         return f"{self.hsm_type.value} {self.mode.value} {self.hsms}"
 
-    def refuses(self, row: str) -> bool:
-        """Return whether its type or mode lacks what a row of the findings needs."""
-        if needs_non_fips(row):
+    def refuses(self, name: str) -> bool:
+        """Return whether its type or mode lacks what a finding needs."""
+        if needs_non_fips(name):
             return self.mode is Mode.FIPS
-        return needs_hsm2m(row) and self.hsm_type is HsmType.HSM1_MEDIUM
+        return needs_hsm2m(name) and self.hsm_type is HsmType.HSM1_MEDIUM
 
 
 def production_of(text: str) -> Production | None:
@@ -51,24 +54,44 @@ def write_production(home: Path, production: Production) -> None:
     replace_file(home / TWIN, f"{production}\n".encode())
 
 
-def judged_by_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observation]:
-    """Return a twin's cluster as a use, and what it would refuse; nothing for another or an unused home.
+def write_keys(home: Path, handles: Sequence[int]) -> None:
+    """Keep the handle of each key of a twin.
 
     Raises:
-        OSError: if the twin's file cannot be read.
+        OSError: if the file cannot be written.
     """
-    judged = Counter[Observation]()
-    file = home / TWIN
-    if not uses or not file.is_file():
-        return judged
+    replace_file(home / TWIN_KEYS, "".join(f"{handle}\n" for handle in handles).encode())
 
-    production = production_of(file.read_text("ascii", "replace"))
+
+def with_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observation]:
+    """Return a home's observations. For a twin that was used, add how they relate to the cluster that it stands for.
+
+    Raises:
+        OSError: if the twin's files cannot be read.
+    """
+    found = Counter[Observation]()
+    if not uses:
+        return found
+
+    if handles := _text_of(home / TWIN_KEYS).split():
+        numbers = {handle: str(number) for number, handle in enumerate(handles)}
+        for number in {"", *(numbers.get(each.place.partition(" ")[2], "") for each in uses)}:
+            found[Observation(TWIN_KEYS, str(len(handles)), number)] = 1
+
+    production = production_of(_text_of(home / TWIN))
     if production is None:
-        return judged
+        return found + Counter(uses)
 
-    judged[Observation(TWIN, str(production))] = 1
-    for use, count in uses.items():
-        # The test has met a refusal of its own HSM, and may have gone another way.
-        if production.refuses(use.name) and use.detail != FORBIDDEN:
-            judged[Observation("unlike-the-twin", use.name, use.place)] += count
-    return judged
+    found[Observation(TWIN, str(production))] = 1
+    for each, count in uses.items():
+        if production.refuses(each.name) and each.outcome == Outcome.DONE:
+            found[Observation("unlike-the-twin", each.name, each.place)] += count
+        is_weak_hash = each.name == "ecdsa-weak-hash" and production.mode is Mode.FIPS
+        if each.detail == FORBIDDEN and not (production.refuses(each.name) or is_weak_hash):
+            each = each._replace(detail="this HSM has refused it, unlike the twin's cluster")
+        found[each] += count
+    return found
+
+
+def _text_of(file: Path) -> str:
+    return file.read_text("ascii", "replace") if file.is_file() else ""

@@ -160,7 +160,7 @@ def open_session(
         as_aws = strictness_from_env()
         if as_aws is not Strictness.OFF:
             rules = {"as_aws": as_aws.value, **(rules or {})}
-        options = {"cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
+        options = {"numbers": "threads", "cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
         chosen_options = {name: value for name, value in options.items() if value is not None}
 
         response = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **chosen_options})

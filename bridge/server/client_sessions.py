@@ -113,7 +113,8 @@ class Sessions:
         if client_name.startswith(_RECORDING_CLIENTS) and "program" not in rules:
             session.record_finding("older-client", client_name)
 
-        served = RequestContext(session, str(cluster.home), client_name, reword=reword)
+        names_threads = options.get("numbers") == "threads"
+        served = RequestContext(session, str(cluster.home), client_name, reword=reword, names_threads=names_threads)
         entry = Entry(name, identity, cluster, state, served)
         self._add(entry, is_owner=door.is_owner)
         return entry

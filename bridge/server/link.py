@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import socket
 import threading
 import time
@@ -19,6 +18,7 @@ from bridge.contract.protocol_frames import (
     unpack,
 )
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.callers import CALLER
 from bridge.server.endpoint import UNIX, failure_reason
 
 HELLO = "hello"
@@ -34,7 +34,6 @@ class Link:
         self._socket = connection
         self.where = where
         self._timeout = timeout
-        self._numbers = itertools.count(1)
         self._lock = threading.Lock()
         self._lost = False
 
@@ -52,7 +51,7 @@ class Link:
                     f"There is no connection with the daemon at {self.where} any more: connect, and log in, again.",
                 )
 
-            number = next(self._numbers)
+            number = CALLER.thread or 1
             request = self._encode(number, method, arguments)
             answered = 0
             try:

@@ -5,12 +5,14 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from threading import Timer
 
 from bridge.cluster import Cluster, hsm_lifecycle
-from bridge.cluster.fault_settings import Order, count_operations, order
+from bridge.cluster.drill_faults import MARK, Plan, drill_lock, edit_plan, locked_account
+from bridge.cluster.fault_settings import order, set_faults
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.limits import MAX_FAILED_LOGINS
 
 DRILLS = {
     "lose-hsm": "While an HSM was lost",
@@ -21,12 +23,7 @@ DRILLS = {
 FAULT_TIMEOUT = 30.0  # The fault ends after a call has run this many seconds, so that endless retries finish.
 
 _CALLS = 3
-_COUNT_ONLY: Order = {"fail": "all", "percent": 0}  # Nothing fails, but the HSMs count operations.
-_FAULTS: dict[str, Order] = {
-    # One failure more than AWS's client hides with retries.
-    "throttle": {"busy": True, "times": 4},
-    "refuse-login": {"fail": "login", "code": ReturnCode.PIN_INCORRECT.name},
-}
+_MAX_THROTTLED = 50  # operations of one kind; each costs the pauses of the retries
 
 
 @dataclass
@@ -34,7 +31,8 @@ class Outcome:
     """The result of a drill.
 
     ``succeeded`` counts calls during the fault, and ``logins`` the refused logins. ``recovered`` is whether the program
-    worked again afterwards, and ``seconds`` is the time of all calls until then.
+    worked again afterwards, and ``seconds`` is the time of all calls until then. ``locked`` is whether a real HSM
+    would have locked an account, from which no program recovers. ``skipped`` operations were not throttled.
     """
 
     drill: str
@@ -44,6 +42,8 @@ class Outcome:
     recovered: bool = False
     seconds: float = 0.0
     logins: int = 0
+    locked: bool = False
+    skipped: int = 0
 
     @property
     def survived(self) -> bool:
@@ -54,12 +54,16 @@ class Outcome:
         text = f"{DRILLS[self.drill]}, {self.succeeded} of {self.calls} calls succeeded"
         if self.logins:
             text += f" and {self.logins} logins were tried"
+        if self.locked:
+            text += ", which locks the account"
 
         if self.recovered:
             text += f"; afterwards the program worked ({self.seconds:.2f} s in all)."
         else:
             text += f"; afterwards the program did not work again ({self.seconds:.2f} s in all)."
 
+        if self.skipped:
+            text += f" {self.skipped} operations were left out: give the drill a shorter call."
         if self.errors:
             first = self.errors[0]
             text += f" The first exception: {str(first) or repr(first)}"
@@ -82,79 +86,112 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
     if name not in DRILLS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no drill {name!r}; there are {', '.join(DRILLS)}.")
 
-    outcome = Outcome(name)
-    fault = ExitStack()
-    used = list[int]()
-    logs_in = name == "refuse-login"
+    with drill_lock(cluster.home):
+        try:
+            return _Drill(cluster, Outcome(name), program, patience).run()
+        finally:
+            order(cluster)
 
-    def end_fault(lost: str) -> None:
-        used.append(count_operations(cluster))
+
+@dataclass
+class _Drill:
+    cluster: Cluster
+    outcome: Outcome
+    program: Callable[[], object]
+    patience: float
+
+    def run(self) -> Outcome:
+        name = self.outcome.drill
+        if name == "refuse-login":
+            # No call comes first: a program that has logged in does not do so again.
+            self.outcome.logins = sum(self._round(Plan(refuses_logins=True), _CALLS).refused_logins.values())
+            has_met = self.outcome.logins > 0
+        else:
+            self._begin(Plan())
+            self.program()
+            has_met = self._throttle(self._plan()) if name == "throttle" else self._lose_hsms(self._plan())
+
+        if max(self._plan().refused_logins.values(), default=0) >= MAX_FAILED_LOGINS:
+            self.outcome.locked = True
+            self.outcome.errors = self.outcome.errors or [locked_account()]
+        else:
+            self.outcome.recovered = any(self._call(lambda: None) for _ in range(_CALLS))
+
+        # An HSM that is lost counts nothing, so look at the calls after the fault too.
+        if not has_met and not (name.endswith("-hsm") and self._plan().tries):
+            missed = "did not log in" if name == "refuse-login" else "did not use the HSM"
+            raise AssertionError(
+                f"The program never met the drill {name}: it {missed}. Give the drill a call that does."
+            )
+        return self.outcome
+
+    def _throttle(self, usual: Plan) -> bool:
+        """Throttle each operation of the usual call in a call of its own; return whether one was met."""
+        has_met = False
+        for operation, tries in usual.tries.items():
+            self.outcome.skipped += max(0, sum(tries.values()) - _MAX_THROTTLED)
+            for after in range(min(sum(tries.values()), _MAX_THROTTLED)):
+                if not self._round(Plan(operation, after, threads=len(tries)), 1).victims:
+                    break
+                has_met = True
+
+        self._round(Plan(), _CALLS - self.outcome.calls)
+        return has_met
+
+    def _lose_hsms(self, usual: Plan) -> bool:
+        """Lose each HSM in turn, because a session key can be on any of them; return whether that was met."""
+        identifiers = [hsm_lifecycle.membership_of(each).identifier for each in self.cluster.refreshed_hsms()]
+        plans = [self._round(Plan(), _CALLS, lost) for lost in identifiers]
+        return any(plan.tries for plan in plans) or bool(usual.tries and self.outcome.errors)
+
+    def _round(self, plan: Plan, calls: int, lost: str = "") -> Plan:
+        """Call the program during a fault, and return what it has done."""
+        self._begin(plan)
         if lost:
-            hsm_lifecycle.start(cluster, lost)
-        if name == "replace-hsm":
-            hsm_lifecycle.renew(cluster, lost)
-        order(cluster, **_COUNT_ONLY)
+            set_faults(self.cluster, replace(MARK, unreachable=True), lost)
 
-    try:
-        order(cluster, **_COUNT_ONLY)
-        # A program that has logged in does not do so again.
-        if not logs_in:
-            program()
-        used_before = count_operations(cluster)
+        with ExitStack() as fault:
+            fault.callback(self._end_fault, lost)
+            for _ in range(calls):
+                self.outcome.succeeded += self._call(fault.close)
+                self.outcome.calls += 1
+        return self._plan()
 
-        for lost in _hsms_to_lose(cluster, name):
-            order(cluster, **_FAULTS.get(name, _COUNT_ONLY))
-            if lost:
-                hsm_lifecycle.stop(cluster, lost)
-            with fault:
-                fault.callback(end_fault, lost)
-                for _ in range(_CALLS):
-                    if _call(program, outcome, Timer(patience, fault.close)):
-                        outcome.succeeded += 1
-                    outcome.calls += 1
+    def _begin(self, plan: Plan) -> None:
+        with edit_plan(self.cluster.home) as stored:
+            vars(stored).update(vars(plan))
+        # Each time, because that also ends the clients' caches of searches, which AWS's client lacks.
+        set_faults(self.cluster, MARK)
 
-        for _ in range(_CALLS):
-            if _call(program, outcome, Timer(patience, fault.close)):
-                outcome.recovered = True
-                break
+    def _end_fault(self, lost: str) -> None:
+        with edit_plan(self.cluster.home) as plan:
+            plan.throttled = ""
+            plan.refuses_logins = False
+        if lost:
+            set_faults(self.cluster, MARK)
+        if self.outcome.drill == "replace-hsm":
+            hsm_lifecycle.renew(self.cluster, lost)
+            set_faults(self.cluster, MARK)
 
-        met = any(used)
-        if not met and name not in _FAULTS:
-            # An HSM that is lost counts nothing, so look at the calls after and before the fault.
-            met = bool(count_operations(cluster) or (used_before and outcome.errors))
-    finally:
-        order(cluster)
+    def _plan(self) -> Plan:
+        with edit_plan(self.cluster.home) as plan:
+            return plan
 
-    if not met:
-        missed = "did not log in" if logs_in else "did not use the HSM"
-        raise AssertionError(f"The program never met the drill {name}: it {missed}. Give the drill a call that does.")
-    if logs_in:
-        outcome.logins = sum(used)
-    return outcome
+    def _call(self, end_fault: Callable[[], None]) -> bool:
+        """Call the program, end the fault if that takes too long, and return whether it succeeded."""
+        timer = Timer(self.patience, end_fault)
+        timer.start()
+        began = time.monotonic()
 
-
-def _hsms_to_lose(cluster: Cluster, name: str) -> list[str]:
-    """Return the HSM that each round of a drill loses. A drill that loses none has one round, with an empty text."""
-    if name in _FAULTS:
-        return [""]
-    # Lose each HSM in turn, because a session key can be on any of them.
-    return [hsm_lifecycle.membership_of(each).identifier for each in cluster.refreshed_hsms()]
-
-
-def _call(program: Callable[[], object], outcome: Outcome, timer: Timer) -> bool:
-    """Call the program while the timer runs, and return whether it succeeded."""
-    timer.start()
-    began = time.monotonic()
-
-    try:
-        program()
-    except AssertionError:
-        raise
-    except Exception as error:
-        outcome.errors.append(error)
-        return False
-    finally:
-        outcome.seconds += time.monotonic() - began
-        timer.cancel()
-        timer.join()
-    return True
+        try:
+            self.program()
+        except AssertionError:
+            raise
+        except Exception as error:
+            self.outcome.errors.append(error)
+            return False
+        finally:
+            self.outcome.seconds += time.monotonic() - began
+            timer.cancel()
+            timer.join()
+        return True

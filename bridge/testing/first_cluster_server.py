@@ -20,7 +20,7 @@ from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol
 from bridge.text import words
 
-_NOT_OFFERED = ("accept", "check")
+_NOT_OFFERED = ("accept", "check", "expect")
 """They change what a home refuses and reports, and this home outlives the test."""
 
 
@@ -110,5 +110,5 @@ class FirstClusterServer:
                     f"{self._cluster} cannot be reset, because its last HSM was deleted. Start a new container.",
                 )
 
-            self._checkpoints.reset()
+            self._requests.answer(["reset"])
             self._resources.restore()

@@ -13,12 +13,14 @@ from typing import Any, Unpack
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
+from bridge.production.report_file import Rows
 from bridge.store.disk.throwaway import PREFIX, mark_as_throwaway
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape
 from bridge.testing.folder_cleanup import lock_folder, new_folder, remove_hsm
-from bridge.testing.run_report import Rows, build_report, usage_rows
+from bridge.testing.key_operations import KeyOperations
+from bridge.testing.run_report import build_report, usage_rows
 from bridge.testing.templates import fill_home
 from bridge.typing_override import override
 
@@ -42,6 +44,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         # Not pytest's tmp_path: its name may be too long for a socket.
         self.home = new_folder(PREFIX, folder)
         self._open: list[Cluster | Checkpoints] = []
+        self._operations = KeyOperations(self.home)
         self._lock: int | None = None
 
         try:
@@ -68,6 +71,11 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     def reset(self) -> None:
         """Make the HSM as it was when it was new. Sessions stay logged in; see :class:`Checkpoints` for details."""
         self.checkpoints.reset()
+        self._operations.restart()
+
+    def operations(self, label: str) -> dict[str, int]:
+        """Return what the HSM has done with the keys of a label since it was new or reset, such as ``{"sign": 2}``."""
+        return self._operations.with_label(label)
 
     def fault(self, hsm: str = "", **faults: Unpack[Order]) -> None:
         """Replace the current faults; no arguments clear them. See :func:`bridge.cluster.fault_settings.order`."""

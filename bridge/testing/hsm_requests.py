@@ -10,11 +10,14 @@ from typing import Any
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import order
 from bridge.engine import HsmError, ReturnCode
-from bridge.production.acceptance import parse_reasons
+from bridge.production.declarations import parse_reasons
+from bridge.production.judge import FailOn
+from bridge.production.report_file import Rows
 from bridge.testing.checkpoints import Checkpoints
+from bridge.testing.checks import Checks
 from bridge.testing.fault_drills import drill
-from bridge.testing.findings import FailOn, Judge
-from bridge.testing.run_report import Rows, build_report, report_lines
+from bridge.testing.key_operations import KeyOperations
+from bridge.testing.run_report import build_report, report_lines
 
 Parser = Callable[[Sequence[str]], Any]
 Answer = Mapping[str, object]
@@ -33,7 +36,8 @@ class HsmRequests:
         """``call_program`` has the client call a drill's program once, and raises its error or DrillStopped."""
         self._home = home
         self._checkpoints = checkpoints
-        self._judge = Judge(home)
+        self._checks = Checks(home)
+        self._operations = KeyOperations(home)
         self._parse_faults = parse_faults
         self._call_program = call_program
 
@@ -53,20 +57,25 @@ class HsmRequests:
             case ["check", fail_on, test]:
                 return self._check(fail_on, test)
             case ["accept", *reasons]:
-                self._judge.accept(parse_reasons(reasons))
+                self._checks.declare(self._checks.declarations._replace(accepted=parse_reasons(reasons)))
+            case ["expect", *reasons]:
+                self._checks.declare(self._checks.declarations._replace(expected=parse_reasons(reasons)))
+            case ["operations", label]:
+                return self._operations.with_label(label)
             case ["save"]:
                 self._checkpoints.save()
             case ["restore"]:
                 self._checkpoints.restore()
             case ["reset"]:
                 self._checkpoints.reset()
+                self._operations.restart()
             case options:
                 self._inject(options)
         return {}
 
     def rows(self) -> Rows:
         """Return the uses so far, for the report of the run."""
-        return self._judge.rows()
+        return self._checks.rows()
 
     def _drill(self, name: str) -> Answer:
         try:
@@ -80,10 +89,16 @@ class HsmRequests:
         if fail_on not in list(FailOn):
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A check fails on {', '.join(FailOn)}; not on {fail_on!r}.")
 
-        failure = self._judge.check(test, FailOn(fail_on))
+        failure = self._checks.check(test, FailOn(fail_on))
+        self._operations = KeyOperations(self._home)
         if failure is None:
             return {}
-        return {"text": failure.text, "names": "\n".join(failure.names), "places": "\n".join(failure.places)}
+        return {
+            "text": failure.text,
+            "names": "\n".join(failure.names),
+            "refusals": "\n".join(failure.refusals),
+            "places": "\n".join(failure.places),
+        }
 
     def _inject(self, options: Sequence[str]) -> None:
         faults = self._parse_faults(options)

@@ -3,23 +3,25 @@
 from __future__ import annotations
 
 import faulthandler
+import inspect
 import os
+import sys
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from bridge.production.report_removal import remove_report
 from bridge.production.runs import named_run
 from bridge.testing.fixture_options import HELP
 from bridge.text import absolute_path, setting
 
 if TYPE_CHECKING:
+    from bridge.production.report_file import Rows
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.hsm import TemporaryHsm
     from bridge.testing.pytest_findings import Trial
-    from bridge.testing.run_report import Rows, RunReport
+    from bridge.testing.run_report import RunReport
 
 # These would direct a test to the developer's own HSM.
 _UNSET = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
@@ -30,9 +32,10 @@ _OPTIONS = {
     "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
     "fail_on": "may-fail: each finding fails its test; fails: only what AWS refuses; never, the default",
     "accept": "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated",
+    "expect": "NAME=REASON: a refusal that fails no test, and still happens; may be repeated",
 }
-_INI_TYPES = {"twin": "paths", "accept": "linelist"}
-_POLICY = ("fail_on", "accept")  # the marker's arguments that do not shape the HSM
+_INI_TYPES = {"twin": "paths", "accept": "linelist", "expect": "linelist"}
+_POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not shape the HSM
 _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 
 _TRIAL = pytest.StashKey["Trial"]()
@@ -41,7 +44,9 @@ _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of
 _USES = pytest.StashKey[list[Any]]()  # set once a test has used a fixture
 _CRASHED = pytest.StashKey[str]()
 _TWINS = pytest.StashKey[list[str]]()  # what was understood of each twin's files
-_SHARED_FILE = pytest.StashKey[str]()  # the report of a named run, to which other programs add too
+_FILE = pytest.StashKey[str]()  # the file of the run, to which other programs add too
+_HAS_MARKED = pytest.StashKey[bool]()  # that file waits for this pytest
+_CODE = pytest.StashKey[list[str]]()  # the files that the workers have imported
 _PART: pytest.StashKey[RunReport] = pytest.StashKey()  # this process's part of that file
 
 
@@ -56,16 +61,18 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
-    """Remove the report of an earlier run, even if an error keeps this one from starting."""
+    """Keep an earlier pass from counting for this pytest, even if an error keeps it from starting."""
     options = vars(early_config.known_args_namespace)
-    if any(options.get(name) for name in _RUN_NO_TESTS):
+    if named_run() or any(options.get(name) for name in _RUN_NO_TESTS):
         return
 
     files = options.get("cloudhsm_report") or [early_config.getini("cloudhsm_report")]
     file = files[-1] or setting("HSMBRIDGE_REPORT")
-    if file:
-        with suppress(OSError):
-            _remove_earlier_report(file)
+    if file and os.path.isfile(os.path.expanduser(file)):
+        from bridge.testing.run_report import STOPPED_PYTEST, RunReport
+
+        RunReport(file, runner=STOPPED_PYTEST, code=())
+        early_config.stash[_HAS_MARKED] = True
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -86,40 +93,29 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_sessionstart(session: pytest.Session) -> None:
-    """Remove the report of an earlier run; a conftest.py may have named the file, or loaded this plugin."""
-    config = session.config
-    file = _setting(config, "report") or setting("HSMBRIDGE_REPORT")
-    if not file or config.getoption("collectonly"):
-        return
-
-    with suppress(OSError):  # it is reported at the end, when the file is written
-        if named_run():
-            config.stash[_SHARED_FILE] = str(absolute_path(file))
-        if not hasattr(config, "workerinput"):
-            _remove_earlier_report(file)
+    """Find the file of the run, before a test changes the variables or the current folder."""
+    file = _setting(session.config, "report") or setting("HSMBRIDGE_REPORT")
+    session.config.stash[_FILE] = file
+    if file:
+        with suppress(OSError):  # it is reported at the end, when the file is written
+            session.config.stash[_FILE] = str(absolute_path(file))
 
 
-def _remove_earlier_report(file: str) -> None:
-    path = absolute_path(file)
-    run = named_run()
-    if not run:
-        remove_report(path)
-    elif path.is_file():
-        from bridge.testing.run_report import remove_unless_of_run
+def _part(config: pytest.Config) -> RunReport:
+    """Return this process's part of the run. The first call marks the run as unfinished, in case pytest is killed."""
+    from bridge.testing.run_report import PYTEST, RunReport
 
-        remove_unless_of_run(path, run)
-
-
-def _begin_part(config: pytest.Config) -> None:
-    """Mark a named run as unfinished, so that the other programs' results cannot pass it if pytest is killed."""
-    if _SHARED_FILE in config.stash and _PART not in config.stash:
-        from bridge.testing.run_report import RunReport
-
-        config.stash[_PART] = RunReport(config.stash[_SHARED_FILE], _rate(config))
+    if _PART not in config.stash:
+        rate = str(_setting(config, "rate") or "")
+        config.stash[_PART] = RunReport(config.stash.get(_FILE, ""), rate, PYTEST, _own_files(config))
+    return config.stash[_PART]
 
 
-def _rate(config: pytest.Config) -> str:
-    return str(_setting(config, "rate") or "")
+def _own_files(config: pytest.Config) -> list[str]:
+    """Return the files of the project that this process has imported."""
+    # Not `getattr`, which makes lazy modules load.
+    files = [str(inspect.getattr_static(module, "__file__", "")) for module in list(sys.modules.values())]
+    return [file for file in files if file.startswith(f"{config.rootpath}{os.sep}") and "site-packages" not in file]
 
 
 def _setting(config: pytest.Config, name: str) -> Any:
@@ -146,7 +142,7 @@ def _trial(request: pytest.FixtureRequest) -> Trial:
     """Return the test's trial; its fixtures share one."""
     from bridge.engine.errors import HsmError
     from bridge.engine.findings.strict_mode import strictness_from_env, strictness_of
-    from bridge.testing.findings import require_passable
+    from bridge.testing.checks import require_passable
     from bridge.testing.pytest_findings import Policy, Trial
 
     stash: pytest.Stash = request.node.stash
@@ -156,7 +152,7 @@ def _trial(request: pytest.FixtureRequest) -> Trial:
             for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
                 policy.apply_marker(marker.kwargs)
             strictness = strictness_of(str(_shape(request).get("as_aws", "")))
-            require_passable(policy.reasons, strictness.or_stricter(strictness_from_env()))
+            require_passable(policy.declarations.accepted, strictness.or_stricter(strictness_from_env()))
         except HsmError as error:
             raise pytest.fail.Exception(error.message, pytrace=False) from None
         stash[_TRIAL] = Trial(request.node.nodeid, policy)
@@ -169,7 +165,7 @@ def _judged(request: pytest.FixtureRequest, uses: Callable[[], Rows]) -> Iterato
     trial = _trial(request)
     fixture = str(request.fixturename)
     trial.sources[fixture] = uses
-    _begin_part(request.config)
+    _part(request.config)
 
     yield
     rows = trial.end(fixture)
@@ -242,10 +238,10 @@ def _add_findings(report: pytest.TestReport, findings: str) -> None:
 
 
 def _record_uses(request: pytest.FixtureRequest, uses: list[Any]) -> None:
-    from bridge.testing.run_report import added_up, with_test_name
+    from bridge.production.report_file import rows_of, uses_of
 
     recorded = request.config.stash.setdefault(_USES, [])
-    recorded[:] = added_up(recorded + with_test_name(request.node.nodeid, uses))
+    recorded[:] = rows_of(uses_of(recorded + uses))
     _send_to_controller(request.config, "cloudhsm", recorded)
 
 
@@ -272,6 +268,7 @@ def pytest_testnodedown(node: Any, error: object) -> None:
     output = getattr(node, "workeroutput", {})
     twins = output.pop("cloudhsm_twins", [])
     node.config.stash.setdefault(_TWINS, []).extend(twins)
+    node.config.stash.setdefault(_CODE, []).extend(output.pop("cloudhsm_code", []))
     if "cloudhsm" in output:
         uses = output.pop("cloudhsm")
         node.config.stash.setdefault(_USES, []).extend(uses)
@@ -284,18 +281,25 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     if hasattr(config, "workerinput"):
         if part is not None:
             part.publish([], is_finished=_USES in config.stash)  # the controller writes the uses
+            _send_to_controller(config, "cloudhsm_code", _own_files(config))
         return
-    if _USES not in config.stash:
+    if _USES not in config.stash and _HAS_MARKED not in config.stash:
         return
 
-    from bridge.testing.run_report import publish
+    from bridge.testing.run_report import STOPPED_PYTEST
 
-    is_cut_short = exitstatus in (pytest.ExitCode.INTERRUPTED, pytest.ExitCode.INTERNAL_ERROR)
+    is_cut_short = exitstatus in (
+        pytest.ExitCode.INTERRUPTED,
+        pytest.ExitCode.INTERNAL_ERROR,
+        pytest.ExitCode.USAGE_ERROR,
+    )
     is_finished = not (is_cut_short or session.shouldfail or _CRASHED in config.stash)
-    if part is not None:
-        text = part.publish(config.stash[_USES], is_finished=is_finished)
-    else:
-        text = publish(config.stash[_USES], _setting(config, "report"), _rate(config), is_finished=is_finished)
+    part = _part(config)
+    imported_by_workers = config.stash.setdefault(_CODE, [])
+    part.code.update(_own_files(config), imported_by_workers)
+    if not is_finished and _CRASHED not in config.stash:
+        part.runner = STOPPED_PYTEST
+    text = part.publish(config.stash.setdefault(_USES, []), is_finished=is_finished)
 
     twins = config.stash.setdefault(_TWINS, [])
     text = "".join(dict.fromkeys(twins)) + text
@@ -327,7 +331,7 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
 
-        set_accepted(hsm.home, _trial(request).policy.reasons)
+        set_accepted(hsm.home, _trial(request).policy.declarations.accepted)
         with _judged(request, hsm.uses):
             yield hsm
 
@@ -345,7 +349,7 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
     """An empty AWS with CloudHSM and KMS. During the test, the AWS_* variables point only to it."""
     from bridge.testing.run_report import usage_rows
 
-    _aws_process.let_pass(_trial(request).policy.reasons)
+    _aws_process.let_pass(_trial(request).policy.declarations.accepted)
     shape = _shape(request)
     before = _aws_process.shape
     _aws_process.shape = shape

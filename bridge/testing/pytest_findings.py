@@ -2,48 +2,63 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import pytest
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.production.acceptance import checked_reasons, parse_reasons, with_reasons
-from bridge.production.report import FailOn
+from bridge.production.declarations import Declarations, checked_reasons, parse_reasons
+from bridge.production.judge import FailOn, Finding, judge
+from bridge.production.report_file import Rows, rows_of, uses_of
 from bridge.quoting import one_of
-from bridge.store.home.use_counts import Observation
-from bridge.testing.findings import failure_of
-from bridge.testing.run_report import Rows, rows_of, uses_of
+from bridge.testing.checks import failure_of
+from bridge.testing.run_report import of_test
 
 
 class Policy:
-    """What fails a test, and what it accepts."""
+    """What fails a test, and what it declares."""
 
     def __init__(self, config: pytest.Config) -> None:
         """Read the ini file, and the options, which override it.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` for an unknown level or row, or a blank reason.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown level or name, or a blank reason.
         """
         levels = config.getoption("cloudhsm_fail_on") or [config.getini("cloudhsm_fail_on") or FailOn.NEVER]
         self.fail_on = _level(levels[-1])
 
-        from_ini = config.getini("cloudhsm_accept")
-        from_options = config.getoption("cloudhsm_accept") or ()
-        self.reasons = parse_reasons([*from_ini, *from_options])
+        self.declarations = Declarations(_configured(config, "accept"), _configured(config, "expect"))
 
     def apply_marker(self, arguments: Mapping[str, Any]) -> None:
-        """Replace the level, and add the accepted findings.
+        """Replace the level, and add the declarations.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` for an unknown level or row, a blank reason, or if ``accept`` is no mapping.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown level or name, a blank reason, or if they are no mapping.
         """
         self.fail_on = _level(arguments.get("fail_on") or self.fail_on)
 
-        reasons = arguments.get("accept", {})
-        if not isinstance(reasons, Mapping):
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, 'accept takes a dictionary: accept={"NAME": "REASON"}.')
-        self.reasons |= checked_reasons(reasons)
+        accepted, expected = self.declarations
+        self.declarations = Declarations(
+            {**accepted, **_marked(arguments, "accept")}, {**expected, **_marked(arguments, "expect")}
+        )
+
+
+def _configured(config: pytest.Config, verb: str) -> dict[str, str]:
+    from_options = config.getoption(f"cloudhsm_{verb}") or ()
+    return parse_reasons([*config.getini(f"cloudhsm_{verb}"), *from_options])
+
+
+def _marked(arguments: Mapping[str, Any], verb: str) -> dict[str, str]:
+    reasons = arguments.get(verb, {})
+    if not isinstance(reasons, Mapping):
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f'{verb} takes a dictionary: {verb}={{"NAME": "REASON"}}.')
+    return checked_reasons(reasons)
+
+
+def _marker(verb: str, names: Sequence[str]) -> str:
+    reasons = ", ".join(f'"{name}": "REASON"' for name in names)
+    return f"@pytest.mark.cloudhsm({verb}={{{reasons}}})"
 
 
 def _level(value: object) -> FailOn:
@@ -65,14 +80,14 @@ class Trial:
         self.sources: dict[str, Callable[[], Rows]] = {}
         self._test = test
         self._ended: Rows = []
-        self._judged = set[Observation]()
+        self._reported: list[Finding] = []
 
     def end(self, fixture: str) -> Rows:
         """Return the uses of a fixture that is torn down, for the report of the run."""
         source = self.sources.pop(fixture)
         rows = source()
         self._ended += rows
-        return rows_of(with_reasons(uses_of(rows), self.policy.reasons))
+        return rows_of(of_test(self._test, self.policy.declarations.applied_to(uses_of(rows))))
 
     def new_findings(self) -> str:
         """Describe the findings that fail the test, and that no earlier call has; empty if there are none."""
@@ -80,11 +95,14 @@ class Trial:
             return ""
 
         rows = self._ended + [row for source in self.sources.values() for row in source()]
-        uses = with_reasons(uses_of(rows), self.policy.reasons)
-        failure = failure_of(uses.keys() - self._judged, self._test, self.policy.fail_on)
-        self._judged.update(uses)
+        failing = judge(self.policy.declarations.applied_to(uses_of(rows))).failing(self.policy.fail_on)
+        failure = failure_of([finding for finding in failing if finding not in self._reported], self._test)
+        self._reported = failing
         if failure is None:
             return ""
 
-        reasons = ", ".join(f'"{name}": "REASON"' for name in failure.names)
-        return f"{failure.text}\n\nIf it does no harm, accept it: @pytest.mark.cloudhsm(accept={{{reasons}}})"
+        lines = [failure.text, ""]
+        if failure.refusals:
+            lines.append(f"If the test is meant to meet the refusal, expect it: {_marker('expect', failure.refusals)}")
+        lines.append(f"If it does no harm, accept it: {_marker('accept', failure.names)}")
+        return "\n".join(lines)

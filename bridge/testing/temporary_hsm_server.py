@@ -15,13 +15,14 @@ from typing import NamedTuple, TextIO
 from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
 from bridge.process_privacy import forget_secrets
+from bridge.production.report_file import Rows
 from bridge.testing.daemon_starter import DaemonStarter
 from bridge.testing.fixture_options import Shape
 from bridge.testing.folder_cleanup import lock_folder, new_folder
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol
-from bridge.testing.run_report import Rows, RunReport
+from bridge.testing.run_report import RunReport
 from bridge.testing.templates import key_of
 from bridge.text import setting, words
 from bridge.twin.key_files import PASSWORD_VARIABLES

@@ -17,7 +17,7 @@ from bridge.engine.model.passwords import PasswordHasher
 from bridge.engine.model.profiles import PROFILES
 from bridge.engine.model.users import FIRST_ADMIN, Actor, User, new_user
 from bridge.engine.operations.new_keys import require_room
-from bridge.production.twin_cluster import write_production
+from bridge.production.twin_cluster import write_keys, write_production
 from bridge.store.backup import Progress
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import replace_file
@@ -111,6 +111,8 @@ def fill(
             transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=each.handle))
 
     with translate_errors(cluster.home):
+        if keys:
+            write_keys(cluster.home, [key.handle for key in keys])
         if plan.production:
             write_production(cluster.home, plan.production)
         if any(each.chain for each in plan.keys):

@@ -23,10 +23,12 @@ from bridge.cli.commands.aws.model import save_first_cluster
 from bridge.cli.session.login_file import read_login
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.production.report import collect, report_of
+from bridge.production.collection import collect
+from bridge.production.report import report_of
 from bridge.store.disk.layout import home_strictness
-from bridge.store.home.use_counts import Observation, read_uses
+from bridge.store.home.use_counts import read_uses
 from bridge.twin.plan import plan_of
 from support.aws.container import Container
 from support.aws.customer import services_of_server

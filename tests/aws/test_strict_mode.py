@@ -16,9 +16,10 @@ from bridge.aws.core.records import Place
 from bridge.aws.core.service import Call, Caller
 from bridge.aws.iam.identities import FIRST_ACCOUNT, Identities
 from bridge.aws.kms import quotas
+from bridge.engine.findings.observations import SET_UP, Observation
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.report import report_of
-from bridge.store.home.use_counts import Observation, Uses, clear_uses, read_uses
+from bridge.store.home.use_counts import Uses, clear_uses, read_uses
 from support.aws.account import REGION
 from support.aws.customer import NEW, Customer
 
@@ -48,6 +49,7 @@ def test_program_that_aws_accepts_records_no_finding(customer):
         kms.get_public_key(KeyId=new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY"))
         assert rows() == {}
     counted = {Observation("KMS", name): 7 for name in ("Encrypt", "Decrypt")}
+    counted |= {Observation(SET_UP, name): 1 for name in ("CreateCluster", "CreateHsm", "DeleteHsm")}
     assert read_uses(customer.folder / "aws") == counted
     assert read_uses(customer.folder / "aws/kms" / REGION) == Counter()
 

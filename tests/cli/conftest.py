@@ -8,8 +8,8 @@ import pytest
 
 from bridge.engine import Session
 from cli.cloudhsm_cli.shapes import Tutorial
-from cli.dialogue import dialogue
 from support.cli.command import ADMIN, ALICE, Cli
+from support.cli.dialogue import dialogue
 from support.cli.importer import Importer
 from support.users import PASSWORDS
 

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from cli.dialogue import Dialogue, dialogue
 from support.cli.approving import approve, sign_own, write_keys
+from support.cli.dialogue import Dialogue, dialogue
 from support.users import PASSWORDS
 
 PASSWORD = "officers-password"

@@ -8,7 +8,7 @@ import pytest
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session, SessionRules
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.production.report import collect
+from bridge.production.collection import collect
 from support.aws.customer import Authority
 from support.engine.samples import new_aes
 from support.users import PASSWORDS

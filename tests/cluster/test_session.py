@@ -4,7 +4,7 @@ import pytest
 
 from bridge.cluster import hsm_lifecycle
 from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
-from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK
+from bridge.engine.findings.observations import AVAILABILITY_CHECK
 from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.state.peers import MembershipChanged
 from bridge.store.home.use_counts import read_uses

@@ -26,7 +26,7 @@ GITLAB = yaml.safe_load(block("ci-gitlab").text)["test"]
 
 SOURCE = "src/test/java/ReceiptKeyTest.java"
 PASSES = "### hsmbridge: Nothing was used that AWS is known to refuse."
-MAY_FAIL = "### hsmbridge: This may fail in production."
+MAY_FAIL = "### hsmbridge: This would fail in production."
 
 
 def new_project(parent: Path) -> Project:

@@ -2,21 +2,25 @@
 
 import sys
 import tracemalloc
-from contextlib import closing
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing
 
 import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
-from bridge.engine.findings.programs import OPERATIONS_PER_REQUEST, REPEATS, SESSION_KEYS, Program, Programs, Request
-from bridge.production.report import collect
-from bridge.store.home.use_counts import Observation, clear_uses, read_uses
+from bridge.engine.findings.habits import FEW, Repeats
+from bridge.engine.findings.observations import NO_TALLY, Observation, PendingTally
+from bridge.engine.findings.programs import Request
+from bridge.production.collection import collect
+from bridge.production.judge import REPEATS, SESSION_KEYS, judge
+from bridge.store.home.use_counts import clear_uses, read_uses
 from support.engine.samples import ZERO_PAD, new_aes, refused
 from support.users import log_in
 
 PATH = 7
-SEARCHES = Observation("search-for-each-operation", "", "here")
-PILE = Observation("session-keys-never-destroyed", "", "here")
+SEARCHES = "search-for-each-operation"
+PILE = "session-keys-never-destroyed"
 
 
 @pytest.fixture
@@ -29,15 +33,19 @@ def client(cluster, program="one"):
     return log_in(cluster, "alice", SessionRules(program=program))
 
 
+def habits(cluster):
+    return {each["row"] for each in judge(collect(cluster.home)).findings}
+
+
 def is_habit(requests, operations=1):
     """Return whether pairs of a subject and a path are repeated, if each is followed by some operations."""
-    programs = Programs()
-    program = Program()
-    found = False
-    for subject, path in requests:
-        found |= programs.is_repeated(program, Request.SEARCH, subject, path)
-        program.operations += operations
-    return found
+    tally = PendingTally()
+    repeats = Repeats(tally)
+    for number, (subject, path) in enumerate(requests):
+        repeats.requested(SEARCHES, subject, path, "here", number * operations)
+        for _ in range(operations):
+            repeats.used(subject)
+    return judge(dict(tally.drain())).verdict == "may-fail"
 
 
 def test_a_request_becomes_a_habit_with_its_twentieth_repeat():
@@ -60,11 +68,11 @@ def test_requests_without_an_operation_between_them_are_no_habit():
 
 @pytest.mark.programs
 def test_memory_stops_growing():
-    programs = Programs()
+    repeats = Repeats(NO_TALLY)
 
     def ask(numbers):
         for number in numbers:
-            programs.is_repeated(programs.named(str(number // 10)), Request.SEARCH, number, number)
+            repeats.requested(SEARCHES, number // 2, number // 2, "here", number)
         return tracemalloc.get_traced_memory()[0]
 
     tracemalloc.start()
@@ -83,7 +91,7 @@ def search_and_use(session, key):
 
 @pytest.mark.parametrize(
     ("own", "other", "expected"),
-    [(OPERATIONS_PER_REQUEST, 0, True), (OPERATIONS_PER_REQUEST + 1, 0, False), (1, 30, True), (0, 30, True)],
+    [(FEW, 0, True), (FEW + 1, 0, False), (1, 30, True), (0, 1, True), (0, 30, False)],
 )
 def test_a_search_is_a_habit_if_it_serves_few_operations_with_its_key(cluster, own, other, expected):
     session = client(cluster)
@@ -93,18 +101,54 @@ def test_a_search_is_a_habit_if_it_serves_few_operations_with_its_key(cluster, o
         session.note_request(Request.SEARCH, found, PATH, "here")
         for key in keys:
             session.encrypt(key, MechanismType.AES_ECB, bytes(16))
-    assert (SEARCHES in collect(cluster.home)) is expected
+    assert (SEARCHES in habits(cluster)) is expected
 
 
 def test_many_threads_that_each_keep_their_key_have_no_habit(cluster):
     session = client(cluster)
     key = new_aes(session)
-    for _ in range(32):
+    with ExitStack() as stack:
+        threads = [stack.enter_context(ThreadPoolExecutor(1)) for _ in range(32)]
+        for thread in threads:
+            thread.submit(search_and_use, session, key).result()
+        assert SEARCHES in habits(cluster)
+        for thread in threads * FEW:
+            thread.submit(session.encrypt, key, MechanismType.AES_ECB, bytes(16)).result()
+    assert SEARCHES not in habits(cluster)
+
+
+def test_a_batch_with_the_same_key_does_not_excuse_earlier_searches(cluster):
+    session = client(cluster)
+    key = new_aes(session)
+    for _ in range(REPEATS + 1):
         search_and_use(session, key)
-    assert SEARCHES in collect(cluster.home)
-    for _ in range(32 * OPERATIONS_PER_REQUEST):
+    for _ in range(1000):
         session.encrypt(key, MechanismType.AES_ECB, bytes(16))
-    assert SEARCHES not in collect(cluster.home)
+    assert SEARCHES in habits(cluster)
+
+
+@pytest.mark.parametrize("used", [1, 30])
+def test_a_periodic_refresh_of_many_keys_is_no_habit(cluster, used):
+    session = client(cluster)
+    keys = [new_aes(session) for _ in range(30)]
+    for _ in range(2 * REPEATS):
+        for key in keys:
+            session.note_request(Request.SEARCH, key, PATH, "here")
+        for number in range(60):
+            session.encrypt(keys[number % used], MechanismType.AES_ECB, bytes(16))
+    assert SEARCHES not in habits(cluster)
+
+
+@pytest.mark.parametrize(("operations", "is_habit"), [(1, True), (3, False)])
+def test_a_search_in_another_thread_is_a_habit_unless_it_is_a_refresh(cluster, operations, is_habit):
+    session = client(cluster)
+    key = new_aes(session)
+    with ThreadPoolExecutor(1) as timer:
+        for _ in range(2 * REPEATS):
+            timer.submit(session.note_request, Request.SEARCH, key, PATH, "here").result()
+            for _ in range(operations):
+                session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+    assert (SEARCHES in habits(cluster)) is is_habit
 
 
 def test_the_sessions_of_one_program_share_its_habits(cluster):
@@ -113,7 +157,7 @@ def test_the_sessions_of_one_program_share_its_habits(cluster):
     for _ in range(REPEATS // 2 + 1):
         for session in sessions:
             search_and_use(session, key)
-    assert SEARCHES in read_uses(cluster.home)
+    assert SEARCHES in habits(cluster)
 
 
 def test_short_programs_that_each_search_once_have_no_habit(cluster):
@@ -121,7 +165,7 @@ def test_short_programs_that_each_search_once_have_no_habit(cluster):
     for number in range(2 * REPEATS):
         search_and_use(client(cluster, str(number)), key)
     uses = read_uses(cluster.home)
-    assert SEARCHES not in uses
+    assert SEARCHES not in habits(cluster)
     assert uses[Observation("find")] == 2 * REPEATS
 
 
@@ -149,11 +193,11 @@ def pile(session, count, **attributes):
 def test_a_pile_of_session_keys_is_named_until_the_program_clears_it(cluster):
     session = client(cluster)
     pile(session, SESSION_KEYS - 1)
-    assert PILE not in read_uses(cluster.home)
+    assert PILE not in habits(cluster)
     (last,) = pile(session, 1)
-    assert PILE in read_uses(cluster.home)
+    assert PILE in habits(cluster)
     session.set_attributes(last, {Attribute.TOKEN: True})
-    assert PILE not in read_uses(cluster.home)
+    assert PILE not in habits(cluster)
 
 
 def test_a_pile_stays_named_if_only_the_end_of_its_session_clears_it(cluster):
@@ -162,12 +206,31 @@ def test_a_pile_stays_named_if_only_the_end_of_its_session_clears_it(cluster):
         session.note_request(Request.ABANDONED_KEY, key, PATH, "")
         session.destroy(key)
     session.logout()
-    assert PILE in read_uses(cluster.home)
+    assert PILE in habits(cluster)
+
+
+@pytest.mark.parametrize(
+    ("destroyed", "is_leak"),
+    [
+        pytest.param(lambda number: number - 64, False, id="a cache of 64"),
+        pytest.param(lambda number: number - 64 if number % 2 else -1, True, id="a cache that destroys every other"),
+        pytest.param(lambda number: number if number % 4 else -1, True, id="a leak of one in four"),
+        pytest.param(lambda number: number if number > 60 else -1, True, id="a leak before careful work"),
+    ],
+)
+def test_a_bounded_cache_is_no_leak(cluster, destroyed, is_leak):
+    session = client(cluster)
+    keys = []
+    for number in range(300):
+        keys += pile(session, 1)
+        if destroyed(number) >= 0:
+            session.destroy(keys[destroyed(number)])
+    assert (PILE in habits(cluster)) is is_leak
 
 
 def test_token_keys_are_no_pile(cluster):
     pile(client(cluster), SESSION_KEYS, TOKEN=True)
-    assert PILE not in read_uses(cluster.home)
+    assert PILE not in habits(cluster)
 
 
 def test_a_use_that_was_cleared_is_not_withdrawn_again(cluster):
@@ -175,7 +238,8 @@ def test_a_use_that_was_cleared_is_not_withdrawn_again(cluster):
     session.record_finding("gcm-iv-not-read", "", "here")
     clear_uses(cluster.home)
     session.withdraw_addition("gcm-iv-not-read", "", "here")
-    assert not read_uses(cluster.home)
+    session.record_finding("gcm-iv-not-read", "", "here")
+    assert habits(cluster) == {"gcm-iv-not-read"}
 
 
 def test_a_client_cannot_withdraw_a_refusal(cluster):
@@ -202,10 +266,10 @@ def test_memory_and_files_stay_bounded_over_a_million_operations(cluster):
     print(f"after 100,000 and 1,000,000: {memory:,} and {later_memory:,} blocks, {files:,} and {later_files:,} bytes")
     assert later_memory < memory + 1000
     assert later_files == files
-    assert read_uses(cluster.home)[Observation("encrypt", "AES")] == 1_000_000
+    assert collect(cluster.home)[Observation("encrypt", "AES")] == 1_000_000
 
 
-@pytest.mark.parametrize(("wraps", "is_habit"), [(1, True), (2 * OPERATIONS_PER_REQUEST, False)])
+@pytest.mark.parametrize(("wraps", "is_habit"), [(1, True), (2 * FEW, False)])
 def test_wrapping_is_an_operation_that_a_search_serves(cluster, wraps, is_habit):
     session = client(cluster)
     key = new_aes(session)
@@ -214,7 +278,7 @@ def test_wrapping_is_an_operation_that_a_search_serves(cluster, wraps, is_habit)
         session.note_request(Request.SEARCH, key, PATH, "here")
         for _ in range(wraps):
             session.wrap(key, ZERO_PAD, payload)
-    assert (SEARCHES in collect(cluster.home)) is is_habit
+    assert (SEARCHES in habits(cluster)) is is_habit
 
 
 def test_each_use_of_a_key_is_one_operation_of_its_program(session):

@@ -119,7 +119,9 @@ def run_in_one_jvm(runner: Runner, classes: Path, *programs: str) -> dict[str, s
 
 def objections_in_one_jvm(home: Path) -> dict[str, list[str]]:
     """Each program creates its provider, so programs that share a JVM create a second one."""
-    return objections(home, of_the_test="second-provider")
+    shown_on_purpose = ("KeyAttributes.generateKeyThatDoesNotSign", "KeyReferences.findByAttributes")
+    found = objections(home, of_the_test="second-provider")
+    return {name: places for name, places in found.items() if not all(p.startswith(shown_on_purpose) for p in places)}
 
 
 def unexpected_outputs(runner: Runner, classes: Path, programs: Iterable[str]) -> dict[str, str]:

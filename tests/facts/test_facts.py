@@ -21,12 +21,13 @@ def test_every_fact_holds(tmp_path: Path) -> None:
     # The Java programs share a JVM, so a later ECDSA signature counts as the fallback of NoP1363Format.
     used = re.findall(r"caused the finding (\S+) at (\w*)", output)
     assert used == [
-        ("cbc-unwrap-zero-iv", ""),
-        ("ecdh-plain-key", ""),
+        ("cbc-unwrap-zero-iv", "CbcUnwrapWithZeroIv"),
+        ("ecdh-plain-key", "EcdhWithoutKdf"),
         ("key-without-label", "KeyWithoutLabel"),
-        ("ml-dsa-import", ""),
+        ("ml-dsa-import", "MlDsaImport"),
         ("one-label-for-a-pair", "PairWithOneLabel"),
-        ("software-key-in-init", ""),
+        ("one-label-for-a-pair", "TwoKeysWithOneLabel"),
+        ("software-key-in-init", "WrapOfSoftwareKey"),
     ]
 
 

@@ -124,7 +124,7 @@ def test_without_the_strict_mode_the_program_runs_and_the_test_fails(failing):
 def test_a_refusal_by_the_mode_fails_the_test_that_catches_it(failing):
     (trace,) = failing.traces["Failing$InFipsMode.swallowsTheRefusal"]
 
-    assert trace.startswith(f"{MAY_FAIL} The program generates triple DES keys")
+    assert trace.startswith(f"{WOULD_FAIL} The program generates triple DES keys")
     assert "this HSM's type or mode has refused it" in trace
 
 
@@ -162,7 +162,7 @@ def test_a_finding_in_a_constructor_fails_only_its_test(failing):
     ("test", "message"),
     [
         ("acceptsAnUnknownFinding", "Did you mean ecdsa-p1363?"),
-        ("acceptsWithoutAReason", "is accepted without a reason"),
+        ("acceptsWithoutAReason", "or expected without a reason"),
         ("asksForAWrongMode", "choose non-fips or fips"),
         ("asksForAMissingTwin", "nowhere.json cannot be read"),
         ("closesTheHsm", "A test has closed the HSM of @CloudHsmTest"),

@@ -30,7 +30,7 @@ def run(junit):
 
 def test_only_the_snippet_that_shows_a_failure_fails(run):
     assert run.failures().keys() == {THROTTLED}, run.failures()
-    assert run.count() == 8
+    assert run.count() == 10
 
 
 def test_a_failed_drill_says_what_the_page_shows(run):

@@ -1,9 +1,14 @@
-"""A request for an algorithm that AWS lacks stays in the report unless the program goes on with another."""
+"""A request for an algorithm that AWS lacks counts unless the program goes on with another."""
 
 import pytest
 
+from bridge.production.judge import FailOn, judge
 from bridge.store.home.use_counts import read_uses
 from support.short_lived import QUICK_START
+
+
+def failing(home):
+    return {each["row"] for each in judge(read_uses(home)).failing(FailOn.MAY_FAIL)}
 
 
 @pytest.mark.parametrize(
@@ -16,7 +21,6 @@ from support.short_lived import QUICK_START
         ("true", "askOften useAnother", ""),
         ("true", "fallBackInThreads", ""),
         ("true", "testThatFallsBack", ""),
-        ("true", "testThatAsks testThatFallsBack", "ecdsa-p1363"),
         ("true", "testThatStartsUp testThatFallsBack", ""),
         ("true", "testThatStartsUp useAnotherInThreads", ""),
         ("true", "testThatAsks useAnotherInThreads", ""),
@@ -25,14 +29,14 @@ from support.short_lived import QUICK_START
         ("false", "findService", ""),
         ("false", "ask useAnother", "tested-algorithm"),
         ("false", "ask ask useIt useAnother", "ecdsa-p1363"),
-        ("false", "ask useAnother useIt", "ecdsa-p1363 tested-algorithm"),
+        ("false", "ask useAnother useIt", "ecdsa-p1363"),
     ],
 )
-def test_request_is_withdrawn_only_after_a_refusal_and_a_fallback(runner, home, classes, as_aws, steps, rows):
+def test_request_is_handled_only_after_a_refusal_and_a_fallback(runner, home, classes, as_aws, steps, rows):
     program = ("java", *QUICK_START, "-cp", str(classes), "Fallback", *steps.split())
     ran = runner.with_variables(HSMBRIDGE_AS_AWS=as_aws).bridge(*program)
     assert ran.returncode == 0, ran.stderr
-    named = {use.name for use in read_uses(home)}
+    named = failing(home)
     assert named & {"ecdsa-p1363", "tested-algorithm", "names-by-oid"} == set(rows.split())
 
 
@@ -46,4 +50,4 @@ def test_request_is_withdrawn_only_after_a_refusal_and_a_fallback(runner, home, 
 def test_use_after_a_test_for_the_algorithm_is_only_a_doubt(runner, home, classes, steps, row):
     ran = runner.bridge("java", *QUICK_START, "-cp", str(classes), "Fallback", *steps.split())
     assert ran.returncode == 0, ran.stderr
-    assert {use.name for use in read_uses(home)} & {"ecdsa-p1363", "tested-algorithm"} == {row}
+    assert failing(home) & {"ecdsa-p1363", "tested-algorithm"} == {row}

@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm import find_jdk, jar_path
-from bridge.store.home.use_counts import Observation, read_uses
+from bridge.store.home.use_counts import read_uses
 from support.jvm.runner import Runner, environment_of
 from support.server.daemon import running
 from support.short_lived import QUICK_START
@@ -19,7 +20,7 @@ USE = Observation("ecdsa-p1363", NAME, "Findings.main(Findings.java:14)")
 
 def findings(home: Path) -> set[Observation]:
     """Return the recorded findings, after checking the one about this machine."""
-    uses = {use for use in read_uses(home) if use.name in FINDINGS}
+    uses = {use._replace(outcome="") for use in read_uses(home) if use.name in FINDINGS}
     system = platform.freedesktop_os_release()["ID"] if platform.system() == "Linux" else "Mac OS X"
     other = {use for use in uses if use.name == "other-system"}
     assert other == (set() if system in ("amzn", "rhel", "ubuntu") else {Observation("other-system", system)})

@@ -59,9 +59,6 @@ WITH_STANDARD = {
     "size": ("standard-size", "AES_CBC", R.DATA_LEN_RANGE),
 }
 ALL = ALWAYS | WITH_STANDARD
-# Those with which a program may only ask what the library has.
-REQUESTS = {*ALWAYS, "not-private", "exponent", "key-wrap", "numbers"}
-LAST_REQUEST = "kdf"  # the program ends with this refusal
 UNCHECKED = {"options": {"disable_key_availability_check": True}}
 CERTIFICATE = {Attribute.CLASS: 1, 0x80: 0, 0x101: b"subject", Attribute.VALUE: b"certificate"}
 OF_THE_DOOR = {row.name for row in DOORS["PKCS#11"]}
@@ -91,22 +88,21 @@ def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
 
 
 @pytest.mark.parametrize(
-    ("variables", "expected", "noted"),
+    ("variables", "expected"),
     [
-        ([], WITH_STANDARD, ALWAYS),
-        ([STANDARD, "HSMBRIDGE_AS_AWS=false"], {}, ALL),
-        ([STRICT], ALL, ALWAYS),
-        ([STANDARD, STRICT], ALL, ALL),
+        ([], WITH_STANDARD),
+        ([STANDARD, "HSMBRIDGE_AS_AWS=false"], {}),
+        ([STRICT], ALL),
+        ([STANDARD, STRICT], ALL),
     ],
     ids=["default", "standard", "strict", "standard and strict"],
 )
-def test_findings_pass_or_have_awss_codes(module, run_c, variables, expected, noted):
+def test_findings_pass_or_have_awss_codes(module, run_c, variables, expected):
     assert refusals(run_c, *variables) == {name: row[2] for name, row in expected.items()}
-    uses = set(INFERRED.values())
-    for attempt, (name, detail, _) in noted.items():
-        is_note = STRICT in variables and attempt in REQUESTS - {LAST_REQUEST}
-        uses.add(("refused-request", f"{name}: {detail}" if detail else name) if is_note else (name, detail))
-    assert recorded(module) == uses
+    # Without `standard`, the key itself lacks these uses.
+    by_the_key = set() if STANDARD in variables else {"no-encrypt", "no-wrap"}
+    assert recorded(module) == {*INFERRED.values(), *(ALL[attempt][:2] for attempt in ALL.keys() - by_the_key)}
+    assert bool(recorded(module, {"key-usage"})) == bool(by_the_key)
     assert not recorded(module, {"clear-keys"})
 
 
@@ -127,7 +123,7 @@ def test_a_program_that_is_refused_and_takes_another_way_passes(module, start, b
     assert report_of(read_uses(module.daemon.home))["verdict"] == "passes"
 
 
-def test_a_refusal_stays_until_the_program_goes_on(module, start):
+def test_a_refusal_stays_when_the_program_does_other_work(module, start):
     program = start(HSMBRIDGE_AS_AWS="true")
     key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, Attribute.ENCRYPT: True})
     for _ in range(3):  # the module sends a repeated operation in one call
@@ -139,7 +135,7 @@ def test_a_refusal_stays_until_the_program_goes_on(module, start):
     assert report_of(read_uses(module.daemon.home))["verdict"] == "fails"
 
     program.sign(key, MechanismType.AES_CMAC, b"data")
-    assert recorded(module) == {("refused-request", "gcm-iv-pointer")}
+    assert report_of(read_uses(module.daemon.home))["verdict"] == "fails"
 
 
 def test_a_program_passes_that_encrypts_at_once_after_parts_are_refused(module, start):
@@ -151,7 +147,7 @@ def test_a_program_passes_that_encrypts_at_once_after_parts_are_refused(module, 
     assert recorded(module) == {("gcm-in-parts", "")}
 
     program.encrypt(key, MechanismType.AES_GCM, b"data", Gcm(bytes(12), b"", 128))
-    assert recorded(module) == {("refused-request", "gcm-in-parts")}
+    assert [each["row"] for each in report_of(read_uses(module.daemon.home))["handled"]] == ["gcm-in-parts"]
     assert report_of(read_uses(module.daemon.home))["verdict"] == "passes"
 
 
@@ -370,7 +366,7 @@ def test_strict_mode_needs_two_hsms_unless_the_check_is_off(start):
 def test_strict_mode_stores_certificates_only_with_the_setting(module, start):
     with refused(ReturnCode.FUNCTION_FAILED):
         start(HSMBRIDGE_PKCS11="standard", HSMBRIDGE_AS_AWS="true").create(CERTIFICATE)
-    assert recorded(module) == {("certificates", "")}
+    assert recorded(module) == {("certificates", "FUNCTION_FAILED")}
 
 
 def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module, start):
@@ -413,9 +409,23 @@ def test_the_facts_hold_in_strict_mode(pristine_home, tmp_path):
         module.run("env", STRICT, *map("=".join, command.ALICE.items()), *facts)
         # AWS accepts the other programs, so any further refused finding would be a wrong row in the table.
         used = {name for name, _ in recorded(module, set(filter(Strictness.ON.refuses, FINDINGS)))}
-        assert used == {"secret-usage"}
-        # The programs that send parts go on after the refusal.
-        assert {detail for _, detail in recorded(module, {"refused-request"})} >= {"eddsa-in-parts", "gcm-in-parts"}
+        assert used == {
+            "ecdh-plain-key",
+            "eddsa-in-parts",
+            "gcm-in-parts",
+            "key-usage",
+            "refused-attribute",
+            "secret-usage",
+            "standard-change",
+            "standard-exponent",
+            "standard-key-wrap",
+            "standard-sessions",
+            "standard-usage",
+            "too-much-data",
+            "unsupported-algorithm",
+            "unsupported-attribute",
+            "unsupported-key",
+        }
 
 
 @pytest.mark.parametrize("mode", ["standard", "off"])
@@ -429,3 +439,9 @@ def test_a_throttled_call_is_repeated_unless_that_is_off(module, start, mode):
             create()
     assert create()
     assert fault("--clear").exit_code == 0
+
+
+@pytest.mark.parametrize(("function", "counts"), [("C_DigestKey", True), ("C_GetObjectSize", False)])
+def test_a_function_that_aws_lacks_counts_unless_libraries_only_try_it(module, start, function, counts):
+    assert start().code(function, 1, 1, 0) == R.FUNCTION_NOT_SUPPORTED
+    assert bool(recorded(module, {"unsupported-algorithm"})) is counts

@@ -3,11 +3,12 @@
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
-from bridge.engine.findings.programs import REPEATS, SESSION_KEYS
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import DOORS
 from bridge.pkcs11 import build
-from bridge.production.report import collect
-from bridge.store.home.use_counts import Observation, clear_uses, read_uses
+from bridge.production.collection import collect
+from bridge.production.judge import REPEATS, SESSION_KEYS, judge
+from bridge.store.home.use_counts import clear_uses, read_uses
 from support.engine.samples import refused
 from support.pkcs11.module import PIN, Module
 from support.server.daemon import running
@@ -28,7 +29,11 @@ def module(pristine_home):
 def habits(module):
     """Return the habits that were recorded since the test began, each with the function that it names."""
     clear_uses(module.daemon.home)
-    return lambda: {use.name: use.place.split()[0] for use in collect(module.daemon.home) if use.name in HABITS}
+    return lambda: {
+        each["row"]: each["places"][0].split()[0]
+        for each in judge(collect(module.daemon.home)).findings
+        if each["row"] in HABITS
+    }
 
 
 def new_key(program, label=b""):

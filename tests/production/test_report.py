@@ -13,10 +13,12 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
+from bridge.engine.findings.observations import LOST, TESTED, Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import HsmType
-from bridge.production.report import Observation, collect, report_of
+from bridge.production.collection import collect
+from bridge.production.report import report_of
 from bridge.production.report_formats import VERDICTS, lines
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.use_counts import Uses, clear_uses, read_uses
@@ -48,7 +50,7 @@ def test_operations_are_counted_exactly_and_add_up_over_runs(home):
     run_program(home)
     gc.collect()
     run_program(home)
-    assert collect(home) == {
+    assert {use: count for use, count in collect(home).items() if use.name != TESTED} == {
         P256: 400,
         Observation("verify", "EC secp256r1"): 2,
         Observation("generate", "EC secp256r1"): 2,
@@ -56,7 +58,7 @@ def test_operations_are_counted_exactly_and_add_up_over_runs(home):
         Observation("destroy"): 2,
         Observation("login"): 2,
     }
-    assert [file.name for file in (home / "uses").iterdir()] == ["0"]
+    assert {file.name for file in (home / "uses").iterdir()} == {"0", "0-keys"}
 
 
 def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
@@ -64,9 +66,10 @@ def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
         "import os, pathlib, sys\n"
         "from bridge.store.home.use_counts import Uses\n"
         "uses = Uses(pathlib.Path(sys.argv[1]))\n"
-        "uses.counter('before')[0] += 1\n"
+        "from bridge.engine.findings.observations import Observation\n"
+        "uses.counter(Observation('before'))[0] += 1\n"
         "child = os.fork()\n"
-        "uses.counter('parent' if child else 'child')[0] += 2\n"
+        "uses.counter(Observation('parent' if child else 'child'))[0] += 2\n"
         "child and os.waitpid(child, 0)\n"
         "os.kill(os.getpid(), 9)\n"
     )
@@ -77,9 +80,9 @@ def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
 def test_many_places_leave_room_for_every_row(tmp_path):
     with closing(Uses(tmp_path)) as uses:
         for number in range(2000):
-            uses.counter("hkdf", f"{number}\t\n", "é" * 500 + str(number))[0] += 1
+            uses.counter(Observation("hkdf", f"{number}\t\n", "é" * 500 + str(number)))[0] += 1
         for name in (*FINDINGS, *"abcdefghijklmnop"):
-            uses.counter(name, "detail", "place")[0] += 1
+            uses.counter(Observation(name, "detail", "place"))[0] += 1
     found = Counter[str]()
     for use, count in read_uses(tmp_path).items():
         found[use.name] += count
@@ -89,7 +92,7 @@ def test_many_places_leave_room_for_every_row(tmp_path):
 
 def test_running_program_keeps_counting_after_a_clear(tmp_path):
     with closing(Uses(tmp_path)) as uses:
-        counter = uses.counter("sign")
+        counter = uses.counter(Observation("sign"))
         counter[0] += 5
         clear_uses(tmp_path)
         assert not read_uses(tmp_path)
@@ -99,10 +102,10 @@ def test_running_program_keeps_counting_after_a_clear(tmp_path):
 
 def test_counters_stay_valid_after_close(tmp_path):
     uses = Uses(tmp_path)
-    counter = uses.counter("sign")
+    counter = uses.counter(Observation("sign"))
     uses.close()
     counter[0] += 1
-    uses.counter("late")[0] += 1
+    uses.counter(Observation("late"))[0] += 1
     assert read_uses(tmp_path) == {Observation("sign"): 1}
 
 
@@ -117,7 +120,7 @@ def test_damaged_counts_do_not_stop_programs(home, content):
 def test_programs_work_where_nothing_can_be_counted(home):
     (home / "uses").write_bytes(b"")
     run_program(home)
-    assert not collect(home)
+    assert collect(home) == {Observation(LOST): 1}
 
 
 def test_the_report_names_row_evidence_and_place(home):

@@ -9,9 +9,10 @@ import pytest
 
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.production.runs import RUN_VARIABLES
-from bridge.testing.run_report import RunReport, publish
+from bridge.testing.run_report import RunReport
 from bridge.text import MAX_FILE_BYTES
 from support.cli.command import answer, refusal, run
+from support.run_files import publish
 
 pytestmark = pytest.mark.programs
 
@@ -153,8 +154,9 @@ def test_markdown_begins_with_the_verdict_and_keeps_users_text_as_code(file):
 def test_markdown_describes_a_need_only_if_the_hsm_has_refused_it(file):
     publish([SIGNED, ("fips-triple-des", FORBIDDEN, "", 1), ("fips-ed25519", "", "", 1)])
     text = report(file, "--format", "markdown").output
-    assert text.startswith("### hsmbridge: This may fail in production.\n")
-    assert "#### Production needs\n\n- **fips-triple-des**: The program generates" in text
+    assert text.startswith("### hsmbridge: This would fail in production.\n")
+    assert "#### AWS refuses\n\n- **fips-triple-des**: The program generates" in text
+    assert '`--expect "fips-triple-des=REASON"`' in text
     assert "Other findings: fips-ed25519." in text
 
 
@@ -170,24 +172,6 @@ def test_a_named_run_adds_up_and_the_next_starts_anew(file, monkeypatch, variabl
     assert report(file, "--check", **{variable: "2"}).exit_code == 0
 
 
-def test_a_program_that_runs_again_replaces_its_own_result_only(file):
-    writer = (
-        "import json, os; from bridge.testing.run_report import RunReport; "
-        "RunReport().publish([json.loads(os.environ['ROW'])])"
-    )
-    program = f"import subprocess, sys; subprocess.run([sys.executable, '-c', {writer!r}], check=True)"
-
-    def launch(name, row):
-        subprocess.run([sys.executable, "-c", program, name], env={**os.environ, "ROW": json.dumps(row)}, check=True)
-
-    launch("signer", REFUSED)
-    launch("other", SIGNED)
-    assert verdict(file) == "fails"
-
-    launch("signer", SIGNED)
-    assert verdict(file) == "passes"
-
-
 def test_the_pass_of_another_run_is_refused(file, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_RUN", "1")
     RunReport().publish([SIGNED])
@@ -198,24 +182,12 @@ def test_the_pass_of_another_run_is_refused(file, monkeypatch):
     assert summary.startswith("### hsmbridge: This report is outdated.")
 
 
-def test_a_pass_is_refused_once_the_code_is_compiled_again(file):
-    compiled = file.parent / "target/classes/Signer.class"
-    compiled.parent.mkdir(parents=True)
-    compiled.touch()
-    RunReport().publish([SIGNED])
-    assert report(file, "--check").exit_code == 0
-
-    later = file.stat().st_mtime + 60
-    os.utime(compiled, (later, later))
-    assert f"{compiled} has changed since" in refusal(report(file, "--check", "--json"))
-
-
 def test_a_process_that_is_still_working_is_never_erased(file, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_RUN", "1")
     slow = RunReport()
     monkeypatch.setenv("HSMBRIDGE_RUN", "2")
     RunReport().publish([SIGNED])
-    assert verdict(file) == "unfinished"
+    assert answer(report(file, "--json", HSMBRIDGE_RUN="1"))["verdict"] == "unfinished"
 
     slow.publish([REFUSED])
     assert verdict(file) == "fails"

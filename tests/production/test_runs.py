@@ -1,108 +1,203 @@
-"""Which results belong to one run, and which replace an earlier one."""
+"""Results add up until somebody clears them, another named run begins, or the classes that caused them change."""
 
+import json
 import os
-import subprocess
-from pathlib import Path
+import zipfile
 
 import pytest
 
-from bridge.locate.rules import RULES
-from bridge.production.ancestors import Process, ancestors, find_process, from_ps, is_running
-from bridge.production.runs import RUN_VARIABLES, origin_of
-from support.needs import needs
+from bridge.engine.findings.observations import Observation
+from bridge.engine.findings.rules.table import FORBIDDEN
+from bridge.production.runs import KEPT_RUNS, RUN_VARIABLES
+from bridge.store.home.use_counts import add_uses
+from bridge.testing.run_report import RunReport
+from support.cli.command import answer, refusal, run
 
-MAVEN = "java org.codehaus.plexus.classworlds.launcher.Launcher test"
-WORKER = "worker.org.gradle.process.internal.worker.GradleWorkerMain"
+SIGNED = ("sign", "EC secp256r1", "", 1)
+REFUSED = ("ecdsa-p1363", "", "shop.Signer$1.sign(Signer.java:7) from signs(SignerTest.java:9)", 1)
+CLASSES = ("Signer", "Signer$1", "SignerTest", "Other")
 
 
-def origin(chain, folder="/project"):
-    """Return the origin for processes that are written as ``PID COMMAND < PID COMMAND``, the program first."""
-    lines = [text.split() for text in chain.split(" < ")]
-    return origin_of([Process(int(pid), 0, "today", command) for pid, *command in lines], Path(folder))
+@pytest.fixture
+def file(tmp_path, monkeypatch):
+    for names in RUN_VARIABLES:
+        monkeypatch.delenv(names[0], raising=False)
+    monkeypatch.setenv("HSMBRIDGE_REPORT", str(tmp_path / "report.json"))
+    monkeypatch.chdir(tmp_path)
+    return tmp_path / "report.json"
+
+
+@pytest.fixture
+def classes(file):
+    folder = file.parent / "target/classes/shop"
+    folder.mkdir(parents=True)
+    for name in CLASSES:
+        (folder / f"{name}.class").write_text("first")
+    return folder
+
+
+def check(file, *options, **variables):
+    return run(file.parent / "no home", variables, "report", "--check", file, *options).exit_code
+
+
+def test_a_second_step_keeps_the_findings_of_the_first(file):
+    RunReport().publish([REFUSED])
+    RunReport().publish([SIGNED])
+    assert check(file) == 3
 
 
 @pytest.mark.parametrize(
-    ("earlier", "later"),
+    ("name", "content", "code"),
     [
-        (f"3 java -jar a.jar < 2 {MAVEN} < 1 -bash", f"5 java -jar a.jar < 4 /bin/sh -c java < 2 {MAVEN} < 1 -bash"),
-        (f"3 java < 2 {MAVEN} -pl a < 1 sh all.sh", f"5 java < 4 {MAVEN} -pl b < 1 sh all.sh"),
-        ("3 java A < 2 bash -eo pipefail all.sh", "5 java B < 4 timeout 9 java < 2 bash -eo pipefail all.sh"),
-        ("3 java A < 2 sh a.sh < 1 make", "5 java B < 4 sh b.sh < 1 make"),
-        ("3 java A < 1 python all.py", "5 java B < 4 sh -c java < 1 python all.py"),
-        ("3 java A one < 1 -zsh", "4 java A two < 1 -zsh"),
-        (f"3 java -jar a.jar < 2 {MAVEN} < 1 sh twice.sh", f"5 java -jar b.jar < 4 {MAVEN} < 1 sh twice.sh"),
-        ("3 java A < 2 sh matrix.sh < 1 -zsh", "4 java A < 2 sh matrix.sh < 1 -zsh"),
-        ("3 java A < 2 sh -c loop < 1 -zsh", "4 java A < 2 sh -c loop < 1 -zsh"),
+        ("Signer", "second", 0),
+        ("Signer$1", "second", 0),
+        ("SignerTest", "second", 0),
+        ("Signer", "first", 3),
+        ("Other", "second", 3),
+        ("New", "first", 3),
     ],
 )
-def test_results_add_up(earlier, later):
-    assert not origin(later).replaces(origin(earlier))
+def test_a_finding_ends_only_with_the_contents_of_its_classes(file, classes, name, content, code):
+    RunReport().publish([REFUSED])
+    (classes / f"{name}.class").write_text(content)
+    RunReport().publish([SIGNED])
+    assert check(file) == code
+
+
+def test_the_classes_may_be_in_a_jar(file, monkeypatch):
+    monkeypatch.setenv("HSMBRIDGE_CLASS_PATH", "shop.jar")
+    codes = []
+    for content, row in (("first", REFUSED), ("first", SIGNED), ("second", SIGNED)):
+        with zipfile.ZipFile("shop.jar", "w") as jar:
+            jar.writestr("shop/Signer.class", content)
+        RunReport().publish([row])
+        codes.append(check(file))
+    assert codes == [3, 3, 0]
+
+
+def test_a_pass_is_outdated_by_other_contents_and_not_by_a_later_time(file, classes):
+    RunReport().publish([SIGNED])
+    os.utime(classes / "Other.class", (2**32, 2**32))
+    assert check(file) == 0
+
+    (classes / "Other.class").write_text("second")
+    assert check(file) == 1
+
+
+def test_the_operations_of_older_code_do_not_pass_a_run_that_uses_no_key(file, classes):
+    RunReport().publish([SIGNED])
+    (classes / "Other.class").write_text("second")
+    RunReport().publish([])
+    assert json.loads(file.read_text())["verdict"] == "empty"
+
+
+def test_a_killed_process_counts_until_the_code_changes(file, classes):
+    RunReport()
+    RunReport().publish([SIGNED])
+    assert check(file) == 3
+
+    (classes / "Other.class").write_text("second")
+    RunReport().publish([SIGNED])
+    assert check(file) == 0
+
+
+def test_many_steps_take_few_parts_and_lose_nothing(file, classes):
+    RunReport().publish([REFUSED])
+    for _ in range(50):
+        RunReport().publish([SIGNED])
+    content = json.loads(file.read_text())
+    assert len(content["parts"]) <= 34
+    assert sorted(content["uses"]) == [list(REFUSED), [*SIGNED[:3], 50]]
+
+
+def test_named_runs_share_a_file_without_clearing_each_other(file, monkeypatch):
+    for name, row in (("a", REFUSED), ("b", SIGNED), ("a", SIGNED)):
+        monkeypatch.setenv("HSMBRIDGE_RUN", name)
+        RunReport().publish([row])
+
+    assert check(file, "--clear", HSMBRIDGE_RUN="b") == 0
+    assert check(file, HSMBRIDGE_RUN="b") == 1
+    assert check(file, "--clear", HSMBRIDGE_RUN="a") == 3
+    assert not file.exists()
+
+
+def test_a_file_of_release_0_5_is_judged_and_added_to(file):
+    RunReport().publish([])
+    uses = [["hkdf is accepted: Rare", "", "", 1], ["fips-ed25519", FORBIDDEN, "", 1]]
+    part = {"writer": "1 a#b", "run": "process 1", "program": "", "launch": "", "code": [], "written": 1}
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"parts": [{**part, "finished": True, "uses": uses}]}))
+    RunReport().publish([SIGNED])
+    assert check(file) == 3
+    assert check(file, "--fail-on", "may-fail", "--expect", "fips-ed25519=A probe") == 0
+
+
+def verdict(home, name, *options):
+    return answer(run(home, {"HSMBRIDGE_RUN": name}, "report", "--json", *options))["verdict"]
+
+
+def test_named_runs_share_a_home_without_clearing_each_other(home):
+    verdict(home, "a", "--clear")
+    add_uses(home, {Observation("ecdsa-p1363"): 1})
+    verdict(home, "b", "--clear")
+    assert [verdict(home, name) for name in "abc"] == ["fails", "empty", "fails"]
+
+    verdict(home, "", "--clear")
+    assert [verdict(home, name) for name in "abc"] == ["empty"] * 3
+
+
+def test_a_run_inherits_nothing_that_an_earlier_one_has_judged_and_cleared(home):
+    add_uses(home, {Observation("ecdsa-p1363"): 1, Observation("sign", "AES"): 1})
+    assert verdict(home, "a") == "fails"
+    verdict(home, "a", "--clear")
+    assert verdict(home, "b") == "empty"
+
+
+def test_an_iv_that_a_running_program_is_about_to_read_is_not_lost(home, monkeypatch):
+    add_uses(home, {Observation("gcm-iv-not-read"): 1, Observation("encrypt", "AES"): 1})
+    assert verdict(home, "") == "fails"
+    monkeypatch.setattr("time.sleep", lambda _: add_uses(home, {Observation("gcm-iv-not-read", outcome="iv-read"): 1}))
+    assert verdict(home, "") == "passes"
+
+
+@pytest.mark.parametrize(("changed", "code"), [("test_a.py", 0), ("shop.py", 0), ("test_b.py", 3)])
+def test_a_finding_of_pytest_outlasts_changes_of_other_tests(file, changed, code):
+    files = [file.with_name(name) for name in ("test_a.py", "test_b.py", "shop.py")]
+    for each in files:
+        each.write_text("first")
+    RunReport(code=map(str, files)).publish([("ecdsa-p1363", "", "test_a.py::test_signs", 1)])
+    file.with_name(changed).write_text("second")
+    RunReport(code=map(str, files)).publish([SIGNED])
+    assert check(file) == code
+
+
+def test_a_home_keeps_few_runs(home):
+    for number in range(2 * KEPT_RUNS):
+        verdict(home, str(number), "--clear")
+    assert len(list((home / "uses/runs").iterdir())) == KEPT_RUNS + 2
+
+
+def test_check_with_clear_judges_first(home):
+    add_uses(home, {Observation("ecdsa-p1363"): 1})
+    result = run(home, {}, "report", "--check", "--clear")
+    assert result.exit_code == 3
+    assert "ecdsa-p1363" in result.stdout
+    assert verdict(home, "") == "empty"
+
+
+def test_check_is_no_option_of_the_table(home):
+    assert run(home, {}, "report", "--check", "--table").exit_code == 2
 
 
 @pytest.mark.parametrize(
-    ("earlier", "later"),
+    "variables",
     [
-        (f"3 java < 2 {MAVEN} < 1 -bash", f"5 java < 4 {MAVEN} -Dtest=One < 1 -bash"),
-        ("3 java A < 2 timeout 9 java < 1 -zsh", "5 java A < 4 timeout 9 java < 1 -zsh"),
-        ("3 java A < 2 sh all.sh < 1 bash --rcfile rc -i", "5 java B < 4 sh all.sh < 1 bash --rcfile rc -i"),
-        ("3 java A < 1 -zsh", "4 java A < 1 -zsh"),
-        ("3 java -javaagent:idea=4711 A < 1 idea", "4 java -javaagent:idea=4712 A < 1 idea"),
-        ("3 java A < 1 -zsh", "4 java B < 2 -zsh"),
+        {"HSMBRIDGE_REPORT": "hsm.json"},
+        {"HSMBRIDGE_ENDPOINT": "localhost:9"},
+        {"HSMBRIDGE_ENDPOINT": "unix:/other.sock"},
     ],
+    ids=str,
 )
-def test_a_later_result_replaces_the_earlier_one(earlier, later):
-    assert origin(later).replaces(origin(earlier))
-
-
-def test_the_same_command_in_another_folder_is_another_program():
-    assert not origin("4 java A < 1 -zsh", "/other").replaces(origin("3 java A < 1 -zsh"))
-
-
-def test_the_code_of_a_plain_program_is_what_its_command_names():
-    code = origin("3 java -cp out:/lib/a.jar Main.java < 1 -zsh").code
-    assert code == ["/project/out", "/lib/a.jar", "/project/Main.java"]
-
-
-def test_a_task_of_gradle_replaces_its_own_result_once_its_code_has_changed(tmp_path):
-    compiled = tmp_path / "classes" / "Signer.class"
-    compiled.parent.mkdir()
-    compiled.touch()
-    (tmp_path / "options").write_text(f"-cp\n/gradle-worker.jar:{compiled.parent}\n")
-
-    def worker(pid, task):
-        options = f"-Dorg.gradle.internal.worker.tmpdir={task} @options"
-        return origin(f"{pid} java {options} {WORKER} Executor{pid} < 1 java GradleDaemon", tmp_path)
-
-    first = worker(2, "test")
-    assert not worker(3, "test").replaces(first)
-
-    os.utime(compiled, (1, 1))
-    assert worker(4, "test").replaces(first)
-    assert not worker(5, "integrationTest").replaces(first)
-
-
-def test_a_jvm_passes_on_the_variables_that_name_a_run():
-    beginnings = tuple(RULES["daemon.variables"].split(", "))
-    assert [name for names in RUN_VARIABLES for name in names if not f"{name}=".startswith(beginnings)] == []
-
-
-def test_the_ancestors_begin_with_the_parent():
-    assert ancestors()[0].pid == os.getppid()
-
-
-def test_a_process_runs_until_it_ends():
-    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as child:
-        identity = find_process(child.pid).identity
-        assert is_running(identity)
-        assert not is_running(f"{child.pid} yesterday")
-    assert not is_running(identity)
-
-
-@needs("ps")
-def test_ps_describes_a_process_as_on_macos():
-    with subprocess.Popen(["cat", "-u"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as child:
-        child.stdin.write(b"x")
-        child.stdout.read(1)
-        process = from_ps(child.pid)
-    assert process.parent == os.getpid()
-    assert process.command == ["cat", "-u"]
+def test_a_home_is_checked_only_on_request_while_the_variables_name_something_else(home, variables):
+    add_uses(home, {Observation("sign", "AES"): 1})
+    assert f"add `--home {home}`" in refusal(run(home, variables, "report", "--check", "--json"))
+    assert run(home, variables, "report", "--check", "--home", home).exit_code == 0

@@ -13,9 +13,11 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
 from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine.findings.observations import NO_TALLY
+from bridge.engine.findings.rules.refusals import _BY_CODE
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import DEPRECATED, FINDINGS
-from bridge.engine.findings.strict_mode import NO_TALLY, Strictness, record_finding
+from bridge.engine.findings.strict_mode import Strictness, record_finding
 from bridge.engine.keys.parameter_sets import BY_NUMBER
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.mechanisms.parameters import Ecdh
@@ -23,7 +25,8 @@ from bridge.engine.model.objects import Certificate
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.operations.doors import Door
 from bridge.engine.operations.usage import _NOT_IN_FIPS
-from bridge.production.report import collect, report_of
+from bridge.production.collection import collect
+from bridge.production.report import report_of
 from bridge.server.client import connect
 from bridge.server.client_sessions import Sessions
 from bridge.server.metrics import Counters
@@ -103,12 +106,12 @@ def test_use_that_needs_a_type_or_mode_works_and_records_only_its_row(home, log_
 
 
 @pytest.mark.parametrize("row", NEEDS)
-def test_use_that_the_type_or_mode_refuses_gives_may_fail(tmp_path, row):
+def test_use_that_the_type_or_mode_refuses_fails(tmp_path, row):
     home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
     with closing(Cluster(home)) as cluster, pytest.raises(HsmError):
         NEEDS[row](users.log_in(cluster, "alice"))
     report = report_of(collect(home))
-    assert report["verdict"] == "may-fail"
+    assert report["verdict"] == "fails"
     # A weak hash needs only an option of the client.
     assert report["hsm-type"] == ("any" if row == "ecdsa-weak-hash" else "hsm2m.medium")
     assert rows(home) == {row, "hsm1"}
@@ -137,7 +140,7 @@ def test_a_program_passes_that_takes_another_way_after_a_refusal_of_the_mode(tmp
         ("fips-ed25519", new_aes, True),
         ("fips-ed25519", new_pair, False),
         ("fips-small-rsa", new_aes, True),
-        ("fips-small-rsa", new_pair, False),
+        ("fips-small-rsa", new_pair, True),  # an import is refused, and a new key is not that key
         ("fips-triple-des", new_pair, True),
         ("fips-triple-des", new_aes, False),
     ],
@@ -149,7 +152,7 @@ def test_secret_and_asymmetric_keys_do_not_replace_each_other(tmp_path, row, go_
         with pytest.raises(HsmError):
             NEEDS[row](session)
         go_on(session)
-    assert (row in rows(home)) is stays
+    assert (report_of(collect(home))["verdict"] == "fails") is stays
 
 
 def test_usual_work_uses_no_finding(home, log_in):
@@ -379,7 +382,10 @@ def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     assert {"hsm1", "rate"} <= named | DEPRECATED.keys()
     assert named | DEPRECATED.keys() <= FINDINGS.keys()
     left = (ROOT / "docs/findings.md").read_text().partition("review your program for them:")[2].partition(".")[0]
-    assert [name for name in FINDINGS if f'"{name}"' not in source] == re.findall(r"`(.+?)`", left)
+    elsewhere = {"refused-request", *_BY_CODE.values()}  # of earlier releases, and of return codes
+    assert [name for name in FINDINGS if f'"{name}"' not in source and name not in elsewhere] == re.findall(
+        r"`(.+?)`", left
+    )
 
 
 def test_each_ban_of_fips_mode_has_its_row():

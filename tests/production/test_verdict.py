@@ -6,12 +6,12 @@ from contextlib import closing
 
 import pytest
 
+from bridge.engine.findings.observations import AVAILABILITY_CHECK, Observation
 from bridge.engine.findings.rules.rule import Evidence
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FINDINGS
-from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK
-from bridge.production.report import Observation, report_of
+from bridge.production.collection import record_twin
+from bridge.production.report import report_of
 from bridge.production.report_formats import lines
-from bridge.production.settled_uses import record_twin
 from bridge.store.home.use_counts import Uses
 from support.cli.command import ADMIN, ALICE, answer, run
 
@@ -79,14 +79,14 @@ def test_the_judgement_of_a_twin_outlasts_its_file(tmp_path):
 def test_a_run_of_an_older_engine_cannot_be_judged(home):
     generate_and_sign(home)
     with closing(Uses(home)) as uses:
-        uses.counter("login")[0] += 1
+        uses.counter(Observation("login"))[0] += 1
     assert [each["row"] for each in report(home)["not-recorded"]] == ["older-daemon"]
 
 
 def test_rows_of_an_older_release_are_no_operations_and_demand_no_mode(home):
     with closing(Uses(home)) as uses:
-        uses.counter("fips-weak-hash")[0] += 1
-        uses.counter("large-cipher", "AES/CBC/NoPadding")[0] += 1
+        uses.counter(Observation("fips-weak-hash"))[0] += 1
+        uses.counter(Observation("large-cipher", "AES/CBC/NoPadding"))[0] += 1
     found = report(home)
     assert found["operations"] == []
     assert found["mode"] == "any"
@@ -156,9 +156,9 @@ def test_a_refusal_counts_without_a_key():
     assert report_of({Observation("ecdsa-p1363"): 1})["verdict"] == "fails"
 
 
-def test_a_clean_run_prints_five_lines_that_say_nothing_of_the_machine():
+def test_a_clean_run_prints_six_lines_that_say_nothing_of_the_machine():
     text = list(lines(report_of(USUAL, 2000)))
-    assert len(text) == 5
+    assert len(text) == 6
     assert text[0].startswith("hsmbridge: ")
     assert not [name for name in ABOUT_THE_MACHINE if name in "\n".join(text)]
 

@@ -5,9 +5,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.store.home.use_counts import Observation, read_uses
+from bridge.production.judge import HANDLED, judge
+from bridge.store.home.use_counts import read_uses
 from provider.accounts import PASSWORD, Jvm
 from provider.jca import java, pin
 from provider.maps import PROVIDER
@@ -37,7 +39,7 @@ def provider_in_mode(user: str | None, as_aws: str, *, checks: bool = False, at:
 
 @contextmanager
 def recording(home: Path) -> Iterator[list[Observation]]:
-    """Give the uses of findings in a block, each as often as it was recorded, without the needs of production.
+    """Give the findings of a block, each with each of its details, without needs and handled refusals.
 
     Habits are left out too. The tests of a process share one JVM, so its habits depend on the tests that ran before.
     tests/testing/test_java.py proves them, with a program of its own.
@@ -45,6 +47,11 @@ def recording(home: Path) -> Iterator[list[Observation]]:
     before = read_uses(home)
     found: list[Observation] = []
     yield found
-    uses = (read_uses(home) - before).elements()
-    rows = {name for name, row in FINDINGS.items() if row.effect not in (Effect.NEED, Effect.HABIT)} - SURROUNDINGS
-    found += sorted(use for use in uses if use.name in rows)
+    left_out = (Effect.NEED, Effect.HABIT, Effect.LOSS)
+    names = {name for name, rule in FINDINGS.items() if rule.effect not in left_out} - SURROUNDINGS
+    found += sorted(
+        Observation(each["row"], detail, " ".join(each["places"]))
+        for each in judge(read_uses(home) - before).findings
+        if each["row"] in names and each["section"] != HANDLED
+        for detail in each["details"] or [""]
+    )

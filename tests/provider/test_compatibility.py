@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.table import DOORS, FINDINGS
 from bridge.engine.mechanisms import MECHANISMS
 from provider.compatibility import DOCUMENT, PACKAGE, is_public, public_classes, rows, services, word, words
@@ -150,15 +151,21 @@ def test_page_lists_the_bans_of_fips_mode():
 def test_java_uses_the_names_of_the_table_of_findings():
     """Each text with the form of a name counts, in the files that notice findings."""
     sources = [file.read_text(encoding="utf-8") for file in SOURCES.rglob("*.java")]
-    texts = {name for source in sources if "inding" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
-    named = {name for name in texts if "-" in name or name in FINDINGS} - {"key-usage", "session-key"}
+    texts = {
+        name
+        for source in sources
+        if re.search("inding|observer", source)
+        for name in re.findall(r'"([a-z][a-z\d-]+)"', source)
+    }
+    named = {name for name in texts if "-" in name or name in FINDINGS} - set(Request)
     assert named <= FINDINGS.keys()
     by_the_engine = {
         "cbc-unwrap-zero-iv",
         "clear-keys",
+        "ecdh-plain-key",
         "ml-dsa-import",
         "ml-dsa-in-clear",
-        "software-key-in-init",
+        "tested-algorithm",
         "unwrap-without-trust",
     }
     assert {row.name for row in DOORS["JCE"]} - named == by_the_engine

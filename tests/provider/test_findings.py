@@ -15,6 +15,7 @@ from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
+from bridge.store.home.use_counts import read_uses
 from provider.accounts import Account, Jvm, load_store
 from provider.certificates import chain_for
 from provider.cipher.ciphers import DECRYPT, ENCRYPT, PRIVATE_KEY, SECRET_KEY, UNWRAP, cipher, gcm, iv, oaep, secret
@@ -351,12 +352,14 @@ def test_documented_names_and_uses_are_no_findings(jvm, providers):
     assert uses == []
 
 
-def test_refused_ecdh_is_withdrawn_when_the_program_takes_a_kdf(jvm, providers):
+def test_refused_ecdh_is_handled_when_the_program_takes_a_kdf(jvm, providers):
     provider = providers("true")
     pair = new_ec_pair(provider, DERIVE=True)
     with recording(jvm.home) as uses:
+        plain = agreement("ECDH", pair.getPrivate(), attributes(SIZE=128), provider=provider)
+        plain.doPhase(pair.getPublic(), True)
         with refused(INVALID_KEY):
-            plain_ecdh(provider)
+            plain.generateSecret("AES")
         one = agreement("ECDHwithX963SHA256KDF", pair.getPrivate(), attributes(SIZE=128), provider=provider)
         one.doPhase(pair.getPublic(), True)
         one.generateSecret("AES")
@@ -376,7 +379,7 @@ def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., A
         with refused(SIGNATURE_ERROR, "approvals-in-java") as caught:
             sign_with("true")
     assert caught.value.getCause().getClass().getSimpleName() == "KeyUsageException"
-    assert [use.name for use in uses] == ["approvals-in-java"] * 2
+    assert [use.name for use in uses] == ["approvals-in-java", "not-permitted"]
 
 
 def test_open_operations_are_limited(jvm, providers):
@@ -398,15 +401,16 @@ def test_open_operations_are_limited(jvm, providers):
 
 
 @pytest.mark.both_transports
-def test_use_is_sent_once_and_a_refusal_each_time(jvm, providers):
+def test_each_request_and_each_refusal_is_counted(jvm, providers):
     lax = providers("false")
     strict = providers("true")
-    with recording(jvm.home) as uses:
-        for _ in range(3):
-            signature(P1363, lax)
-            with refused(NO_ALGORITHM):
-                signature("NONEwithECDSAinP1363Format", strict)
-    assert [use.detail for use in uses] == [*["NONEwithECDSAinP1363Format"] * 3, P1363]
+    before = read_uses(jvm.home)
+    for _ in range(3):
+        signature(P1363, lax)
+        with refused(NO_ALGORITHM):
+            signature(P1363, strict)
+    counts = {use.outcome: count for use, count in (read_uses(jvm.home) - before).items() if use.detail == P1363}
+    assert counts == {"asked": 3, "refused": 3}
 
 
 @pytest.mark.parametrize("position", [1, 99])
@@ -424,7 +428,7 @@ def test_services_that_jca_only_tries_are_not_recorded(jvm, providers, software_
 
     with recording(jvm.home) as uses:
         while_registered(program, position)(providers("true"))
-    assert [use.name for use in uses] == ["cloudhsm-first"] * (position == 1)
+    assert [use.name for use in uses] == ["cloudhsm-first"] * (position == 1) + ["unsupported-algorithm"]
 
 
 def test_xml_signature_needs_no_p1363_if_the_provider_is_named(jvm, providers):

@@ -60,7 +60,9 @@ def test_the_jar_of_the_released_version_works(daemon, package, tmp_path):
     ran = subprocess.run(command, env=clean_environment(daemon.home, ALICE), stdout=subprocess.PIPE, text=True)
     assert ran.returncode == 0, ran.stdout
 
-    assert hidden_by(daemon.home) == ["older-client"]
+    report = answer(run(daemon.home, {}, "report", "--json", "--expect", "too-much-data=A check"))
+    assert report["verdict"] == "may-fail"
+    assert [each["row"] for each in report["not-recorded"]] == ["older-client"]
     assert "Programs have used hsmbridge-jce 0.1.0, older than this" in run(daemon.home, {}, "status").stdout
 
 

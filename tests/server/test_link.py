@@ -11,6 +11,7 @@ import msgpack
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
+from bridge.engine.findings.callers import CALLER
 from bridge.server import endpoint
 from bridge.server.client import RemoteSession, connect
 from bridge.server.link import Link
@@ -220,3 +221,9 @@ def test_unusable_tls_files_are_named(tmp_path):
         missing.unlink()
         with refused(ReturnCode.TOKEN_NOT_PRESENT, str(tmp_path)):
             connect("127.0.0.1:1", **files)
+
+
+@pytest.fixture(autouse=True)
+def first_thread(monkeypatch):
+    """The scripted answers have the number 1."""
+    monkeypatch.setattr(CALLER, "thread", 1)

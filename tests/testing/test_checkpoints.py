@@ -10,12 +10,13 @@ import pytest
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import current_faults
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role, Session
-from bridge.engine.findings.programs import SESSION_KEYS, Request
+from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.model.objects import Certificate
 from bridge.engine.model.quorum import Service
 from bridge.engine.state.membership import Membership
+from bridge.production.judge import SESSION_KEYS
 from bridge.server.client import connect
 from bridge.server.listeners import SOCKET
 from bridge.store.disk.layout import home_strictness, set_strictness

@@ -1,7 +1,10 @@
 """Drills distinguish a robust program from a fragile one."""
 
+import subprocess
+import sys
 from collections.abc import Callable, Iterator
-from contextlib import closing, suppress
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, suppress
 
 import pytest
 
@@ -88,7 +91,7 @@ def test_only_a_program_that_retries_survives_throttling(two):
         return sign()
 
     outcome = two.drill("throttle", sign)
-    assert [error.code for error in outcome.errors] == [ReturnCode.DEVICE_BUSY] * 3
+    assert [error.code for error in outcome.errors] == [ReturnCode.DEVICE_BUSY]
     assert outcome.recovered is True
     assert two.drill("throttle", patient).survived
 
@@ -108,8 +111,67 @@ def test_logins_are_counted_and_a_cached_refusal_prevents_recovery(two, attempts
 
     outcome = two.drill("refuse-login", log_in)
     assert outcome.logins == (1 if remembers else 3 * attempts)
-    assert outcome.recovered == (not remembers)
+    assert outcome.locked == (attempts > 1)
+    assert outcome.recovered == (not remembers and not outcome.locked)
     assert outcome.errors[0].code is ReturnCode.PIN_INCORRECT
+    assert (refusals[-1].code is ReturnCode.PIN_LOCKED) == outcome.locked
+    assert [user.failures for user in two.session.users() if user.name == two.user] == [0]
+
+
+def retried(work, tries=5):
+    for _ in range(tries - 1):
+        with suppress(HsmError):
+            return work()
+    return work()
+
+
+def in_threads(*works):
+    with ExitStack() as stack:
+        for result in [stack.enter_context(ThreadPoolExecutor(1)).submit(work) for work in works]:
+            result.result()
+
+
+@pytest.mark.parametrize(
+    ("service", "survives"),
+    [
+        pytest.param(lambda sign, _: [retried(sign), retried(sign), sign()], False, id="last is fragile"),
+        pytest.param(lambda sign, find: [find(), retried(sign)], False, id="search is fragile"),
+        pytest.param(
+            lambda sign, _: [in_threads(lambda: retried(sign)), in_threads(sign)], False, id="a thread is fragile"
+        ),
+        pytest.param(lambda sign, find: retried(lambda: [find(), sign(), sign()]), True, id="repeats it all"),
+        pytest.param(lambda sign, _: in_threads(*[lambda: retried(sign)] * 4), True, id="each thread retries"),
+        pytest.param(lambda sign, _: retried(lambda: in_threads(sign), 2), True, id="retries in a new thread"),
+    ],
+)
+def test_each_operation_of_each_thread_is_throttled(two, service, survives):
+    sign = signer(two)
+    assert two.drill("throttle", lambda: service(sign, lambda: two.session.find({}))).survived is survives
+
+
+KILLED_DRILL = """
+import itertools, os, pathlib, sys
+from bridge.cluster import Cluster
+from bridge.testing.fault_drills import drill
+
+cluster = Cluster(pathlib.Path(sys.argv[1]))
+session = cluster.open_session()
+calls = itertools.count()
+drill(cluster, sys.argv[2], lambda: os._exit(9) if next(calls) else session.mfa_token())
+"""
+
+
+@pytest.mark.programs
+@pytest.mark.parametrize("name", DRILLS)
+def test_a_killed_drill_leaves_no_fault_for_a_running_program(one, name):
+    sign = signer(one)
+    assert subprocess.run([sys.executable, "-c", KILLED_DRILL, one.home, name]).returncode == 9
+
+    assert sign()
+    assert one.session.mfa_token()
+    one.session.logout()
+    one.session.login(Role.CRYPTO_USER, one.user, one.password.encode())
+    assert len(addresses(one)) == 1
 
 
 @pytest.mark.parametrize("name", DRILLS)

@@ -65,7 +65,7 @@ def test_a_check_without_findings_has_an_empty_answer(client):
         ("restore", "There is no checkpoint to restore"),
         ("check always test", "A check fails on may-fail, fails, never; not on 'always'."),
         ("accept ecdsa-p1336=Soon", "Did you mean ecdsa-p1363?"),
-        ("accept ecdsa-p1363", "is accepted without a reason"),
+        ("accept ecdsa-p1363", "or expected without a reason"),
     ],
 )
 def test_a_wrong_request_is_refused(client, request_words, error):

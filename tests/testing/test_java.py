@@ -194,8 +194,8 @@ def test_junit_4_reports_a_finding_and_strict_testng_fails_for_it(machine, class
     assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:48)\n" in ran.stderr
     report = json.loads(file.read_text())
     found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]
-    # These two are about the machine that runs this.
-    (only,) = (each for each in found if each["row"] not in ("other-system", "other-jdk"))
+    # Two are about the machine that runs this, and a test asserts the third.
+    (only,) = (each for each in found if each["row"] not in ("other-system", "other-jdk", "null-encoding"))
     assert only["row"] == "ecdsa-p1363"
     assert len(only["places"]) == 1
     assert report["hsms"] == 3
@@ -234,7 +234,6 @@ NO_HABITS = (
     "readsTheIvBack",
     "handsACipherOver",
     "streamsWhatFits",
-    "hearsOfTooMuch",
 )
 
 
@@ -251,7 +250,7 @@ def habits_in(report: str) -> list[str]:
 def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(machine, classes):
     del machine.environment["HSM_USER"]  # one of the programs logs in itself
     del machine.environment["HSM_PASSWORD"]
-    reports = reports_of(java(machine, f"{jar_path()}:{classes}", "Habits", *HABITS, *NO_HABITS))
+    reports = reports_of(java(machine, f"{jar_path()}:{classes}", "Habits", *HABITS, *NO_HABITS, "hearsOfTooMuch"))
 
     for program, row in HABITS.items():
         assert habits_in(reports[program]) == [row], program
@@ -262,9 +261,12 @@ def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(mac
     assert re.search(r"\n +25  find\n", reports["searchesEachTime"])
     assert re.search(r"\n +25  find\n", reports["searchesByAttributesEachTime"])
 
+    assert habits_in(reports["hearsOfTooMuch"]) == []
+    assert "\n  too-much-data (" in reports["hearsOfTooMuch"]
+
     for program in NO_HABITS:
         assert reports[program].startswith("hsmbridge: Nothing was used that AWS is known to refuse."), program
-        assert len(reports[program].splitlines()) <= 5, program
+        assert len(reports[program].splitlines()) <= 6, program
 
 
 def test_the_strict_mode_does_not_let_a_stream_swallow_a_refusal(machine, classes):

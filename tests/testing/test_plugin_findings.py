@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from bridge.testing.run_report import publish
+from support.run_files import publish
 from testing.pytest_runs import run
 
 pytestmark = pytest.mark.programs
@@ -235,10 +235,37 @@ def test_a_wrong_option_stops_the_run(machine, tmp_path, option, message):
 
 
 @pytest.mark.parametrize("workers", ["0", "1"])
-def test_a_run_without_an_hsm_removes_the_earlier_report(machine, tmp_path, workers):
-    publish([("sign", "EC secp256r1", "", 1)], str(tmp_path / "report.json"))
+def test_a_run_without_an_hsm_keeps_the_earlier_findings(machine, tmp_path, workers):
+    publish([("ecdsa-p1363", "", "", 1)], str(tmp_path / "report.json"))
     run(machine, tmp_path, "def test_nothing():\n    pass", "-n", workers, "--cloudhsm-report=report.json")
-    assert not (tmp_path / "report.json").exists()
+    assert json.loads((tmp_path / "report.json").read_text())["verdict"] == "fails"
+
+
+def test_a_finding_ends_when_its_test_is_mended(machine, tmp_path):
+    verdicts = []
+    for tests in (DOUBT, "def test_doubt(cloudhsm):\n    pass"):
+        run(machine, tmp_path, tests, "--cloudhsm-report=report.json")
+        verdicts.append(json.loads((tmp_path / "report.json").read_text())["verdict"])
+    assert verdicts == ["may-fail", "empty"]
+
+
+EXPECTED = """
+import pytest
+
+def test_refused(cloudhsm):
+    with pytest.raises(Exception, match="the strict mode refuses"):
+        cloudhsm.session.record_finding("ecdsa-p1363")
+
+@pytest.mark.cloudhsm(expect={"ecdsa-p1363": "A probe"})
+def test_expected(cloudhsm):
+    test_refused(cloudhsm)
+"""
+
+
+def test_an_expected_refusal_happens_and_fails_no_test(machine, tmp_path):
+    output = run(machine, tmp_path, EXPECTED, "--cloudhsm-as-aws=true", "--cloudhsm-fail-on=fails", "-rf")
+    assert re.findall(r"^FAILED \S+::(\w+)", output, re.MULTILINE) == ["test_refused"]
+    assert '@pytest.mark.cloudhsm(expect={"ecdsa-p1363": "REASON"})' in output
 
 
 def test_an_interrupted_run_is_unfinished(machine, tmp_path):
@@ -256,14 +283,14 @@ def shared_report(machine, tmp_path, monkeypatch):
     return file
 
 
-def test_a_run_without_an_hsm_removes_only_the_report_of_another_named_run(machine, tmp_path, shared_report):
+def test_a_run_without_an_hsm_leaves_the_report_of_a_named_run(machine, tmp_path, shared_report):
     before = shared_report.read_text()
     run(machine, tmp_path, "def test_nothing():\n    pass")
     assert shared_report.read_text() == before
 
     machine.environment["HSMBRIDGE_RUN"] = "2"
     run(machine, tmp_path, "def test_nothing():\n    pass")
-    assert not shared_report.exists()
+    assert shared_report.read_text() == before
 
 
 @pytest.mark.parametrize("workers", ["0", "1"])
@@ -305,9 +332,9 @@ def test_a_finding_is_not_the_failure_that_xfail_expects(machine, tmp_path):
 
 
 @pytest.mark.parametrize(("options", "stays"), [([], False), (["--help"], True), (["--collect-only"], True)])
-def test_a_run_that_cannot_start_removes_the_earlier_report(machine, tmp_path, options, stays):
+def test_a_run_that_cannot_start_is_unfinished(machine, tmp_path, options, stays):
     publish([("sign", "EC secp256r1", "", 1)], str(tmp_path / "report.json"))
     (tmp_path / "conftest.py").write_text("import nope")
     command = [sys.executable, "-m", "pytest", "-p", "no:hypothesispytest", "--cloudhsm-report=report.json", *options]
     subprocess.run(command, cwd=tmp_path, env=machine.environment, capture_output=True)
-    assert (tmp_path / "report.json").exists() == stays
+    assert json.loads((tmp_path / "report.json").read_text())["verdict"] == ("passes" if stays else "unfinished")

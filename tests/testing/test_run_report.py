@@ -6,18 +6,20 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from bridge.production.report_file import uses_of
 from bridge.production.runs import RUN_VARIABLES
-from bridge.testing.run_report import RunReport, publish, with_test_name
+from bridge.testing.run_report import RunReport, of_test
+from support.run_files import publish
 
 SIGNED = [("sign", "EC secp256r1", "", 2)]
 
 
 def test_only_findings_without_a_place_get_the_name_of_the_test():
     rows = [*SIGNED, ("hkdf", "", "", 1), ("hkdf", "", "Keys.java:7", 1)]
-    assert [place for _, _, place, _ in with_test_name("test_keys", rows)] == ["", "test_keys", "Keys.java:7"]
+    assert [each.place for each in of_test("test_keys", uses_of(rows))] == ["", "test_keys", "Keys.java:7"]
 
 
-def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path, monkeypatch):
+def test_processes_add_to_the_file(tmp_path, monkeypatch):
     for names in RUN_VARIABLES:
         monkeypatch.delenv(names[0], raising=False)
     file = tmp_path / "new folder" / "report.json"
@@ -30,7 +32,7 @@ def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path, monkeyp
     assert report["operations"][0]["count"] == 16
     assert report["hsms"] == 3
     publish(SIGNED, str(file))
-    assert json.loads(file.read_text())["verdict"] == "passes"
+    assert json.loads(file.read_text())["verdict"] == "may-fail"
 
 
 @pytest.mark.parametrize("content", ["<project/>", "[]", "{}", '{"uses": [1]}'])

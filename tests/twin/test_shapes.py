@@ -7,10 +7,11 @@ import pytest
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import Mode
 from bridge.store.disk.layout import home_strictness
-from bridge.store.home.use_counts import Observation, read_uses
+from bridge.store.home.use_counts import read_uses
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 from support.cli.command import ADMIN, ALICE, run

@@ -18,7 +18,7 @@ from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.state.membership import Membership, Power
-from bridge.production.settled_uses import record_twin
+from bridge.production.collection import record_twin
 from bridge.store import Passphrase, create_unactivated_home, passphrase_from_environment
 from bridge.store.backup import Backup, seal, unseal
 from bridge.store.disk.errors import translate_errors

@@ -9,8 +9,10 @@ from typing import Any
 from bridge.aws.console.page import Page, Visit
 from bridge.aws.core.errors import AwsError
 from bridge.engine.limits import MAX_HSMS
-from bridge.production.report import SECTIONS, collect, folders_of, report_of
-from bridge.production.report_formats import VERDICTS
+from bridge.production.collection import collect, folders_of
+from bridge.production.judge import SECTIONS, SETTLED_SECTIONS
+from bridge.production.report import report_of
+from bridge.production.report_formats import VERDICTS, coverage, how_to_expect
 from bridge.server.home_lock import record_older_daemons
 from bridge.store.disk.errors import translate_errors
 
@@ -44,7 +46,14 @@ def _content(visit: Visit, home: Path) -> Mapping[str, Any]:
         record_older_daemons(folders_of(home))
 
     report = report_of(collect(home), rate)
-    return {"report": report, "verdict": VERDICTS[report["verdict"]], "titles": SECTIONS, "max_hsms": MAX_HSMS}
+    return {
+        "report": report,
+        "verdict": VERDICTS[report["verdict"]],
+        "coverage": coverage(report),
+        "titles": SECTIONS | SETTLED_SECTIONS,
+        "how_to_expect": how_to_expect,
+        "max_hsms": MAX_HSMS,
+    }
 
 
 def _rate(visit: Visit) -> int | None:

@@ -9,7 +9,8 @@ from dataclasses import dataclass
 
 from bridge.aws.core.errors import AwsError
 from bridge.engine import HsmError
-from bridge.engine.findings.strict_mode import NO_TALLY, Strictness, Tally, record_finding
+from bridge.engine.findings.observations import NO_TALLY, Tally
+from bridge.engine.findings.strict_mode import Strictness, record_finding
 from bridge.text import TRUE_WORDS, setting
 
 ANY_PRINCIPAL = "HSMBRIDGE_ANY_PRINCIPAL"

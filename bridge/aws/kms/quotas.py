@@ -5,6 +5,7 @@ from __future__ import annotations
 from bridge.aws.core.service import Call
 from bridge.aws.kms.key_specs import ENCAPSULATE
 from bridge.aws.kms.model import KmsKey
+from bridge.engine.findings.observations import Observation
 
 MAX_ALIASES_PER_KEY = 50
 MAX_GRANTS_PER_KEY = 50_000
@@ -61,14 +62,14 @@ def count_use(call: Call, key: KmsKey) -> None:
     else:
         quota = key["KeySpec"].partition("_")[0]
     count_request(call, quota)
-    call.findings.tally.counter("KMS", call.operation)[0] += 1
+    call.findings.tally.add(Observation("KMS", call.operation))
 
 
 def count_store_use(call: Call, store: str) -> None:
     """Count a cryptographic operation in the key store with this ID; see :func:`count_request`."""
     check_store_ready(call, store)
     call.findings.count("key-store-rate", call.operation, store, _KEY_STORE_RATE)
-    call.findings.tally.counter("KMS", call.operation)[0] += 1
+    call.findings.tally.add(Observation("KMS", call.operation))
 
 
 def check_store_ready(call: Call, store: str) -> None:

@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from contextlib import suppress
 from typing import Any
 
 import click
 
 from bridge.cli.session.envelope import JsonCommand
+from bridge.cli.session.findings import note_refusal
+from bridge.cli.session.login import session_without_login
 from bridge.cli.session.selection import CONNECTION_OPTIONS, TREE_OPTIONS, tree_cli
 from bridge.cli.terminal.help import Command, HelpGroup, environment
 from bridge.contract.remedies import for_component
+from bridge.engine import HsmError
 from bridge.typing_override import override
 
 _ENVIRONMENT = environment(
@@ -30,6 +34,9 @@ _TREE_ENVIRONMENT = environment("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSMBRIDGE_AS_A
 
 _OWN_OPTIONS = (*CONNECTION_OPTIONS, "as_admin")
 """The options that AWS's cloudhsm-cli lacks, and so a tree's."""
+
+_LIMITED_CHOICES = {"--curve": "unsupported-key", "--hash-function": "unsupported-algorithm"}
+"""The finding for a value of an option that CloudHSM lacks."""
 
 
 class ConnectedCommand(Command):
@@ -102,6 +109,21 @@ class HsmCommand(ConnectedCommand, JsonCommand):
     """A command of cloudhsm-cli, with all connection options."""
 
     where = tuple(CONNECTION_OPTIONS)
+
+    @override
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        given = list(args)
+        try:
+            return super().parse_args(ctx, args)
+        except click.BadParameter as error:
+            option = error.param.opts[0] if error.param else ""
+            if option in _LIMITED_CHOICES and not isinstance(error, click.MissingParameter):
+                # The options after the wrong one may say where the HSM is.
+                ctx.resilient_parsing = True
+                super().parse_args(ctx, given)
+                with suppress(HsmError, click.ClickException), session_without_login() as session:
+                    note_refusal(session, _LIMITED_CHOICES[option], option)
+            raise
 
 
 class HomeCommand(ConnectedCommand, JsonCommand):

@@ -90,8 +90,8 @@ class KeyFilter(NamedTuple):
         """Return the handles of the keys that match, in ascending order.
 
         Args:
-            session_keys_by_reference: true in the one command with which AWS can select a session key by its
-                reference (user guide, "ki-cli-sdk"). In other commands that is a finding.
+            session_keys_by_reference: true in the one command with which clients before 5.18.0 can select a session
+                key by its reference (user guide, "ki-cli-sdk"). In other commands that is a note.
         """
         found = session.find(self.template)
         if self.template.get(Attribute.KEY_TYPE) == KeyType.EC:  # for AWS, Ed25519 keys have this type too

@@ -9,7 +9,7 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
 from bridge.cli.formats.json import reference
 from bridge.cli.formats.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
-from bridge.cli.session.findings import note_finding
+from bridge.cli.session.findings import note_finding, note_message
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import base64_text, option_bytes, random_option_bytes
 from bridge.cli.terminal.options import bytes_options, options
@@ -25,10 +25,12 @@ def _add_commands(name: str, signing: Signing) -> None:
     def sign_data(
         key_filter: KeyFilter, data: str | None, data_path: Path | None, approval: Approval | None, **values: Any
     ) -> dict[str, str]:
-        operation = signing.operation(option_bytes("--data", data, data_path), **values)
+        message = option_bytes("--data", data, data_path)
+        operation = signing.operation(message, **values)
 
         with session_with_login(Role.CRYPTO_USER) as session:
             key = key_filter.one(session)
+            note_message(session, message)
             signature = session.sign(key, *operation, approval=approval)
             if signing.raw_ecdsa:
                 signature = ecdsa_to_raw(session, key, signature)

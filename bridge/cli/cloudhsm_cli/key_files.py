@@ -14,7 +14,7 @@ from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option,
 from bridge.cli.formats.json import new_key_json, reference
 from bridge.cli.formats.key_defaults import template
 from bridge.cli.formats.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
-from bridge.cli.session.findings import note_finding
+from bridge.cli.session.findings import note_finding, note_refusal
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import read, write
 from bridge.cli.terminal.options import choice_option, file_option
@@ -142,6 +142,7 @@ def _write_key_file(session: Session, key: KeyInfo, encoding: str, path: Path) -
     elif key.attributes[Attribute.CLASS] == ObjectClass.PUBLIC_KEY:
         write(path, encode_pem("PUBLIC KEY", session.export(key.handle)))
     else:
+        note_refusal(session, "key-not-extractable", "--encoding pem")
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"Key {reference(key.handle)} is not a public key, as pem requires: "

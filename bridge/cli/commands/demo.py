@@ -81,7 +81,7 @@ _REPORT = """
 hsmbridge keys
 
 # The program has run to its end here. Would it in production?
-hsmbridge report
+hsmbridge report --expect "key-not-extractable=The program shows this refusal"
 """
 
 

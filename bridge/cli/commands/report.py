@@ -4,37 +4,32 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import click
 
 from bridge.cli.session.envelope import print_envelope, refusals_in_json
-from bridge.cli.session.selection import (
-    ENDPOINT,
-    has_home_option,
-    hsm_home,
-    hsm_options,
-    named_cluster,
-    warn_of_other_endpoint,
-)
+from bridge.cli.session.selection import ENDPOINT, has_home_option, hsm_home, hsm_options, named_cluster, other_endpoint
 from bridge.cli.terminal.help import environment
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import DOORS
-from bridge.production.acceptance import Reasons, parse_reasons, with_reasons
-from bridge.production.report import Observation, Report, collect, folders_of, report_of
-from bridge.production.report_file import MAX_RATE, read_run_file
+from bridge.production.collection import collect_for_run, folders_of
+from bridge.production.declarations import Declarations, parse_reasons
+from bridge.production.report import Report, report_of
+from bridge.production.report_file import MAX_RATE, Part, read_run_file, update_run_file
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
-from bridge.production.runs import RUN
+from bridge.production.runs import RUN, is_named, named_run
 from bridge.quoting import for_shell, printable
 from bridge.server.home_lock import record_older_daemons
 from bridge.store import default_home, require_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in, has_hsm
 from bridge.store.home.retired_uses import retired_clusters
-from bridge.store.home.use_counts import clear_uses, has_room_for_uses
 from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3
@@ -48,6 +43,7 @@ _EFFECT_IN_TABLE = {
     Effect.REFUSE: "refusal",
     Effect.LIMIT: "limit",
     Effect.HABIT: "habit",
+    Effect.LOSS: "loss",
     Effect.HIDE: "not recorded",
     Effect.NEED: "need",
     Effect.TELL: "note",
@@ -79,7 +75,8 @@ _EFFECT_IN_TABLE = {
     "--fail-on", type=click.Choice(list(_PASSING)), help="Like --check; with may-fail, that verdict fails too."
 )
 @click.option("--accept", multiple=True, metavar="NAME=REASON", help="Leave a finding out of the verdict; repeatable.")
-@click.option("--clear", is_flag=True, help="Delete what was recorded, or the FILE.")
+@click.option("--expect", multiple=True, metavar="NAME=REASON", help="The same, only for calls that were refused.")
+@click.option("--clear", is_flag=True, help="Delete what was recorded, or the FILE; with --check, after judging it.")
 @click.option("--table", is_flag=True, help="List all possible findings in Markdown, instead of a report.")
 @click.pass_context
 def report(
@@ -93,6 +90,7 @@ def report(
     check: bool,
     fail_on: str | None,
     accept: Sequence[str],
+    expect: Sequence[str],
     clear: bool,
     table: bool,
 ) -> None:
@@ -113,6 +111,9 @@ def report(
       hsmbridge report --check target/hsm.json --format markdown
       hsmbridge report --check hsm.json --accept "hkdf=Only in tests"
     """
+    check = check or fail_on is not None
+    if table and check:
+        raise click.UsageError("--table judges nothing: leave out --check and --fail-on.")
     if table:
         click.echo("\n".join(_table()))
         return
@@ -120,25 +121,24 @@ def report(
     if as_json and form not in (None, "json"):
         raise click.UsageError(f"--json and --format {form} contradict each other: give one of them.")
     as_json = as_json or form == "json"
-    check = check or fail_on is not None
+    only_clears = clear and not check
 
     with refusals_in_json(as_json):
-        reasons = parse_reasons(accept)
+        declarations = Declarations(parse_reasons(accept), parse_reasons(expect))
         if file is None:
-            uses = _home_uses(clear=clear)
-            found = report_of(with_reasons(uses, reasons), rate)
-        elif clear:
-            _remove(file)
-            found = report_of({}, rate)
+            uses = _home_uses(clear=clear, check=check)
+            found = report_of({} if only_clears else declarations.applied_to(uses), rate)
         else:
-            found = _file_report(file, rate, reasons, check=check)
+            found = report_of({}, rate) if only_clears else _file_report(file, rate, declarations, check=check)
+            if clear:
+                _clear(file)
 
     if as_json:
         print_envelope(found)
-    elif not clear:
+    elif not only_clears:
         click.echo("\n".join(_formatted(found, form, verbose=verbose)))
 
-    if check and not clear and found["verdict"] not in _PASSING[fail_on or "fails"]:
+    if check and found["verdict"] not in _PASSING[fail_on or "fails"]:
         context.exit(WOULD_FAIL)
 
 
@@ -153,12 +153,14 @@ def _formatted(found: Report, form: str | None, *, verbose: bool) -> Iterator[st
     yield from lines(found, verbose=verbose)
     if "written" in found:
         yield printable(f"  Written at {found['written']} by {found['run']}.")
+        if not is_named(found["run"]) and found["verdict"] != "passes":
+            yield "  The file adds up earlier tests too. `hsmbridge report --clear FILE` starts anew."
 
 
-def _file_report(file: Path, rate: int | None, reasons: Reasons, *, check: bool) -> Report:
+def _file_report(file: Path, rate: int | None, declarations: Declarations, *, check: bool) -> Report:
     """Return the report of a run's file; with ``check``, refuse that of an earlier run."""
     try:
-        content = read_run_file(file)
+        content = read_run_file(file).of_run(named_run())
     except (OSError, ValueError) as error:
         why = error.strerror if isinstance(error, OSError) else error
         raise HsmError(
@@ -166,14 +168,24 @@ def _file_report(file: Path, rate: int | None, reasons: Reasons, *, check: bool)
             f"The report {file} cannot be read: {why}. Tests that use an HSM write it if HSMBRIDGE_REPORT names it.",
         ) from None
 
-    found = content._replace(rate=rate or content.rate).report(reasons)
-    outdated = content.why_outdated()
+    found = content._replace(rate=rate or content.rate).report(declarations)
+    outdated = content.why_outdated(named_run())
     if outdated and check:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The report {file} of {found['written']} is outdated. {outdated}")
     return {**found, "outdated": outdated}
 
 
-def _remove(file: Path) -> None:
+def _of_other_runs(parts: Sequence[Part]) -> list[Part]:
+    return [part for part in parts if is_named(part.run) and part.run != named_run()]
+
+
+def _clear(file: Path) -> None:
+    """Delete the file of a run. A named run leaves the results of other named runs in it."""
+    with suppress(OSError, ValueError):  # it is missing or damaged
+        if named_run() and _of_other_runs((content := read_run_file(file)).parts):
+            update_run_file(file, content.rate, _of_other_runs)
+            return
+
     try:
         is_gone = remove_report(file)
     except OSError as error:
@@ -182,34 +194,28 @@ def _remove(file: Path) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{file} is not deleted, because it is no report: check its name.")
 
 
-def _home_uses(*, clear: bool) -> Counter[Observation]:
+def _home_uses(*, clear: bool, check: bool) -> Counter[Observation]:
+    """Return the observations of the home; with ``check``, refuse if the variables send the tests elsewhere."""
     home = _reported_home()
+    for doubt in _other_reports(home, "report --clear" if clear and not check else "report --check"):
+        if check:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{doubt} To check this home, add `--home {for_shell(home)}`.")
+        click.echo(f"hsmbridge: {doubt}", err=True)
+
     with translate_errors(home):
         record_older_daemons(folders_of(home))
-        if clear:
-            for folder in folders_of(home):
-                clear_uses(folder)
-        is_recording = not home.is_dir() or has_room_for_uses(home)
-
-    command = "report --clear" if clear else "report --check"
-    warn_of_other_endpoint(command)
-    _warn_of_report_file(home, command)
-    if not is_recording:
-        click.echo(
-            f"hsmbridge: The disk of {printable(home)} is nearly full, so the report may lack uses. "
-            "Make room, and run the tests again.",
-            err=True,
-        )
-    return collect(home)
+    return collect_for_run(home, named_run(), take=clear, judges=check)
 
 
-def _warn_of_report_file(home: Path, command: str) -> None:
+def _other_reports(home: Path, command: str) -> Iterator[str]:
+    if doubt := other_endpoint(command):
+        yield doubt
+
     file = path_setting(_REPORT)
     if file and not has_home_option() and not named_cluster():
-        click.echo(
-            f"hsmbridge: This is the report of {printable(home)}. "
-            f"For the tests that wrote {_REPORT}, run `hsmbridge {command} {for_shell(file)}`.",
-            err=True,
+        yield (
+            f"This is the report of {printable(home)}. "
+            f"For the tests that wrote {_REPORT}, run `hsmbridge {command} {for_shell(file)}`."
         )
 
 

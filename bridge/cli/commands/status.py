@@ -21,7 +21,8 @@ from bridge.cli.terminal.help import environment
 from bridge.engine import HsmError
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.locate.default_hsm import default_hsm
-from bridge.production.report import collect, folders_of, report_of
+from bridge.production.collection import collect, folders_of
+from bridge.production.report import report_of
 from bridge.production.report_formats import VERDICTS
 from bridge.quoting import printable
 from bridge.server.home_lock import record_older_daemons

@@ -55,6 +55,10 @@ def temporary(aws: bool, **values: Any) -> None:
       NAME save       add a checkpoint; `NAME restore` returns to the last
       NAME accept FINDING=REASON...
                       replace the accepted findings
+      NAME expect FINDING=REASON...
+                      replace the expected refusals
+      NAME operations LABEL
+                      count each operation since the last check or reset
       NAME check may-fail|fails|never TEST
                       judge the uses since the last check; if they fail,
                       the answer has "text", and lines of "names" and "places"

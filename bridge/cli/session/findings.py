@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import click
@@ -13,6 +13,8 @@ from bridge.cli.session.option_findings import findings_of_options
 from bridge.cli.terminal.verbs import COMMANDS
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Session
+from bridge.engine.findings.fallbacks import fingerprint
+from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import record_finding, strictness_from_env
 from bridge.engine.model.profiles import HsmType
@@ -77,6 +79,18 @@ def note_finding(session: Session, name: str, detail: str = "") -> None:
         HsmError: with the finding's code, if the strict mode refuses it.
     """
     _record(session, name, detail)
+
+
+def note_refusal(session: Session, name: str, detail: str) -> None:
+    """Record that a command itself refuses something, as cloudhsm-cli does."""
+    with suppress(HsmError):  # a daemon of an older release records nothing
+        session.record_refusal(name, detail, "", None)
+
+
+def note_message(session: Session, message: bytes) -> None:
+    """Say which message the next signature is for, because the HSM may get only its digest."""
+    with suppress(HsmError):  # a daemon of an older release does not know this, and the signature shows other errors
+        session.note_request(Request.MESSAGE, fingerprint(message), 0, "")
 
 
 def note_login(session: Session) -> None:

@@ -19,7 +19,8 @@ from bridge.cli.terminal.options import AnySpelling, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.findings.strict_mode import NO_TALLY, Strictness, record_finding, strictness_from_env
+from bridge.engine.findings.observations import NO_TALLY
+from bridge.engine.findings.strict_mode import Strictness, record_finding, strictness_from_env
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.users import FIRST_ADMIN, require_name

@@ -9,8 +9,8 @@ import click
 from click.core import ParameterSource
 
 from bridge.engine import Attribute, KeyType
+from bridge.engine.findings.observations import Observation
 from bridge.engine.notations import with_cli_names
-from bridge.store.home.use_counts import Observation
 
 _ATTRIBUTE_OPTIONS = ("attributes", "public_attributes", "private_attributes")
 _FILTER_OPTIONS = ("filter", "key_filter", "payload_filter", "wrapping_filter")

@@ -248,27 +248,33 @@ def require_local_hsm() -> None:
 
 def warn_of_other_endpoint(command: str) -> None:
     """Warn that a command works on the local home, although the variables send programs to another HSM."""
+    if doubt := other_endpoint(command):
+        click.echo(f"hsmbridge: {doubt}", err=True)
+
+
+def other_endpoint(command: str) -> str:
+    """Return that warning; empty if the variables and the options agree."""
     from bridge.store import default_home
 
     endpoint = setting(ENDPOINT)
-    if not endpoint or endpoint.startswith("unix:") or has_home_option() or named_cluster():
-        return
-
-    home = default_home()
-    if not _has_own_endpoint(home):
-        click.echo(
-            f"hsmbridge: This command works on {printable(home)}, whatever {ENDPOINT} names. "
-            f"For a container, run `docker exec CONTAINER hsmbridge {command}`.",
-            err=True,
-        )
+    if not endpoint or has_home_option() or named_cluster() or _is_own_endpoint(default_home(), endpoint):
+        return ""
+    return (
+        f"This command works on {printable(default_home())}, whatever {ENDPOINT} names. "
+        f"For a container, run `docker exec CONTAINER hsmbridge {command}`."
+    )
 
 
-def _has_own_endpoint(home: Path) -> bool:
-    """Return whether `hsmbridge aws` or `serve --listen` runs for a home, so that the variable may name that."""
+def _is_own_endpoint(home: Path, endpoint: str) -> bool:
+    """Return whether an endpoint may be that of a home: its socket, its `serve --listen`, or its `hsmbridge aws`."""
     from bridge.server.home_lock import is_served
     from bridge.server.status import read_status
     from bridge.store.disk.errors import translate_errors
     from bridge.store.disk.layout import SERVICE
 
     with translate_errors(home):
-        return is_served(home / SERVICE) or bool(read_status(home).facts.get("listen"))
+        if endpoint.startswith("unix:"):
+            return Path(endpoint.removeprefix("unix:")).resolve().is_relative_to(home.resolve())
+
+        ports = {str(address).rpartition(":")[2] for address in read_status(home).facts.get("listen") or ()}
+        return endpoint.rpartition(":")[2] in ports or is_served(home / SERVICE)

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPriv
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.der import encode_identifier
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass
 from bridge.engine.keys.curves import curve_named
 from bridge.engine.keys.material import (
@@ -251,4 +251,4 @@ def _check_size(key: object) -> None:
 
 
 def _invalid_key(message: str) -> HsmError:
-    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, message)
+    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, message, finding=NO_FINDING)

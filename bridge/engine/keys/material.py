@@ -147,6 +147,7 @@ def unsupported_error(kind: str) -> HsmError:
     return HsmError(
         ReturnCode.KEY_TYPE_INCONSISTENT,
         f"The HSM holds RSA, EC, Ed25519 and ML-DSA key pairs; {kind} is none of them.",
+        finding="unsupported-key",
     )
 
 

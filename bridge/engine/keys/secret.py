@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from cryptography.hazmat.decrepit.ciphers.algorithms import TripleDES
 from cryptography.hazmat.primitives.ciphers import BlockCipherAlgorithm, Cipher, algorithms, modes
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.limits import AES_KEY_BITS, DES3_KEY_BYTES, MAX_GENERIC_SECRET_BYTES
 from bridge.quoting import one_of
@@ -47,7 +47,10 @@ def check_length(key_type: KeyType, length: int) -> None:
     """
     kind = _KINDS[key_type]
     if length not in kind.lengths:
-        raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"{kind.sizes}; this one would have {8 * length} bits.")
+        finding = NO_FINDING if key_type is KeyType.AES else "unsupported-key"  # AES has no other sizes anywhere
+        raise HsmError(
+            ReturnCode.KEY_SIZE_RANGE, f"{kind.sizes}; this one would have {8 * length} bits.", finding=finding
+        )
 
 
 def requested_length(given: Attributes, longest: int) -> int:

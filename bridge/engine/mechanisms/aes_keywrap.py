@@ -7,7 +7,7 @@ from collections.abc import Callable
 from cryptography.hazmat.primitives import keywrap
 from cryptography.hazmat.primitives.padding import PKCS7
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import KeyType
 from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 
@@ -22,6 +22,7 @@ def _wrap(key: bytes, parameter: None, payload: bytes) -> bytes:
             ReturnCode.KEY_SIZE_RANGE,
             f"AES key wrap without padding takes keys of a multiple of {SEMIBLOCK} bytes, at least {_BLOCK}; "
             f"this one has {len(payload)}. Wrap it with zero padding.",
+            finding=NO_FINDING,
         )
     return keywrap.aes_key_wrap(key, payload)
 
@@ -89,7 +90,11 @@ def integrity_error() -> HsmError:
 
 
 def _empty_error() -> HsmError:
-    return HsmError(ReturnCode.KEY_SIZE_RANGE, "AES key wrap takes keys of at least one byte; this one is empty.")
+    return HsmError(
+        ReturnCode.KEY_SIZE_RANGE,
+        "AES key wrap takes keys of at least one byte; this one is empty.",
+        finding=NO_FINDING,
+    )
 
 
 def _unwrap_with(unwrap: Callable[[bytes, bytes], bytes], key: bytes, wrapped: bytes, shortest: int) -> bytes:

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.kdf.kbkdf import KBKDFCMAC, KBKDFHMAC, CounterLocation, Mode
 from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import KeyType
 from bridge.engine.keys.import_checks import import_public
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
@@ -49,6 +49,7 @@ def _ecdh(key: ec.EllipticCurvePrivateKey, parameter: Ecdh, length: int | None) 
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"ECDH has no KDF {parameter.kdf}: "
             "it has 1 (none), and 2, 5, 6, 7, 8 for X9.63 with SHA-1, SHA-224, SHA-256, SHA-384, SHA-512.",
+            finding="unsupported-algorithm",
         )
     if parameter.plain and parameter.shared_info:
         raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, "ECDH takes shared info only with a KDF; leave it out.")
@@ -65,6 +66,7 @@ def _ecdh(key: ec.EllipticCurvePrivateKey, parameter: Ecdh, length: int | None) 
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
             f"ECDH on this curve gives {len(shared)} bytes; {length} were asked for. Use a KDF.",
+            finding=NO_FINDING,
         )
     # PKCS#11 v3.1, section 6.3.19: truncation removes bytes from the leading end.
     return shared[-length:]

@@ -94,6 +94,7 @@ def _check_tag_length(parameter: Gcm, allowed: tuple[int, ...]) -> None:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"The AES-GCM tag has {one_of(allowed)} bits in this operation; {parameter.tag_bits} were asked for.",
+            finding="unsupported-algorithm",
         )
 
 
@@ -103,6 +104,7 @@ def _check_length(length: int, parameter: Gcm) -> None:
             ReturnCode.DATA_LEN_RANGE,
             f"AES-GCM takes at most {parameter.max_length} bytes of data in one operation; {length} were given. "
             "Split the data, each part with an IV of its own.",
+            finding="too-much-data",
         )
 
 

@@ -34,6 +34,7 @@ def _hmac(digest: str, limit: int, key: bytes, parameter: None, data: bytes) -> 
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"HMAC with {digest.upper()} takes at most {limit} bytes of data; {len(data)} were given.",
+            finding="too-much-data",
         )
 
     return hmac.digest(key, data, digest)

@@ -29,5 +29,6 @@ def hash_of(number: int) -> hashes.HashAlgorithm:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"The parameter names the hash 0x{number:x}; the HSM has SHA-1, SHA-224, SHA-256, SHA-384 and SHA-512.",
+            finding="unsupported-algorithm",
         )
     return found

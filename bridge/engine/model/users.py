@@ -137,6 +137,7 @@ def require_name(name: str) -> str:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"A user name has 1 to {MAX_USER_NAME_LENGTH} letters, digits or underscores; {name!r} has {_flaw(name)}.",
+            finding="refused-credentials",
         )
     return canonical
 

@@ -22,6 +22,7 @@ def require_room_for_copies(min_hsms: int, hsms: int) -> None:
             f"Cannot perform the requested key operation as the key must be available on at least {min_hsms} HSMs. "
             f"Either increase the number of HSMs in the cluster, or disable the key availability check: {_CHECK_OFF}. "
             "An HSM that lacks the key's owner does not count: see `hsmbridge user list`.",
+            finding="key-on-one-hsm",
         )
 
 
@@ -37,4 +38,5 @@ def require_available(min_hsms: int, hsms: int) -> None:
             "Key does not meet the availability requirements: "
             f"it is on {hsms} of the running HSMs, and must be on {min_hsms}. "
             f"Start or add an HSM, or switch the key availability check off: {_CHECK_OFF}.",
+            finding="key-on-one-hsm",
         )

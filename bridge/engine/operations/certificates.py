@@ -42,7 +42,9 @@ class Certificates(Part):
                     raise _not_found(certificate.handle)
                 if is_new and len(stored) >= MAX_CERTIFICATES:
                     raise HsmError(
-                        ReturnCode.DEVICE_MEMORY, f"The HSM holds {MAX_CERTIFICATES} certificates: delete one."
+                        ReturnCode.DEVICE_MEMORY,
+                        f"The HSM holds {MAX_CERTIFICATES} certificates: delete one.",
+                        finding="quota",
                     )
                 transaction.put(certificate)
 

@@ -6,10 +6,24 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
-from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.rules.table import FORBIDDEN
-from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK, COMPLETE, NO_TALLY, Strictness, record_finding
-from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
+from bridge.engine.findings.fallbacks import GET_INSTANCE, GET_SERVICE, Work
+from bridge.engine.findings.ivs import UNREAD_IV
+from bridge.engine.findings.observations import (
+    AVAILABILITY_CHECK,
+    COMPLETE,
+    NO_TALLY,
+    SET_UP,
+    TESTED,
+    Observation,
+    Outcome,
+    Tally,
+    label_digest,
+)
+from bridge.engine.findings.rules.refusals import finding_of
+from bridge.engine.findings.rules.table import FORBIDDEN, depends_on_cluster
+from bridge.engine.findings.strict_mode import Strictness, observation_of, outcome_of, strict_refusal
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
 from bridge.engine.model.audit import Entry, Opcode
@@ -38,6 +52,22 @@ _DATA_ERRORS = frozenset(
 )
 """Errors in the data, not refusals by a rule: such a use is audited like a successful one."""
 
+_SET_UP = frozenset(
+    {
+        Opcode.CERT_AUTH_SET_ENFORCEMENT,
+        Opcode.CERT_AUTH_STORE_CERT,
+        Opcode.CHANGE_PSWD,
+        Opcode.CREATE_CO,
+        Opcode.CREATE_USER,
+        Opcode.DELETE_USER,
+        Opcode.MODIFY_OBJECT,
+        Opcode.REGISTER_QUORUM_KEY,
+        Opcode.SET_M_VALUE,
+        Opcode.SHARE_OBJECT,
+    }
+)
+"""What a script does to prepare a cluster. A run with one of these is not empty."""
+
 
 @dataclass(frozen=True)
 class SessionRules:
@@ -57,6 +87,7 @@ class SessionRules:
         internal: whether it is hsmbridge's own session, which the report and the home's strict mode ignore.
         exempt_from: a finding that does not apply to this kind of client.
         program: the client's name for its process, if the client notes its program's requests.
+        notes_ivs: whether the client notes that its program reads the IVs of AES-GCM.
         local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
         hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
     """
@@ -74,6 +105,7 @@ class SessionRules:
     internal: bool = False
     exempt_from: str | None = None
     program: str | None = None
+    notes_ivs: bool = False
     local: bool = False
     hasher: PasswordHasher | None = None
 
@@ -90,31 +122,78 @@ class Context:
         self.ivs = {} if ivs is None else ivs
         self._membership = hsm.membership
         self.tally = NO_TALLY if rules.internal else hsm.tally
+        if session.program.tally is not self.tally:
+            session.program = hsm.programs.named(rules.program, self.tally)
 
     @property
     def settings(self) -> Settings:
         """The settings that apply to this session."""
         return self.hsm.settings.for_client(self.rules.switches)
 
-    def record_finding(self, name: str, detail: str = "", place: str = "") -> None:
-        """See :func:`record_finding`; a remote client's uses are recorded at its login."""
+    @property
+    def tally_for_findings(self) -> Tally:
+        """The HSM's tally; a remote client's findings reach it only with a login."""
+        if self.session.user is not None or self.rules.door.is_owner:
+            return self.tally
+        return self.session.before_login
+
+    def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
+        """See :meth:`Session.record_finding`."""
         if name == self.rules.exempt_from:
             return
 
-        strictness = self.rules.as_aws
-        if self.session.user is not None or self.rules.door.is_owner:
-            record_finding(self.tally, strictness, name, detail, place)
+        outcome = outcome_of(self.tally, self.rules.as_aws, name)
+        if outcome is Outcome.DONE and work is not None:
+            if work.operation == GET_SERVICE:
+                return
+            if work.operation == GET_INSTANCE:
+                outcome = Outcome.ASKED
+
+        self.observe(observation_of(name, detail, place, outcome), work)
+        if outcome is Outcome.REFUSED:
+            raise strict_refusal(name, detail)
+
+    def observe(self, observation: Observation, work: Work | None) -> None:
+        """Count a finding. If it is a refusal or a request, watch for what follows it."""
+        self.tally_for_findings.add(observation)
+        if observation.outcome == Outcome.DONE:
             return
 
-        if strictness is not Strictness.OFF and self.tally.accepts(name):
-            strictness = Strictness.OFF
-        record_finding(self.session.before_login, strictness, name, detail, place)
+        with self.session.program as program:
+            if work is not None and work.operation in (GET_INSTANCE, GET_SERVICE):
+                program.fallbacks.asked(work.key, observation)
+            elif self.session.user is not None:
+                program.fallbacks.refused(observation, work or Work(""))
+
+    def observe_error(self, error: HsmError, work: Work | None = None) -> None:
+        """Record an error, once, if a rule of CloudHSM is its cause."""
+        if name := finding_of(error):
+            error.finding = NO_FINDING
+            detail = FORBIDDEN if depends_on_cluster(name) else error.code.name
+            self.observe(Observation(name, detail, "", Outcome.REFUSED), work)
+
+    @contextmanager
+    def attempt(self, work: Work) -> Iterator[None]:
+        """Observe whether the block's work is refused, or succeeds."""
+        try:
+            yield
+        except HsmError as error:
+            self.observe_error(error, work)
+            raise
+
+        with self.session.program as program:
+            program.fallbacks.succeeded(work)
+
+    def count_iv(self) -> None:
+        """Count an IV that the HSM has made, and that the program has yet to read from its client."""
+        if self.rules.notes_ivs:
+            self.tally.add(UNREAD_IV)
 
     def count_login(self) -> None:
-        """Count a login, and the findings that were used before it."""
-        self.tally.counter("login", "", COMPLETE)[0] += 1
-        for use in self.session.before_login.drain():
-            self.tally.counter(*use)[0] += 1
+        """Count a login, and the findings from before it."""
+        self.tally.add(Observation("login", "", COMPLETE))
+        for observation, times in self.session.before_login.drain():
+            self.tally.add(observation, times)
 
         if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
             self.record_finding("hsm1")
@@ -123,21 +202,24 @@ class Context:
         """Count an operation for the report."""
         self.counter(operation, obj)[0] += 1
         if obj is not None:
-            self.session.program.operations += 1
-            self.session.program.count_served(obj.handle)
+            with self.session.program as program:
+                program.operations += 1
+                program.repeats.used(obj.handle)
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
-        """Return the counter of an operation with this kind of key, and record the findings that the key needs."""
+        """Return the counter of an operation with this key, and record the findings that the key needs."""
+        self.tally.add(Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.settings.mode.name}"))
         if obj is None:
-            return self.tally.counter(operation)
+            return self.tally.counter(Observation(operation))
 
         self.record_key_kind(obj.attributes)
-        self.session.withdraw_refusal(operation, is_secret=obj.object_class == ObjectClass.SECRET_KEY)
 
         kind = obj.key_type.title
         if obj.key_type in (KeyType.RSA, KeyType.EC):
             kind += f" {size_name(obj.attributes)}"
-        return self.tally.counter(operation, kind)
+        digest = label_digest(self.hsm.masker.key, obj.label)
+        key = f"{digest} {obj.handle}" if Attribute.TOKEN in obj.allowed else digest
+        return self.tally.key_counter(Observation(operation, kind, key))
 
     def record_key_kind(self, attributes: Attributes) -> None:
         """Record the finding for a kind of key that some types or modes of HSM lack."""
@@ -146,16 +228,6 @@ class Context:
             self.record_finding(name, "ML-DSA")
         elif name is not None:
             self.record_finding(name)
-
-    def record_forbidden(self, name: str, operation: str, *, is_secret: bool) -> None:
-        """Record that the HSM's type or mode refuses a finding.
-
-        The program meets the same refusal in production. If it goes on with ``operation``, and with a key that is
-        secret or asymmetric as the refused one was, it has another way, and the record is withdrawn.
-        """
-        counter = self.tally.counter(name, FORBIDDEN)
-        counter[0] += 1
-        self.session.note_refusal(operation, counter, is_secret=is_secret)
 
     def transaction(self, entry: Entry | None) -> AbstractContextManager[Transaction]:
         """Begin a transaction of this session; see :meth:`State.transaction`."""
@@ -363,7 +435,10 @@ class Context:
             yield entry
             if not entry.recorded:
                 self.hsm.record(entry)
+            if opcode in _SET_UP:
+                self.count(SET_UP)
         except HsmError as error:
+            self.observe_error(error)
             self.hsm.record_refusal(entry, error.code)
             raise
         except Exception:
@@ -372,15 +447,16 @@ class Context:
             raise
 
     @contextmanager
-    def audit_refusals(self, opcode: Opcode, key: int = 0) -> Iterator[None]:
+    def audit_refusals(self, opcode: Opcode, key: int = 0, work: Work | None = None) -> Iterator[None]:
         """Record the block's operation only if it is refused.
 
-        The fastest operations call :meth:`record_refusal` directly: a generator would cost a tenth of their time.
+        The fastest operations call :meth:`audit_refusal` directly: a generator would cost a tenth of their time.
         """
         try:
             yield
         except HsmError as error:
-            self.record_refusal(opcode, error, key)
+            self.observe_error(error, work)
+            self.audit_refusal(opcode, error, key)
             raise
 
     def record_use(self, opcode: Opcode, key: int = 0) -> None:
@@ -388,7 +464,7 @@ class Context:
         if self.hsm.audits_crypto:
             self.hsm.record(Entry(opcode, self.session.number, self.session.user, key=key))
 
-    def record_refusal(self, opcode: Opcode, error: HsmError, key: int = 0) -> None:
+    def audit_refusal(self, opcode: Opcode, error: HsmError, key: int = 0) -> None:
         """Record a refused use; one that failed because of its data counts as an ordinary use."""
         if error.code not in _DATA_ERRORS or self.hsm.audits_crypto:
             entry = Entry(opcode, self.session.number, self.session.user, key=key)

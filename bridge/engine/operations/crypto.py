@@ -10,6 +10,8 @@ from weakref import ReferenceType, ref
 from cryptography.exceptions import InvalidSignature
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.fallbacks import Work, fingerprint
+from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.keys.attributes import Attribute
 from bridge.engine.limits import MAX_DATA_BYTES, MAX_UNUSED_IVS
 from bridge.engine.mechanisms import MechanismType, mechanism
@@ -34,8 +36,9 @@ class _CachedUse:
     Attributes:
         parameter: the class of the parameter that it covers.
         shortest: the length of the shortest data that it covers, because FIPS mode forbids short digests.
-        generation: that of the HSM's state.
-        version: that of the session's state.
+        generation: the HSM's generation when the checks ran.
+        version: the session's version then.
+        cleared: the value of the tally's ``clearings`` then. The checks record their findings again after a clearing.
     """
 
     obj: ReferenceType[HsmObject]
@@ -45,6 +48,8 @@ class _CachedUse:
     counter: memoryview
     generation: int
     version: int
+    clearings: memoryview
+    cleared: int
 
 
 class Crypto(Part):
@@ -105,12 +110,15 @@ class Crypto(Part):
         """
         if number != MechanismType.AES_GCM:
             ciphertext: Data = self._use("encrypt", handle, number, parameter, data)
+            if number == MechanismType.CLOUDHSM_AES_GCM:
+                self._context.count_iv()
             return ciphertext
 
         if not isinstance(parameter, Gcm) or parameter.iv not in self._ivs:
             raise HsmError(
                 ReturnCode.MECHANISM_PARAM_INVALID,
                 "AES_GCM encrypts with an IV that the HSM made for this one encryption; CLOUDHSM_AES_GCM makes one.",
+                finding="unsupported-algorithm",
             )
 
         del self._ivs[parameter.iv]
@@ -199,6 +207,7 @@ class Crypto(Part):
         """
         hsm = self._hsm
         length = len(data)
+        counter = None
         try:
             cached = self._cache.get((operation, handle, number))
             if (
@@ -207,6 +216,7 @@ class Crypto(Part):
                 and type(parameter) is cached.parameter
                 and self._context.session.version == cached.version
                 and hsm.is_current(cached.generation)
+                and cached.clearings[0] == cached.cleared
                 and length >= cached.shortest
             ):
                 function = cached.function
@@ -223,11 +233,10 @@ class Crypto(Part):
                     "give it in pieces, or a hash of it, if the mechanism allows.",
                 )
 
-            counter[0] += 1
             program = self._context.session.program
             program.operations += 1
-            if program.watched:
-                program.count_served(handle)
+            # A copy, because some mechanisms work in place.
+            watched = bytes(data) if program.is_watched else None
 
             if signature is not None:
                 try:
@@ -242,9 +251,17 @@ class Crypto(Part):
             else:
                 result = function(obj.key, parameter, data)
         except HsmError as error:
-            self._context.record_refusal(Opcode[operation.upper()], error, handle)
+            if counter is not None and not finding_of(error):
+                counter[0] += 1  # the HSM has worked, and found the data wrong
+            # The digests of two hashes do not show whether they are of the same message.
+            is_comparable = not check_only and error.finding != "ecdsa-weak-hash"
+            self._context.observe_error(error, Work(operation, handle, fingerprint(data) if is_comparable else 0))
+            self._context.audit_refusal(Opcode[operation.upper()], error, handle)
             raise
 
+        counter[0] += 1
+        if watched is not None:
+            program.used(operation, handle, watched)
         if hsm.audits_crypto:
             self._context.record_use(Opcode[operation.upper()], handle)
         return result
@@ -256,6 +273,8 @@ class Crypto(Part):
         # Read before the checks, so that a concurrent change invalidates the entry.
         generation = self._hsm.generation
         version = self._context.session.version
+        clearings = self._context.tally.clearings()
+        cleared = clearings[0]
 
         user = self._context.crypto_user()
         self._context.require_same_membership()
@@ -280,5 +299,7 @@ class Crypto(Part):
         use = (operation, handle, number)
         # The entry is removed when the key is freed.
         key = ref(obj, lambda _: cache.pop(use, None))
-        cache[use] = _CachedUse(key, function, type(parameter), shortest, counter, generation, version)
+        cache[use] = _CachedUse(
+            key, function, type(parameter), shortest, counter, generation, version, clearings, cleared
+        )
         return obj, function, counter

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from bridge.engine.findings.fallbacks import GENERATE, GENERATE_PAIR
 from bridge.engine.keys.attributes import Attribute, Attributes
 from bridge.engine.keys.secret import requested_length
 from bridge.engine.mechanisms import MECHANISMS, Mechanism, MechanismType, mechanism
@@ -12,7 +13,7 @@ from bridge.engine.model.quorum import NO_QUORUM, KeyQuorum
 from bridge.engine.model.templates import GENERATED
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
-from bridge.engine.operations.new_keys import add_keys, new_key
+from bridge.engine.operations.new_keys import add_keys, new_key, work_of
 from bridge.engine.operations.sharing import with_access
 from bridge.engine.operations.usage import check_mechanism
 
@@ -33,12 +34,12 @@ class KeyGeneration(Part):
         known = MECHANISMS.get(mechanism_number)
         if known is not None and known.generate_pair is not None:
             opcode = Opcode.GENERATE_KEY_PAIR
-            kind = "generate_pair"
+            kind = GENERATE_PAIR
         else:
             opcode = Opcode.GENERATE_KEY
-            kind = "generate"
+            kind = GENERATE
 
-        with self._context.audit_refusals(opcode):
+        with self._context.audit_refusals(opcode, work=work_of(kind, template)):
             self._context.crypto_user()
             row = self._generator(mechanism_number, template)
             check = check_mechanism(self._context, row, kind, row.check, template)
@@ -72,7 +73,7 @@ class KeyGeneration(Part):
             HsmError: ``ATTRIBUTE_VALUE_INVALID`` for quorum values that are invalid, or above the number of the key's
                 users.
         """
-        with self._context.audit(Opcode.GENERATE_KEY) as entry:
+        with self._context.audit(Opcode.GENERATE_KEY) as entry, self._context.attempt(work_of(GENERATE, template)):
             user = self._context.crypto_user()
             row = self._generator(mechanism_number, template)
             generate = check_mechanism(self._context, row, "generate", row.generate, template)
@@ -80,10 +81,10 @@ class KeyGeneration(Part):
             (key_type,) = row.key_types
             value = generate(template)
             new = new_key(self._context, user, value, template, GENERATED, key_type)
-            self._context.count("generate", new)
 
             new = with_access(self._context, new, shared_with, quorum)
             add_keys(self._context, user, [new], entry)
+            self._context.count("generate", new)
             return new.handle
 
     @operation(later=2)
@@ -107,7 +108,8 @@ class KeyGeneration(Part):
         Raises:
             HsmError: as :meth:`generate_key`.
         """
-        with self._context.audit(Opcode.GENERATE_KEY_PAIR) as entry:
+        work = work_of(GENERATE_PAIR, public)
+        with self._context.audit(Opcode.GENERATE_KEY_PAIR) as entry, self._context.attempt(work):
             user = self._context.crypto_user()
             row = mechanism(mechanism_number)
             generate = check_mechanism(self._context, row, "generate_pair", row.generate_pair, public)
@@ -116,7 +118,7 @@ class KeyGeneration(Part):
             public_key = new_key(self._context, user, pair.public_key(), public, GENERATED)
             private_key = new_key(self._context, user, pair, private, GENERATED)
             private_key = with_access(self._context, private_key, shared_with, quorum)
-            self._context.count("generate", private_key)
 
             add_keys(self._context, user, [public_key, private_key], entry)
+            self._context.count("generate", private_key)
             return public_key.handle, private_key.handle

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.fallbacks import IMPORT
 from bridge.engine.keys.attribute_rules import SECRET_VALUES
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, key_type_of
 from bridge.engine.keys.import_checks import import_value
@@ -13,7 +14,7 @@ from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.settings import Settings
 from bridge.engine.model.templates import IMPORTED
 from bridge.engine.operations.context import Part
-from bridge.engine.operations.new_keys import add_keys, new_key
+from bridge.engine.operations.new_keys import add_keys, new_key, work_of
 
 
 class KeyImport(Part):
@@ -61,7 +62,10 @@ class KeyImport(Part):
 
     def _import(self, templates: Iterable[Attributes], entry: Entry, *, is_implicit: bool = False) -> list[int]:
         user = self._context.crypto_user()
-        keys = [self._parse_import(user, given) for given in templates]
+        keys = []
+        for given in templates:
+            with self._context.attempt(work_of(IMPORT, given)):
+                keys.append(self._parse_import(user, given))
 
         # It is not known what AWS does with the software key of an operation.
         if not is_implicit and any(key.key_type is KeyType.ML_DSA for key in keys):
@@ -77,6 +81,7 @@ class KeyImport(Part):
                 ReturnCode.ACTION_PROHIBITED,
                 "This key was made in software, not in the HSM, and was not imported: "
                 "generate a key of a type and size that the HSM has.",
+                finding="unsupported-key",
             )
 
         secret_type = key_type_of({Attribute.KEY_TYPE: KeyType.AES, **given})
@@ -97,4 +102,5 @@ def _require_implicit_import(settings: Settings) -> None:
             "The HSM works with its own keys only, because implicit import is switched off. "
             "Import the key first: with a KeyFactory or SecretKeyFactory of the provider, or by unwrapping it. "
             "Only hsmbridge has the switch: `hsmbridge configure --enable-implicit-import`.",
+            finding="software-key-in-init",
         )

@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute
 from bridge.engine.model.audit import Opcode
 from bridge.engine.model.objects import HsmObject
@@ -186,4 +186,5 @@ def _require_no_duplicate(obj: HsmObject, others: Sequence[HsmObject]) -> None:
                 ReturnCode.ACTION_PROHIBITED,
                 f"The destination has that key already, with the same value and owner: {other}. "
                 "Delete it first, if it is to be replaced.",
+                finding=NO_FINDING,
             )

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
+from bridge.engine.findings.fallbacks import IMPORT, Work, fingerprint
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.keys.material import Key, describe, encode
 from bridge.engine.limits import MAX_KEYS_HSM1, MIN_RSA_BITS
@@ -18,8 +19,14 @@ from bridge.engine.operations.key_ids import record_reused_ids
 from bridge.engine.state.session import not_logged_in
 from bridge.engine.state.storage import Transaction
 
-_NEW_KEY = "new key"
-"""Stands for generating, importing and unwrapping: each replaces a kind of key that the HSM has refused."""
+
+def work_of(operation: str, template: Attributes) -> Work:
+    """Return the work of importing a key, which its value identifies, or of generating one, which its label does."""
+    values = [str(template.get(Attribute.LABEL, "")).encode(errors="replace")]
+    if operation == IMPORT:
+        given = map(template.get, (Attribute.VALUE, Attribute.PRIVATE_KEY_INFO, Attribute.PUBLIC_KEY_INFO))
+        values = [value for value in given if isinstance(value, bytes)]
+    return Work(operation, data=fingerprint(values[0]) if values else 0)
 
 
 def new_key(
@@ -41,13 +48,7 @@ def new_key(
         HsmError: as :func:`require_kind` and :func:`complete`.
     """
     facts = describe(key, secret_type)
-    is_secret = facts[Attribute.CLASS] == ObjectClass.SECRET_KEY
-    try:
-        require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
-    except HsmError:
-        if name := finding_of_kind(facts):
-            context.record_forbidden(name, _NEW_KEY, is_secret=is_secret)
-        raise
+    require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
 
     if facts[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS:
         template = _ed25519_template(template, facts, provenance)
@@ -59,7 +60,6 @@ def new_key(
         now_ms=context.hsm.now_ms(),
     )
 
-    context.session.withdraw_refusal(_NEW_KEY, is_secret=is_secret)
     if not handle:
         handle = context.hsm.next_handle()
     return HsmObject(handle, user, attributes, encode(key))
@@ -176,6 +176,7 @@ def require_free_label(obj: HsmObject, others: Sequence[HsmObject]) -> None:
             raise HsmError(
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
                 f"The label {obj.label!r} is in use by {other}: choose another, or delete that key first.",
+                finding=NO_FINDING,
             )
 
 
@@ -220,6 +221,7 @@ def _no_room(profile: Profile, limit: int, kind: str, stored: int) -> HsmError:
         f"An HSM of the type {profile.hsm_type} holds at most {limit:,} {kind}; this one has {stored:,}. "
         "Delete keys that nobody needs any more (`hsmbridge key delete`), "
         "or keep keys wrapped outside the HSM (`hsmbridge key wrap`) and unwrap each only while you use it.",
+        finding="full-hsm",
     )
 
 
@@ -234,16 +236,19 @@ def require_kind(attributes: Attributes, mode: Mode, profile: Profile) -> None:
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"This HSM has no {key_type.title} keys: {profile.key_bans[key_type]}.",
+            finding=finding_of_kind(attributes) or "unsupported-key",
         )
 
     if mode is Mode.FIPS and key_type in FIPS_KEY_BANS:
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"This HSM is in FIPS mode, which has no {key_type.title} keys: {FIPS_KEY_BANS[key_type]}.",
+            finding="fips-ed25519",
         )
     if mode is Mode.FIPS and key_type is KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
             f"This HSM is in FIPS mode, which has no RSA keys below {MIN_RSA_BITS} bits; "
             f"this one has {number(attributes, Attribute.MODULUS_BITS)}.",
+            finding="fips-small-rsa",
         )

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.programs import ANY_KEY, SERVED, SESSION_KEYS, Request
-from bridge.engine.findings.strict_mode import withdraw
-from bridge.engine.keys.attributes import ObjectClass
+from bridge.engine.findings.callers import CALLER
+from bridge.engine.findings.fallbacks import Work
+from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
+from bridge.engine.findings.observations import Outcome, Tally
+from bridge.engine.findings.programs import Request
+from bridge.engine.findings.rules import pkcs11
+from bridge.engine.findings.strict_mode import observation_of, short_place
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
 
@@ -18,95 +22,96 @@ _HABITS: Mapping[Request, str] = {
     Request.ATTRIBUTES: "attributes-for-each-operation",
 }
 
-_WITHDRAWABLE = frozenset(
-    {
-        "ecdh-plain-key",
-        "ecdsa-p1363",
-        "eddsa-in-parts",
-        "engine-rsa-size",
-        "gcm-in-parts",
-        "gcm-iv-not-read",
-        "gcm-iv-pointer",
-        "missing-attribute",
-        "names-by-oid",
-        "pkcs11-oaep-two-hashes",
-        "standard-exponent",
-        "standard-kdf",
-        "standard-key-wrap",
-        "standard-numbers",
-        "standard-usage",
-        "unsupported-attribute",
-    }
-)
-"""Rows that a client records when it cannot know yet, because a program may end at any time."""
+_ABOUT_IVS: Mapping[Request, Callable[[Tally, str, str], None]] = {Request.NEW_IV: locate_iv, Request.IV: read_iv}
+
+_WITHDRAWABLE = {"ecdh-plain-key", "ecdsa-p1363", "gcm-iv-not-read", "names-by-oid"}
+_WITHDRAWABLE |= {rule.name for rule in pkcs11.RULES}
 
 
 class ProgramRequests(Part):
-    """These operations change nothing in the HSM, and do nothing without a login."""
+    """These operations change nothing in the HSM, and need no login.
+
+    A ``name`` is that of a finding, a ``detail`` is for example an algorithm and never a secret, and a ``place`` is
+    where in the user's program it happened. A refusal with its ``work`` can be handled, by doing that work.
+    """
+
+    @operation(quick=True, later=1, name="useAddition")
+    def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
+        """Record that the program does something that may fail with AWS.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if there is no such finding, and its own code if the strict mode refuses it.
+        """
+        # Older jars send the name of each KeyFactory for ML-DSA, which AWS has. The engine notices imports itself.
+        is_factory = name == "ml-dsa-import" and detail.upper().startswith(("ML-DSA", "OID.", "2.16."))
+        if not is_factory:
+            self._context.record_finding(name, detail, place, work)
+
+    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
+        """Call :meth:`record_finding`; released programs know it by this name."""
+        self.record_finding(name, detail, place)
+
+    @operation(quick=True)
+    def record_refusal(self, name: str, detail: str, place: str, work: Work | None) -> None:
+        """Record that the client itself has refused a call, as AWS's client does.
+
+        Raises:
+            HsmError: ``ARGUMENTS_BAD`` if there is no such finding.
+        """
+        self._context.observe(observation_of(name, detail, place, Outcome.REFUSED), work)
 
     @operation(quick=True)
     def note_request(self, request: Request, subject: int, path: int, place: str) -> None:
-        """Note a request of the program, also one that its client answered from a cache, and record a habit.
+        """Note a request of the program, also one that its client answered from a cache. Most need a login to count.
 
         Args:
             subject: the handle of a new session key, or of a key that a search has found. Otherwise a number that is no
                 handle, and equal for requests about the same thing.
-            path: see :mod:`bridge.engine.findings.programs`; with 0, the request is only counted.
-            place: where in the user's program it happened.
+            path: see :mod:`bridge.engine.findings.habits`; with 0, the request is no part of a habit.
         """
         context = self._context
-        session = context.session
-        if session.user is None:
+        if context.session.user is None and request is not Request.ALGORITHM:
+            return
+        if request is Request.SEARCH and context.rules.program is not None:
+            context.count("find")
+
+        place = short_place(place)
+        if request in _ABOUT_IVS:
+            _ABOUT_IVS[request](context.tally, HAS_NO_IV if subject else "", place)
             return
 
-        if context.rules.program is not None:
-            session.program = self._hsm.programs.named(context.rules.program)
-            if request is Request.SEARCH:
-                context.count("find")
-        if not path:
-            return
-
-        if request is Request.ABANDONED_KEY:
-            session.abandon(subject)
-        elif request is Request.SESSION_KEY:
-            self._note_session_key(subject, path, place)
-        else:
-            self._hsm.programs.enter_round(context.tally.round())
-            if self._hsm.programs.is_repeated(session.program, request, subject, path):
-                self._note_habit(request, subject, place)
-
-    def _note_habit(self, request: Request, subject: int, place: str) -> None:
-        """Record a habit, and begin to count the operations that its requests serve."""
-        context = self._context
-        habit = _HABITS[request]
-        context.record_finding(habit, "", place)
-
-        key = ANY_KEY
-        if request is Request.SEARCH:
-            found = context.session.get(subject) or self._hsm.get(subject)
-            # Programs often use a public key outside the HSM.
-            if found is not None and found.object_class is not ObjectClass.PUBLIC_KEY:
-                key = subject
-
-        served = context.tally.counter(SERVED, habit, place)
-        self._hsm.programs.watch(context.session.program, key, habit, place, served)
-
-    def _note_session_key(self, handle: int, path: int, place: str) -> None:
-        session = self._context.session
-        with session.key_lock():
-            pile = session.add_to_pile(handle, path, self._context.tally.round())
-            if pile is not None and pile.keys >= SESSION_KEYS and pile.finding is None:
-                pile.finding = self._context.tally.counter("session-keys-never-destroyed", "", place)
-                pile.finding[0] += 1
+        with context.session.program as program:
+            match request:
+                case Request.ALGORITHM:
+                    program.fallbacks.used_algorithm(subject, context.tally_for_findings)
+                case Request.REFUSAL:
+                    program.fallbacks.locate(place)
+                case Request.REFUSED_MESSAGE:
+                    program.fallbacks.refused_message(subject)
+                case Request.MESSAGE:
+                    program.fallbacks.messages.keep(CALLER.thread, subject)
+                case Request.ABANDONED_KEY:
+                    program.session_keys.ended(subject, by_program=False)
+                case Request.SESSION_KEY if path and context.session.get(subject) is not None:
+                    program.session_keys.made(subject, path, place)
+                case _ if path and request in _HABITS:
+                    program.repeats.requested(_HABITS[request], subject, path, place, program.operations)
 
     @operation(quick=True)
     def withdraw_addition(self, name: str, detail: str, place: str) -> None:
-        """Take back one :meth:`record_finding` with the same arguments.
+        """Record that a client up to 0.5.0 has seen the program handle a :meth:`record_finding` with these arguments.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` unless it is one of the few rows that a client records before it can know.
+            HsmError: ``ARGUMENTS_BAD`` unless it is one of the few findings for which they do so.
         """
         if name not in _WITHDRAWABLE:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A use of {name[:32]!r} cannot be withdrawn.")
-        if self._context.session.user is not None:
-            withdraw(self._context.tally.counter(name, detail, place))
+        if self._context.session.user is None:
+            return
+
+        def count(outcome: Outcome) -> int:
+            return self._context.tally.counter(observation_of(name, detail, place, outcome))[0]
+
+        # One that comes after a clearing is not about a later use.
+        if count(Outcome.WITHDRAWN) < count(Outcome.DONE) + count(Outcome.REFUSED):
+            self._context.tally.add(observation_of(name, detail, place, Outcome.WITHDRAWN))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.limits import MAX_QUORUM, MAX_TOKENS, MIN_QUORUM
 from bridge.engine.model.audit import Opcode
 from bridge.engine.model.quorum import (
@@ -127,7 +127,7 @@ class QuorumManagement(Part):
 
         _require_role(actor, service)
         if service in ADMIN_SERVICES and service not in self._hsm.profile.services:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This HSM's type has no service {service}.")
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This HSM's type has no service {service}.", finding="hsm2m-only")
 
     def _require_key_with_quorum(self, actor: Actor, service: Service, key: int) -> None:
         obj = self._context.key(key, actor.name)
@@ -135,6 +135,7 @@ class QuorumManagement(Part):
             raise HsmError(
                 ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
                 f"{obj} has no quorum value for {service}: it needs no approval.",
+                finding=NO_FINDING,
             )
 
     def _make_room_for_token(self, transaction: Transaction, actor: Actor, service: Service, key: int) -> list[Token]:
@@ -152,6 +153,7 @@ class QuorumManagement(Part):
                 ReturnCode.DEVICE_MEMORY,
                 f"The HSM has {MAX_TOKENS} tokens, the maximum: "
                 "use them, or delete them with `quorum token-sign delete`.",
+                finding="quota",
             )
         return remaining
 

@@ -44,26 +44,6 @@ class SettingsManagement(Part):
         """The strict mode of this session."""
         return self._context.rules.as_aws
 
-    @operation(quick=True, name="useAddition")
-    def record_finding(self, name: str, detail: str = "", place: str = "") -> None:
-        """Record the use of a row of ``FINDINGS``; needs no login.
-
-        Args:
-            detail: for example an algorithm's name; never a secret.
-            place: where in the user's program it happened.
-
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` if there is no such row, and the row's own code if the strict mode refuses it.
-        """
-        # Older jars send the name of each KeyFactory for ML-DSA, which AWS has. The engine notices imports itself.
-        is_factory = name == "ml-dsa-import" and detail.upper().startswith(("ML-DSA", "OID.", "2.16."))
-        if not is_factory:
-            self._context.record_finding(name, detail, place)
-
-    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """Call :meth:`record_finding`; released programs know it by this name."""
-        self.record_finding(name, detail, place)
-
     def hsm_info(self) -> dict[str, object]:
         """Describe the HSM with the fields of ``cluster hsm-info``."""
         mode = self.settings.mode
@@ -160,7 +140,9 @@ class SettingsManagement(Part):
                 if any(anchor.certificate == text for anchor in anchors):
                     raise HsmError(ReturnCode.DATA_INVALID, "Invalid Certificate: Trust anchor already exists.")
                 if len(anchors) >= MAX_TRUST_ANCHORS:
-                    raise HsmError(ReturnCode.DEVICE_MEMORY, "Maximum number of certificates registered.")
+                    raise HsmError(
+                        ReturnCode.DEVICE_MEMORY, "Maximum number of certificates registered.", finding="quota"
+                    )
 
                 taken = {anchor.reference for anchor in anchors}
                 reference = next(number for number in range(1, MAX_TRUST_ANCHORS + 1) if number not in taken)
@@ -232,6 +214,7 @@ class SettingsManagement(Part):
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
                 f"An HSM of the type {profile.hsm_type} has no mutual TLS of its own; an hsm2m.medium has.",
+                finding="hsm2m-only",
             )
 
         self._context.record_finding("hsm2m-only", "cluster mtls")

@@ -93,11 +93,10 @@ def check_mechanism(
         context.record_finding(finding)
         return function
 
-    is_secret = key_type in (KeyType.DES3, KeyType.GENERIC_SECRET)
-    context.record_forbidden(finding, operation.removesuffix("_pair"), is_secret=is_secret)
     raise HsmError(
         ReturnCode.MECHANISM_INVALID,
         f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
+        finding=finding,
     )
 
 

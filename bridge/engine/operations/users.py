@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 from dataclasses import replace
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.limits import MAX_USERS_HSM1
 from bridge.engine.model.audit import Entry, Opcode
 from bridge.engine.model.passwords import PasswordHash
@@ -261,7 +261,7 @@ class UserManagement(Part):
             if user.role is Role.UNACTIVATED_ADMIN:
                 return user
         # Scripts compare the whole text with AWS's, so it has no remedy and no full stop.
-        raise HsmError(ReturnCode.ACTION_PROHIBITED, "Cluster has already been activated")
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, "Cluster has already been activated", finding=NO_FINDING)
 
     @operation(everywhere=True)
     def register_approver_key(self, public_key: bytes, approval_data: bytes, signature: bytes) -> UserInfo:
@@ -320,7 +320,9 @@ def add_user(context: Context, transaction: Transaction, new: User, approval: Ap
 
     limit = context.hsm.profile.users
     if len(users) >= limit:
-        raise HsmError(ReturnCode.DEVICE_MEMORY, f"The HSM has {limit:,} users, the maximum; delete others first.")
+        raise HsmError(
+            ReturnCode.DEVICE_MEMORY, f"The HSM has {limit:,} users, the maximum; delete others first.", finding="quota"
+        )
     if len(users) >= MAX_USERS_HSM1:
         context.record_finding("hsm2m-only", "users")
     approve(context, transaction, approval, Service.USER)
@@ -344,6 +346,7 @@ def require_logged_out(context: Context, user: User) -> None:
             ReturnCode.USER_ALREADY_LOGGED_IN,
             f"The {user.role.value} {user.name!r} is logged in to another session: "
             "log out there, or end the program that is logged in, and try again.",
+            finding="not-permitted",
         )
 
 

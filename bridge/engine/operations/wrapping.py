@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
+from bridge.engine.findings.fallbacks import Work, fingerprint
+from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, key_type_of, template
 from bridge.engine.keys.import_checks import import_value, parse_unwrapped
 from bridge.engine.keys.secret import derived_length
@@ -42,7 +44,16 @@ def _translate_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
     try:
         yield
     except HsmError as error:
-        raise HsmError(codes.get(error.code, error.code), error.message) from None
+        raise HsmError(codes.get(error.code, error.code), error.message, finding=finding_of(error)) from None
+
+
+def wrapping_work(wrapping: int, handle: int) -> Work:
+    """Return the work of wrapping the key ``handle``."""
+    return Work("wrap", wrapping, fingerprint(str(handle).encode()))
+
+
+def _deriving_work(base: int, parameter: Parameter | None) -> Work:
+    return Work("derive", base, fingerprint(parameter.public_key_info) if isinstance(parameter, Ecdh) else 0)
 
 
 class Wrapping(Part):
@@ -73,7 +84,8 @@ class Wrapping(Part):
                 ``WRAP_TEMPLATE``.
             HsmError: ``KEY_SIZE_RANGE`` if the mechanism does not take a key of its length.
         """
-        with self._context.audit(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry:
+        work = wrapping_work(wrapping, handle)
+        with self._context.audit(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry, self._context.attempt(work):
             user = self._context.crypto_user()
             by = self._context.key(wrapping, user)
             obj = self._context.key(handle, user)
@@ -88,6 +100,8 @@ class Wrapping(Part):
                 wrapped: bytes = with_approvals(
                     self._context, Service.KEY_MANAGEMENT, approvals, lambda _: wrap(by.key, parameter, obj.material)
                 )
+            if number == MechanismType.CLOUDHSM_AES_GCM:
+                self._context.count_iv()
             return wrapped
 
     @operation(later=3, latest=2)
@@ -116,7 +130,8 @@ class Wrapping(Part):
             HsmError: ``TEMPLATE_INCONSISTENT`` if ``given`` contradicts the ``UNWRAP_TEMPLATE``, or asks for a public
                 key.
         """
-        with self._context.audit(Opcode.UNWRAP_KEY, by=handle) as entry:
+        work = Work("unwrap", handle, fingerprint(wrapped))
+        with self._context.audit(Opcode.UNWRAP_KEY, by=handle) as entry, self._context.attempt(work):
             user = self._context.crypto_user()
             obj = self._context.key(handle, user)
             unwrap = check_usage(self._context, obj, Attribute.UNWRAP, number, parameter)
@@ -178,9 +193,10 @@ class Wrapping(Part):
                 on.
             HsmError: ``QUORUM_REQUIRED`` if the base key is a secret key that signs only with approvals.
         """
-        with self._context.audit(Opcode.DERIVE_KEY, by=handle) as entry:
+        work = _deriving_work(handle, parameter)
+        with self._context.audit(Opcode.DERIVE_KEY, by=handle) as entry, self._context.attempt(work):
             if isinstance(parameter, Ecdh) and parameter.plain:
-                self._require_plain_ecdh(in_clear=False)
+                self._require_plain_ecdh(work, in_clear=False)
 
             user = self._context.crypto_user()
             new = self._derive_key(user, handle, number, given, parameter)
@@ -196,11 +212,12 @@ class Wrapping(Part):
                 key would not be ``EXTRACTABLE``, or would be ``WRAP_WITH_TRUSTED``.
             HsmError: as :meth:`derive`.
         """
-        with self._context.audit(Opcode.DERIVE_KEY, by=handle):
+        work = _deriving_work(handle, parameter)
+        with self._context.audit(Opcode.DERIVE_KEY, by=handle), self._context.attempt(work):
             user = self._context.crypto_user()
             plain = isinstance(parameter, Ecdh) and parameter.plain
             if plain:
-                self._require_plain_ecdh(in_clear=True)
+                self._require_plain_ecdh(work, in_clear=True)
 
             secret = self._derive_key(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
             _require_clear_extraction(secret, user, switched_on=plain or self._clear_extraction)
@@ -208,13 +225,13 @@ class Wrapping(Part):
                 self._context.record_finding("clear-keys")
             return secret.material
 
-    def _require_plain_ecdh(self, *, in_clear: bool) -> None:
+    def _require_plain_ecdh(self, work: Work, *, in_clear: bool) -> None:
         settings = self._context.settings
+        _require_ecdh_without_kdf(settings, in_clear=in_clear)
         if settings.ecdh_without_kdf:
             self._context.record_finding("ecdh-plain-bytes")
         else:
-            self._context.record_finding("ecdh-plain-key")
-        _require_ecdh_without_kdf(settings, in_clear=in_clear)
+            self._context.record_finding("ecdh-plain-key", work=work)
 
     def _derive_key(
         self, user: str, handle: int, number: int, given: Attributes, parameter: Parameter | None
@@ -249,7 +266,7 @@ class Wrapping(Part):
             entry.set_key(obj)
 
             if obj.object_class is not ObjectClass.PUBLIC_KEY:
-                _require_clear_extraction(obj, user, switched_on=self._clear_extraction)
+                self._require_export(obj, user)
                 self._context.record_finding("clear-keys")
                 if obj.key_type is KeyType.ML_DSA:
                     self._context.record_finding("ml-dsa-in-clear")
@@ -257,6 +274,15 @@ class Wrapping(Part):
             # Reading a public key is not audited, like reading attributes.
             entry.recorded = obj.object_class is ObjectClass.PUBLIC_KEY
             return obj.material
+
+    def _require_export(self, obj: HsmObject, user: str) -> None:
+        try:
+            _require_clear_extraction(obj, user, switched_on=self._clear_extraction)
+        except HsmError as error:
+            # The JCE and PKCS#11 turn this into an answer, such as null. Libraries ask every key that they get.
+            if self._context.rules.program is not None:
+                error.finding = NO_FINDING
+            raise
 
     @property
     def _clear_extraction(self) -> bool:
@@ -316,6 +342,7 @@ def _require_ecdh_without_kdf(settings: Settings, *, in_clear: bool) -> None:
         ReturnCode.ATTRIBUTE_VALUE_INVALID,
         "ECDH without a KDF is off: `hsmbridge configure --enable-ecdh-without-kdf` switches it on. "
         "Or use a KDF, such as ECDHwithX963SHA256KDF.",
+        finding="ecdh-plain-key",
     )
 
 

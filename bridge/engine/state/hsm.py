@@ -10,8 +10,8 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.observations import NO_TALLY
 from bridge.engine.findings.programs import Programs
-from bridge.engine.findings.strict_mode import NO_TALLY
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.keys.attributes import Value
 from bridge.engine.model.audit import Entry, Opcode

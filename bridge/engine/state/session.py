@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import secrets
 import threading
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import NamedTuple, Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.programs import Pile, Piles, Program
-from bridge.engine.findings.strict_mode import PendingUses, withdraw
+from bridge.engine.findings.observations import NO_TALLY, PendingTally
+from bridge.engine.findings.programs import Program
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.users import Actor, Role
@@ -37,17 +37,6 @@ class Presence(Protocol):
         """End all logins of this process. In a fork of it, the logins stay with the parent."""
 
 
-class _Refusal(NamedTuple):
-    """A refusal's counter in the report, and the operation by which a program shows that it has another way.
-
-    ``is_secret`` tells a secret key from an asymmetric one: neither replaces the other.
-    """
-
-    operation: str
-    is_secret: bool
-    counter: memoryview
-
-
 class SavedKeys(NamedTuple):
     """The session keys of one session at a checkpoint, and the HSMs' counts that they are in, by handle."""
 
@@ -61,7 +50,7 @@ class SessionState(Locking):
     Attributes:
         number: names the session in the audit log.
         version: changes with the login and the session keys, and never repeats.
-        before_login: the findings that were used before the login.
+        before_login: the findings from before the login.
         program: the process that the session belongs to.
     """
 
@@ -70,12 +59,10 @@ class SessionState(Locking):
         self.user: Actor | None = None
         self.closed = False
         self.version = 0
-        self.before_login = PendingUses()
-        self.program = Program()
+        self.before_login = PendingTally()
+        self.program = Program(NO_TALLY)
 
         self._presence = presence
-        self._piles = Piles()
-        self._refusal: _Refusal | None = None
         self._keys: dict[int, HsmObject] = {}
         self._counted_in: dict[int, SessionKeyCount] = {}
         self._challenge: bytes | None = None
@@ -131,8 +118,8 @@ class SessionState(Locking):
         self._presence.leave(user)
         self.user = None
 
+        self._observe_ends(self._keys, by_program=False)
         self._keys.clear()
-        self._piles = Piles()
         for handle, count in self._counted_in.items():
             count.discard(handle)
         self._counted_in.clear()
@@ -182,7 +169,7 @@ class SessionState(Locking):
         """Remove a session key, if it still exists."""
         with self._lock:
             self._keys.pop(handle, None)
-            self._piles.remove(handle, by_program=True)
+            self._observe_ends([handle], by_program=True)
             count = self._counted_in.pop(handle, None)
             if count is not None:
                 count.discard(handle)
@@ -202,7 +189,7 @@ class SessionState(Locking):
                 keys = {handle: obj for handle, obj in saved.keys.items() if obj.owner == user.name}
 
             for handle in self._keys.keys() - keys.keys():
-                self._piles.remove(handle, by_program=False)
+                self._observe_ends([handle], by_program=False)
                 if handle in self._counted_in:
                     self._counted_in.pop(handle).discard(handle)
 
@@ -212,37 +199,12 @@ class SessionState(Locking):
                 self._counted_in[handle].add(keys[handle])
 
             self._keys = keys
-            # What comes next is no other way around a refusal that came before.
-            self._refusal = None
             self._bump_version()
 
-    def add_to_pile(self, handle: int, path: int, tally_round: int) -> Pile | None:
-        """Note the path that made a key, and return its session keys of this round; None if it is no session key."""
-        with self._lock:
-            if self._piles.round != tally_round:
-                self._piles = Piles(tally_round)
-            if handle not in self._keys:
-                return None
-            return self._piles.add(handle, path)
-
-    def abandon(self, handle: int) -> None:
-        """Note that the program will not destroy a session key itself."""
-        with self._lock:
-            self._piles.remove(handle, by_program=False)
-
-    def note_refusal(self, operation: str, counter: memoryview, *, is_secret: bool) -> None:
-        """Keep the latest refusal by the HSM's type or mode, for :meth:`withdraw_refusal`."""
-        with self._lock:
-            self._refusal = _Refusal(operation, is_secret, counter)
-            self._bump_version()  # a use that is cached would not ask
-
-    def withdraw_refusal(self, operation: str, *, is_secret: bool) -> None:
-        """Take the latest refusal out of the report, if this operation replaces the refused one."""
-        with self._lock:
-            refusal = self._refusal
-            if refusal is not None and refusal.operation == operation and refusal.is_secret == is_secret:
-                withdraw(refusal.counter)
-                self._refusal = None
+    def _observe_ends(self, handles: Iterable[int], *, by_program: bool) -> None:
+        with self.program as program:
+            for handle in handles:
+                program.session_keys.ended(handle, by_program=by_program)
 
     def key_lock(self) -> AbstractContextManager[object]:
         """Return the lock for changes of existing session keys."""

@@ -228,7 +228,11 @@ CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session) 
     }
     pthread_mutex_unlock(&library.lock);
     pthread_mutex_unlock(&entry->opening);
-    return place < MAX_SESSIONS ? CKR_OK : CKR_SESSION_COUNT;
+    if (place >= MAX_SESSIONS) {
+        report_refusal(slot, "quota", "sessions");
+        return CKR_SESSION_COUNT;
+    }
+    return CKR_OK;
 }
 
 CK_RV find_session(CK_SESSION_HANDLE session, CK_SESSION_INFO *found) {
@@ -273,6 +277,13 @@ Call begin_slot_call(CK_SLOT_ID slot, const char *method, size_t arguments) {
     write_request(&call, method, 1 + arguments);
     write_number(&call.request, NO_SESSION);
     return call;
+}
+
+void report_refusal(CK_SLOT_ID slot, const char *finding, const char *detail) {
+    Call call = begin_slot_call(slot, "refused", 2);
+    write_text(&call.request, finding);
+    write_text(&call.request, detail);
+    (void)send_call(call);
 }
 
 Call begin_call(CK_SESSION_HANDLE session, const char *method, size_t arguments) {

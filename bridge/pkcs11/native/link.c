@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,14 +19,18 @@
 
 enum {
     PROTOCOL_VERSION = 1,
-    REQUEST_NUMBER = 1,        /* of every request, because a connection's answers come in order */
     REQUEST_HEAD_ELEMENTS = 2, /* number and method */
     ANSWER_ELEMENTS = 3,       /* number, code and result */
-    FIXED_HELLO_OPTIONS = 5,
+    FIXED_HELLO_OPTIONS = 6,
     ANSWER_MILLISECONDS = 1000 * ANSWER_SECONDS,
     MAX_PROGRAM_NAME = 96,
     MAX_STRICTNESS = 64,
 };
+
+/* A connection's answers come in order, so the number of a request is free to name its thread, for the report. */
+static uint64_t request_number(void) {
+    return (uint64_t)(uintptr_t)pthread_self() % UINT32_MAX + 1;
+}
 
 static const long long NANOSECONDS_PER_SECOND = 1000000000;
 static const CK_RV DEVICE_BUSY = 0x800000bb; /* the daemon's own code, not in PKCS#11 */
@@ -122,7 +127,7 @@ static CK_RV read_answer(int socket, Call *call) {
     size_t elements = read_array(&call->result);
     uint64_t number = read_number(&call->result);
     CK_RV code = (CK_RV)read_number(&call->result);
-    if (call->result.failed || elements != ANSWER_ELEMENTS || number != REQUEST_NUMBER) {
+    if (call->result.failed || elements != ANSWER_ELEMENTS || number != request_number()) {
         return CKR_DEVICE_REMOVED;
     }
 
@@ -168,7 +173,7 @@ void write_request(Call *call, const char *method, size_t arguments) {
     call->method = method;
     write_raw(&call->request, (const uint8_t[LENGTH_BYTES]){0}, LENGTH_BYTES);
     write_array(&call->request, REQUEST_HEAD_ELEMENTS + arguments);
-    write_number(&call->request, REQUEST_NUMBER);
+    write_number(&call->request, request_number());
     write_text(&call->request, method);
 }
 
@@ -224,6 +229,7 @@ static void write_hello(Call *call, const Slot *slot, bool join, const char *str
     write_map(&call->request, options);
     write_option(&call->request, "client", "hsmbridge-pkcs11");
     write_option(&call->request, "program", program);
+    write_option(&call->request, "numbers", "threads");
     write_option(&call->request, "interface", "pkcs11");
     write_option(&call->request, "behavior", place->options);
     write_option(&call->request, "configuration", place->more);

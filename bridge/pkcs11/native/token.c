@@ -165,6 +165,7 @@ CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication,
     }
 
     if ((pApplication || Notify) && !is_standard(slotID)) {
+        report_refusal(slotID, "standard-sessions", "a callback");
         note_reason("Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
         return logged(CKR_ARGUMENTS_BAD);
     }

@@ -5,6 +5,9 @@
 #define NOT_SUPPORTED(name, arguments) \
     __attribute__((weak)) CK_RV name arguments { \
         CK_RV rv = require_open(); \
+        if (rv == CKR_OK) { \
+            report_refusal(FIRST_SLOT, "unsupported-algorithm", #name); \
+        } \
         return logged(rv == CKR_OK ? CKR_FUNCTION_NOT_SUPPORTED : rv); \
     }
 CK_EACH_FUNCTION(NOT_SUPPORTED)

@@ -7,12 +7,10 @@ from __future__ import annotations
 
 import os
 import shutil
-from contextlib import closing
 from pathlib import Path
 
 from bridge.store.disk.layout import CLUSTERS, SERVICE
-from bridge.store.disk.private_files import make_folder
-from bridge.store.home.use_counts import Uses, clear_uses, read_uses
+from bridge.store.home.use_counts import add_uses, clear_uses, read_uses
 
 KEPT_APART = 16
 """The number of clusters whose counts ``report --cluster-id`` still finds."""
@@ -54,11 +52,8 @@ def _move_uses(source: Path, target: Path) -> None:
     if not counts:
         return
 
-    make_folder(target)
+    add_uses(target, counts)
     os.utime(target)
-    with closing(Uses(target)) as uses:
-        for use, count in counts.items():
-            uses.counter(*use)[0] += count
 
     # If the process is killed before the source is deleted, the next attempt must not count them again.
     clear_uses(source)

@@ -1,9 +1,9 @@
-"""Count the operations and findings that programs use, for the report.
+"""Count observations in a home, for the report.
 
 The counts are in memory-mapped files, which costs no system call and survives a killed process. Each process has its
-own file, which a later one reuses. A file is a row of slots: a count of 8 bytes, then name, detail and place in UTF-8,
-separated by tabs and padded with zeros. The last slot has no count, and ends with the number of times that the file
-was cleared.
+own file, which a later one reuses, and a second one for its operations with keys. A file is a row of slots: a count of
+8 bytes, then name, detail, place and any outcome in UTF-8, separated by tabs and padded with zeros. The last slot has
+no count, and ends with the number of times that the file was cleared.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ import os
 import sys
 import threading
 from collections import Counter
-from collections.abc import Iterator
-from contextlib import suppress
+from collections.abc import Iterator, Mapping
+from contextlib import closing, suppress
+from functools import lru_cache
 from pathlib import Path
-from typing import NamedTuple
 
-from bridge.engine.findings.strict_mode import NO_TALLY, Tally
+from bridge.engine.findings.observations import LOST, Observation, Outcome, Tally, new_counter
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.store.disk.free_space import has_spare_room
-from bridge.store.disk.private_files import open_shared
+from bridge.store.disk.private_files import make_folder, open_shared
 from bridge.store.home.accepted_rows import is_accepted
 from bridge.typing_override import override
 
@@ -40,23 +40,20 @@ _FREE_AFTER_CLEARING = 896
 """With fewer free slots, a process whose counts were cleared starts with empty slots again."""
 
 _FREE_FOR_PLACES = 512
-_FREE_FOR_DETAILS = 256
-"""With fewer free slots, uses are counted without details or places, so that there is room for every name."""
+_FREE_FOR_KEYS = 128
+"""With fewer free slots, observations lose their place, and with half as many their detail: names need room."""
 
-
-class Observation(NamedTuple):
-    """An operation with its kind of key, or the arguments of :func:`record_finding`."""
-
-    name: str
-    detail: str = ""
-    place: str = ""
+_OUTCOME_BYTES = 16
 
 
 class Uses(Tally, Locking):
     """The counters of this process in a home; in a read-only home, or on a nearly full disk, they are not saved."""
 
-    def __init__(self, home: Path) -> None:
+    def __init__(self, home: Path, *, of_keys: bool = False) -> None:
         self._home = home
+        self._suffix = "-keys" if of_keys else ""
+        self._reserve = _FREE_FOR_KEYS if of_keys else _FREE_FOR_PLACES
+        self._keys: Uses | None = None if of_keys else Uses(home, of_keys=True)
         self._round = 0
         renew_locks_in_forks(self)
 
@@ -69,8 +66,9 @@ class Uses(Tally, Locking):
     def _drop_file(self) -> None:
         self._memory: mmap.mmap | None = None
         self._counters: dict[bytes, memoryview] = {}
+        self._subjects = set[Observation]()  # those that have a slot for some outcome
         self._free: list[int] = []
-        self._times_cleared = NO_TALLY.counter("")
+        self._times_cleared = new_counter()
         self._times_seen = 0
 
     @override
@@ -79,10 +77,19 @@ class Uses(Tally, Locking):
 
     @override
     def round(self) -> int:
+        if self._times_cleared[0] == self._times_seen:
+            return self._round
         with self._lock:
             if self._times_cleared[0] != self._times_seen:
                 self._begin_round()
             return self._round
+
+    @override
+    def clearings(self) -> memoryview:
+        with self._lock:
+            if self._memory is None:
+                self._open()
+            return self._times_cleared
 
     def _begin_round(self) -> None:
         self._round += 1
@@ -93,7 +100,11 @@ class Uses(Tally, Locking):
             self._open()
 
     @override
-    def counter(self, name: str, detail: str = "", place: str = "") -> memoryview:
+    def key_counter(self, observation: Observation) -> memoryview:
+        return (self._keys or self).counter(observation)
+
+    @override
+    def counter(self, observation: Observation) -> memoryview:
         with self._lock:
             if self._times_cleared[0] != self._times_seen:
                 self._begin_round()
@@ -101,29 +112,33 @@ class Uses(Tally, Locking):
             if memory is None:
                 memory = self._open()
 
-            key = self._key_that_fits(name, detail, place)
+            key = _slot_key(observation)
+            if key not in self._counters:
+                key = _slot_key(self._what_fits(observation))
             if key not in self._counters:
                 if not self._free:  # closed, or a damaged file
-                    return super().counter(name)
+                    return new_counter()
                 at = self._free.pop()
                 memory[at : at + _SLOT] = bytes(_COUNT) + key
                 self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
             return self._counters[key]
 
-    def _key_that_fits(self, name: str, detail: str, place: str) -> bytes:
-        """Return the most detailed key of a use that has a slot already, or for which enough slots are free."""
-        key = _slot_key(name, detail, place)
-        if key in self._counters or len(self._free) > _FREE_FOR_PLACES:
-            return key
+    def _what_fits(self, observation: Observation) -> Observation:
+        """Return as much of an observation as has room. The outcomes of one subject stay together."""
+        if len(self._free) <= 1:
+            return Observation(LOST)
 
-        key = _slot_key(name, detail)
-        if key in self._counters or len(self._free) > _FREE_FOR_DETAILS:
-            return key
-        return _slot_key(name)
+        subject = observation._replace(outcome="")
+        if subject not in self._subjects and len(self._free) <= self._reserve:
+            subject = subject._replace(place="")
+        if subject not in self._subjects and len(self._free) <= self._reserve // 2:
+            subject = subject._replace(detail="")
+        self._subjects.add(subject)
+        return subject._replace(outcome=observation.outcome)
 
     def _open(self) -> mmap.mmap:
         try:
-            memory = _map_free_file(self._home / FOLDER)
+            memory = _map_free_file(self._home / FOLDER, self._suffix)
         except OSError:
             memory = mmap.mmap(-1, _SIZE)
 
@@ -131,6 +146,7 @@ class Uses(Tally, Locking):
         for at in reversed(used):
             key = memory[at + _COUNT : at + _SLOT]
             self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
+        self._subjects = {each._replace(outcome="") for _, each, _ in _slots(memory)}
         slots = set(range(0, _SIZE - _SLOT, _SLOT))
         self._free = sorted(slots.difference(used), reverse=True)
 
@@ -144,6 +160,8 @@ class Uses(Tally, Locking):
         with self._lock:
             self._drop_file()
             self._memory = mmap.mmap(-1, _SLOT)
+        if self._keys is not None:
+            self._keys.close()
 
 
 def _count(slot: bytes) -> int:
@@ -158,16 +176,20 @@ def _used_slots(content: bytes | mmap.mmap) -> list[int]:
     return [number * _SLOT for number, count in enumerate(counts) if 0 < count < _MAX_COUNT]
 
 
-def _slot_key(name: str, detail: str = "", place: str = "") -> bytes:
-    text = "\t".join(" ".join(part.split()) for part in (name, detail[:64], place[-180:]))
-    return text.encode(errors="replace")[: _SLOT - _COUNT].ljust(_SLOT - _COUNT, b"\0")
+@lru_cache(maxsize=_SIZE // _SLOT)
+def _slot_key(observation: Observation) -> bytes:
+    text = "\t".join(" ".join(part.split()) for part in (observation.name, observation.detail[:64], observation.place))
+    key = text.encode(errors="replace")[: _SLOT - _COUNT - _OUTCOME_BYTES]
+    if observation.outcome:
+        key += f"\t{observation.outcome}".encode()[:_OUTCOME_BYTES]
+    return key.ljust(_SLOT - _COUNT, b"\0")
 
 
-def _map_free_file(folder: Path) -> mmap.mmap:
+def _map_free_file(folder: Path, suffix: str) -> mmap.mmap:
     """Map the first file that no process has locked; the lock lasts as long as the mapping."""
     folder.mkdir(mode=0o700, exist_ok=True)
     for number in itertools.count():
-        descriptor = open_shared(folder / str(number), os.O_CREAT)
+        descriptor = open_shared(folder / f"{number}{suffix}", os.O_CREAT)
         with open(descriptor, "r+b") as file, suppress(BlockingIOError):
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             _grow(folder, file.fileno())
@@ -221,7 +243,8 @@ def take_uses(home: Path) -> Counter[Observation]:
     for path in _files(home):
         with open(open_shared(path), "r+b", buffering=0) as file:
             content = file.read(_SIZE)
-            for at, use, count in _slots(content):
+            # What follows an observation goes first, or a pair that is counted meanwhile would lose its second half.
+            for at, use, count in sorted(_slots(content), key=lambda slot: slot[1].outcome in ("", Outcome.REFUSED)):
                 os.pwrite(file.fileno(), bytes(_COUNT), at)
                 found[use] += count
 
@@ -231,13 +254,26 @@ def take_uses(home: Path) -> Counter[Observation]:
     return found
 
 
-def has_room_for_uses(home: Path) -> bool:
-    """Return whether a home's disk has room for the counters of another process.
+def add_uses(folder: Path, counts: Mapping[Observation, int]) -> None:
+    """Add counts to those of a folder, without the keys of operations.
+
+    Raises:
+        OSError: if the folder cannot be made.
+    """
+    make_folder(folder)
+    with closing(Uses(folder)) as uses:
+        for observation, count in counts.items():
+            uses.add(observation.without_key(), count)
+
+
+def can_record(home: Path) -> bool:
+    """Return whether another process could save its counters in a home, if that exists.
 
     Raises:
         OSError: if the home cannot be reached.
     """
-    return has_spare_room(home, _SIZE)
+    folder = home / FOLDER if (home / FOLDER).exists() else home
+    return not home.is_dir() or (folder.is_dir() and os.access(folder, os.W_OK) and has_spare_room(folder, _SIZE))
 
 
 def clear_uses(home: Path) -> None:
@@ -249,9 +285,9 @@ def _files(home: Path) -> Iterator[Path]:
     return (home / FOLDER).glob("[0-9]*")
 
 
-def _slots(content: bytes) -> Iterator[tuple[int, Observation, int]]:
+def _slots(content: bytes | mmap.mmap) -> Iterator[tuple[int, Observation, int]]:
     """Yield the position, the use and the count of each slot that has counted something."""
     for at in _used_slots(content):
         key = content[at + _COUNT : at + _SLOT]
         parts = key.rstrip(b"\0").decode(errors="ignore").split("\t")
-        yield at, Observation(*parts[:3]), _count(content[at : at + _COUNT])
+        yield at, Observation(*parts[:4]), _count(content[at : at + _COUNT])

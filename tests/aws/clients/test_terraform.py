@@ -12,7 +12,7 @@ import pytest
 
 from aws.kms.key_store import PASSWORD
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.production.report import collect
+from bridge.production.collection import collect
 from support.aws.container import Container
 from support.aws.served import Served
 from support.aws.xks_proxy import KEY, USES, Running

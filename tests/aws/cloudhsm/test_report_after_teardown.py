@@ -4,8 +4,9 @@ from contextlib import closing
 from pathlib import Path
 
 from bridge.aws.cloudhsm import Homes
+from bridge.engine.findings.observations import Observation
 from bridge.engine.model.profiles import HsmType, Mode
-from bridge.production.report import Observation, collect
+from bridge.production.collection import collect
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.home.retired_uses import KEPT_APART
 from bridge.store.home.use_counts import Uses
@@ -17,7 +18,7 @@ KEY_FILE = Observation("key-files", "masked-object", "deploy.sh")
 
 def record(home: Path, use: Observation) -> None:
     with closing(Uses(home)) as uses:
-        uses.counter(*use)[0] += 1
+        uses.add(use)
 
 
 def delete_last_hsm(customer: Customer, cluster: str) -> None:

@@ -10,7 +10,7 @@ from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.core.names import CONFIGURE_AGENT
 from bridge.engine import HsmError
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.production.report import collect
+from bridge.production.collection import collect
 from bridge.store.disk.layout import set_strictness
 from support.aws.account import REGION, code_of
 from support.aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer, activate, add_alice, session_in

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect, sync_playwright
 
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.store.disk.layout import SERVICE
 from bridge.store.home.use_counts import Uses
@@ -105,9 +106,9 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
 def test_long_report_and_key_fit_every_width(container, browser):
     with closing(Uses(container.home / SERVICE)) as uses:
         for name in FINDINGS:
-            uses.counter(name, "d" * 64)[0] += 1
+            uses.counter(Observation(name, "d" * 64))[0] += 1
         for number in range(5):
-            uses.counter("key-without-label", "", f"{'Signer' * 25}.java:{number}")[0] += 1
+            uses.counter(Observation("key-without-label", "", f"{'Signer' * 25}.java:{number}"))[0] += 1
     labels = ("--public-label", "payments" * 15, "--private-label", "private")
     container.run_here("key", "generate-asymmetric-pair", "ec", "--curve", "secp521r1", *labels)
     login = dict(line.split("=", 1) for line in container.run("login", "--format", "env").splitlines())

@@ -9,6 +9,7 @@ import pytest
 
 from aws.console.visitor import Visitor, logged_in, text
 from bridge.engine import Attribute, Role
+from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.disk.layout import SERVICE, set_strictness
@@ -26,7 +27,7 @@ MARKUP = "<img src=x>`a`\u202e"
 
 def record(folder: Path, name: str, detail: str = "", place: str = "", times: int = 1) -> None:
     with closing(Uses(folder)) as uses:
-        uses.counter(name, detail, place)[0] += times
+        uses.counter(Observation(name, detail, place))[0] += times
 
 
 def policy(*statements: tuple[str, str, str]) -> dict[str, object]:

@@ -17,7 +17,7 @@ from bridge.aws.cloudhsm import Homes
 from bridge.aws.first_state import FirstState
 from bridge.aws.iam.identities import FIRST_REGION
 from bridge.engine import HsmError
-from bridge.production.report import collect
+from bridge.production.collection import collect
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY
 from support.aws.container import Container
 from support.aws.customer import NEW, Customer, session_in

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import jar_path, jdk
+from bridge.server.status import read_status
 from support.aws.container import Container
 from support.cli.command import clean_environment, process, run
 from support.server.daemon import short_home
@@ -169,7 +170,8 @@ def test_no_warning_if_the_endpoint_may_be_the_home_s_own_daemon(pristine_home, 
         run(home, {}, "certs", "create")
         assert process(home, {}, "serve", option).returncode == 0
         try:
-            result = run(home, {"HSMBRIDGE_ENDPOINT": "localhost:2223"}, "report")
+            endpoint, *_ = read_status(home).facts.get("listen") or ["localhost:2223"]
+            result = run(home, {"HSMBRIDGE_ENDPOINT": endpoint}, "report")
         finally:
             process(home, {}, "serve", "--stop")
 

@@ -3,7 +3,7 @@
 import re
 from typing import Any
 
-from cli.dialogue import Dialogue
+from support.cli.dialogue import Dialogue
 
 REFERENCE = re.compile("0x[0-9a-f]{16}")
 CHECK_VALUE = re.compile("0x[0-9a-f]{6}")

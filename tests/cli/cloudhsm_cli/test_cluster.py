@@ -9,8 +9,8 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import ReturnCode, Session
-from cli.dialogue import dialogue
 from support.cli.command import ADMIN, ALICE, answer, refusal, run
+from support.cli.dialogue import dialogue
 from support.engine.samples import new_aes, refused
 from support.users import log_in
 

@@ -11,12 +11,12 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine.model.profiles import HsmType
-from bridge.production.report import Observation, collect
+from bridge.production.collection import collect
 from bridge.store import create_home, read_audit
 from cli.cloudhsm_cli.shapes import user
-from cli.dialogue import dialogue
 from cli.quorum_steps import PASSWORD, approvers, new_token
 from support.cli.command import ADMIN, ALICE, Cli
+from support.cli.dialogue import dialogue
 from support.cli.pseudo_terminal import converse
 from support.server.daemon import Daemon, serving, short_home
 from support.users import PASSWORDS
@@ -172,4 +172,4 @@ def test_user_is_not_replicated_to_an_hsm1(cli, clone_home):
     assert cli.refused(USER, HSMBRIDGE_AS_AWS="true", **logins).startswith("User replicate failed on 1 of 1")
 
     assert cli.ok(USER)["user"]["username"] == "carol"
-    assert collect(clone_home)[Observation("replicate-user-to-hsm1")] == 2
+    assert {use.outcome for use in collect(clone_home) if use.name == "replicate-user-to-hsm1"} == {"refused", ""}

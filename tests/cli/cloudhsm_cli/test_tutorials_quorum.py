@@ -25,9 +25,9 @@ from cli.cloudhsm_cli.shapes import (
     user,
 )
 from cli.cloudhsm_cli.tutorial_steps import HASH, RSA, UNWRAPPED, WRAPPED, unwrap_outside
-from cli.dialogue import Dialogue, dialogue
 from support.cli.approving import approve, sign_own, write_keys
 from support.cli.command import ADMIN, answer, run
+from support.cli.dialogue import Dialogue, dialogue
 from support.cli.openssl import openssl
 from support.users import PASSWORDS
 

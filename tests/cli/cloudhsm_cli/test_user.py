@@ -12,9 +12,9 @@ import pytest
 from bridge.cluster import Cluster
 from bridge.engine import Role, Session, SessionRules
 from cli.cloudhsm_cli.shapes import TOKEN_SIGN
-from cli.dialogue import dialogue
 from support.cli.approving import sign_own, write_keys
 from support.cli.command import ADMIN, Cli
+from support.cli.dialogue import dialogue
 from support.engine.approvers import key_of, pem, register, signed
 from support.users import PASSWORDS, log_in
 from support.waiting import PATIENCE

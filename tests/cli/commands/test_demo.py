@@ -37,9 +37,9 @@ def test_the_export_is_refused_after_the_jar_is_verified(output):
 def test_the_report_has_one_finding_with_its_line_and_remedy(folder, output):
     lines = (folder / "Vault.java").read_text().splitlines()
     (number,) = (number for number, line in enumerate(lines, 1) if "P1363" in line)
-    report = output.partition("$ hsmbridge report\n")[2]
+    report = output.partition("$ hsmbridge report ")[2]
 
-    assert list(objections(folder / "hsm")) == ["ecdsa-p1363"]
+    assert list(objections(folder / "hsm", of_the_test="key-not-extractable")) == ["ecdsa-p1363"]
     assert f"at Vault.main(Vault.java:{number})" in report
     assert "Use `…withECDSA`, and convert its DER." in report
 

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from click.testing import Result
 
-from cli.dialogue import dialogue
 from cli.quorum_steps import log_in, register
 from support.cli.command import ADMIN, ALICE, answer, refusal, run
+from support.cli.dialogue import dialogue
 from support.server.door import Door, make_certificate
 
 NOWHERE = Path("/nonexistent")

@@ -110,7 +110,7 @@ def test_strict_mode_makes_findings_usage_errors(home, tmp_path, line, row, text
     assert f"({row}, documented)" in refused.stderr
     assert not any(new.iterdir())
     answer(run(home, PIN | LAX, *words))
-    assert [count for use, count in read_uses(home).items() if use.name in CLI_FINDINGS] == [2]
+    assert {use.outcome: n for use, n in read_uses(home).items() if use.name in CLI_FINDINGS} == {"refused": 1, "": 1}
 
 
 def test_strict_mode_refuses_importing_a_masked_object(home, tmp_path):

@@ -11,8 +11,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 from bridge.engine.findings.rules.table import DOORS, FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.home.use_counts import clear_uses, read_uses
-from cli.dialogue import dialogue
 from support.cli.command import Cli, run
+from support.cli.dialogue import dialogue
 from support.cli.stock import shell
 from support.server.daemon import running
 from support.users import PASSWORDS
@@ -127,7 +127,7 @@ def test_a_daemon_refuses_with_aws_text_before_a_key_is_made(cli, endpoint):
     assert cli.ok("key list --verbose", HSMBRIDGE_ENDPOINT=endpoint)["total_key_count"] == 0
 
 
-def test_only_set_attribute_selects_a_session_key_by_reference(home):
+def test_a_session_key_by_reference_is_a_note_for_older_clients(home):
     with dialogue(home) as interactive:
 
         def ok(line: str) -> Any:

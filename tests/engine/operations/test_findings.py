@@ -4,9 +4,10 @@ from collections import defaultdict
 
 import pytest
 
-from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine import Attribute, Hsm, KeyType, MechanismType, Role, Session, SessionRules
+from bridge.engine.findings.observations import AVAILABILITY_CHECK, Tally
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.engine.findings.strict_mode import AVAILABILITY_CHECK, Strictness, Tally
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_KEY_SHARES
 from bridge.engine.mechanisms.parameters import Iv
 from bridge.engine.model.profiles import HsmType, Mode
@@ -46,8 +47,10 @@ class Counts(Tally):
         self._counters = defaultdict(lambda: memoryview(bytearray(8)).cast("Q"))
         self.accepted = set()
 
-    def counter(self, name, detail="", place=""):
-        return self._counters[name, detail]
+    def counter(self, observation):
+        return self._counters[observation.name, observation.detail]
+
+    key_counter = counter
 
     def accepts(self, name):
         return name in self.accepted
@@ -262,24 +265,3 @@ def test_derived_secret_in_clear_counts_once(hsm, session, counts, use, finding)
 def test_use_that_fips_mode_would_refuse_counts(session, counts, use, finding):
     prepare(session, use)(new_key(session, use.key_type, use.object_class), {})
     assert counts.findings() == {finding}
-
-
-def test_refused_use_counts_until_the_program_uses_a_like_key_instead(counts):
-    session = fips_session(counts)
-    with refused(ReturnCode.MECHANISM_INVALID):
-        session.encrypt(new_key(session, KeyType.DES3, SECRET), M.DES3_ECB, bytes(8))
-    assert counts.of("fips-triple-des") == 1
-
-    session.encrypt(new_aes(session), M.AES_ECB, bytes(16))
-    assert counts.findings() == set()
-
-
-def test_refused_key_counts_until_the_program_makes_a_like_key_instead(counts):
-    session = fips_session(counts)
-    with refused(ReturnCode.KEY_TYPE_INCONSISTENT):
-        new_key(session, KeyType.EC_EDWARDS, PRIVATE)
-    new_aes(session)
-    assert counts.of("fips-ed25519") == 1
-
-    new_pair(session)
-    assert counts.findings() == set()

@@ -8,6 +8,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.junit.AcceptFinding;
 import io.hsmbridge.junit.CloudHsmTest;
+import io.hsmbridge.junit.ExpectFinding;
 import io.hsmbridge.testing.AwsEndpoint;
 import io.hsmbridge.testing.Drill;
 import io.hsmbridge.testing.Outcome;
@@ -16,7 +17,10 @@ import io.hsmbridge.testing.TestHsm;
 import java.net.URI;
 import java.security.Key;
 import java.security.KeyStore;
+import java.security.NoSuchAlgorithmException;
 import java.security.Security;
+import java.security.Signature;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Test;
@@ -30,6 +34,14 @@ class ReceiptsTest {
   @AcceptFinding(name = "search-for-each-operation", reason = "Ten requests a day")
   void signsManyOrders() throws Exception {
     App.searchEachTime();
+  }
+
+  @Test
+  @ExpectFinding(name = "ecdsa-p1363", reason = "The signer probes for it")
+  void lacksP1363() {
+    assertThrows(
+        NoSuchAlgorithmException.class,
+        () -> Signature.getInstance("SHA256withECDSAinP1363Format", "CloudHSM"));
   }
 }
 
@@ -102,6 +114,12 @@ class FaultsTest {
   void isThrottled(TestHsm hsm) {
     Outcome outcome = hsm.drill(Drill.THROTTLE, () -> service.sign(DATA));
     assertTrue(outcome.survived(), outcome::toString);
+  }
+
+  @Test
+  void signsInTheHsm(TestHsm hsm) throws Exception {
+    service.sign(DATA);
+    assertEquals(Map.of("generate", 1L, "sign", 1L), hsm.operations("orders"));
   }
 
   @Test

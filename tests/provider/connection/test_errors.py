@@ -4,8 +4,9 @@ from typing import Any
 
 import pytest
 
+from bridge.engine import ReturnCode
 from provider.accounts import Jvm
-from provider.jca import EXCEPTIONS, SIGNATURE_ERROR, java
+from provider.jca import EXCEPTIONS, java
 
 REMOVED = 0x32
 COUNT = 0xB1
@@ -41,9 +42,19 @@ def test_messages_begin_with_the_text_of_aws(errors, code, exception, text):
     converted = errors.unchecked(refusal(code))
     assert converted.getClass().getName() == f"{EXCEPTIONS}.{exception}"
     assert str(converted.getMessage()) == f"{text}What happened."
-    login = errors.login(refusal(code))
-    assert login.getClass().getName() == "javax.security.auth.login.LoginException"
-    assert str(login.getMessage()) == f"{text}What happened."
-    signature = errors.signature(refusal(code))
-    assert signature.getClass().getName() == SIGNATURE_ERROR
-    assert signature.getCause().getClass() == converted.getClass()
+
+
+@pytest.mark.parametrize("call", ["signature", "invalidKey", "wrap", "keySpec", "agreement", "keyStore", "destroy"])
+@pytest.mark.parametrize(
+    ("code", "exception"),
+    [(ReturnCode.DEVICE_BUSY, "InternalException"), (ReturnCode.DEVICE_REMOVED, "ProviderException")],
+)
+def test_a_busy_or_lost_hsm_has_one_exception_in_every_call(errors, call, code, exception):
+    with pytest.raises(java(f"{EXCEPTIONS}.{exception}")):
+        getattr(errors, call)(refusal(code))
+
+
+def test_a_login_has_that_exception_only_if_the_hsm_is_busy(errors):
+    assert errors.login(refusal(ReturnCode.DEVICE_REMOVED)).getClass().getSimpleName() == "LoginException"
+    with pytest.raises(java(f"{EXCEPTIONS}.InternalException")):
+        errors.login(refusal(ReturnCode.DEVICE_BUSY))

@@ -49,6 +49,8 @@ def main(classes: str, seconds: str, seed: str, threads: str) -> None:
         # A client keeps a connection, with its parts, for each thread that was active at the same time as others.
         # The JVM keeps the one instance of a lambda without variables from its first use, which may be in a rare race.
         extra = [(name, n) for name, n in (counts - before).items() if n > 1 or "$$Lambda" not in name]
+        # The observations of habits grow up to a bound, which tests/engine/test_habits.py proves.
+        extra = [(name, n) for name, n in extra if not name.startswith("bridge.engine.findings.")]
         return {name: n for name, n in extra if n > int(threads) or not name.startswith(CONNECTION_PARTS)}
 
     start_provider(classes)

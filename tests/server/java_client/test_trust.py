@@ -158,7 +158,7 @@ INVALID_ANSWERS: dict[str, Callable[[int], bytes]] = {
     "nil for bytes": lambda number: frame(number, 0, None),
     "a code that is no number": lambda number: frame(number, "0", b"signature"),
     "a message that is no text": lambda number: frame(number, 5, b"\xff"),
-    "four GiB of bytes": lambda number: struct.pack(">I", 8) + b"\x93" + bytes([number]) + b"\x00\xc6\xff\xff\xff\xff",
+    "four GiB of bytes": lambda number: struct.pack(">I2sI", 12, b"\x93\xce", number) + b"\x00\xc6\xff\xff\xff\xff",
     "an array of 4 G elements": lambda number: struct.pack(">I", 5) + b"\xdd\xff\xff\xff\xff",
 }
 

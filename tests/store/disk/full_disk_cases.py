@@ -120,12 +120,12 @@ def test_counters_leave_the_last_space_to_the_hsm(disk, free):
 
     assert run(home, ALICE, "keys").exit_code == 0
     assert [file for file in (home / "uses").iterdir() if file.stat().st_size] == []
-    assert "is nearly full, so the report may lack uses" in run(home, {}, "report").stderr
+    assert "lost-observations" in run(home, {}, "report").stdout
 
     (disk / "ballast").unlink()
     assert process(home, ALICE, "keys").returncode == 0
     assert read_uses(home)
-    assert run(home, {}, "report").stderr == ""
+    assert "lost-observations" not in run(home, {}, "report").stdout
 
 
 def test_home_is_created_on_a_mount_point(disk):

@@ -2,7 +2,8 @@
 
 from pathlib import Path
 
-from bridge.production.report import collect, report_of
+from bridge.production.collection import collect
+from bridge.production.report import report_of
 
 _AGAINST = ("refused", "may-be-refused", "limits", "habits", "not-recorded")
 

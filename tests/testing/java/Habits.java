@@ -194,12 +194,15 @@ public final class Habits {
   void sharesACipher() throws Exception {
     Cipher cipher = gcm(null);
     cipher.doFinal();
+    cipher.getIV();
     inNewThread(cipher::doFinal);
+    cipher.getIV();
   }
 
   void handsACipherOver() throws Exception {
     Cipher cipher = gcm(null);
     inNewThread(cipher::doFinal);
+    cipher.getIV();
   }
 
   void streamsTooMuch() throws Exception {
@@ -228,9 +231,11 @@ public final class Habits {
   }
 
   private void stream(int length) throws Exception {
-    try (OutputStream out = new CipherOutputStream(OutputStream.nullOutputStream(), gcm(null))) {
+    Cipher cipher = gcm(null);
+    try (OutputStream out = new CipherOutputStream(OutputStream.nullOutputStream(), cipher)) {
       out.write(new byte[length]);
     }
+    cipher.getIV();
   }
 
   private static void inNewThread(Callable<byte[]> work) throws Exception {

@@ -84,13 +84,12 @@ RULES = (
     ),
     FindingRule(
         name="session-key-reference",
-        effect=Effect.REFUSE,
+        effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
         use="selects a session key by its `key-reference`, except in `key set-attribute`",
-        at_aws="refused",
-        remedy="Select it by `attr.label`",
+        at_aws="refused before client SDK 5.18.0",
+        remedy="With an older client, select it by `attr.label`",
         source=guide("ki-cli-sdk"),
-        text="UX000: Ephemeral key is not expected because we cannot build it without HSM Connection",
     ),
     FindingRule(
         name="other-mgf",

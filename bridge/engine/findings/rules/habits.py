@@ -54,11 +54,11 @@ RULES = (
     ),
     FindingRule(
         name="gcm-iv-not-read",
-        effect=Effect.HABIT,
+        effect=Effect.LOSS,
         evidence=Evidence.DOCUMENTED,
-        use="encrypts with AES-GCM, and keeps its own IV or one that it read too early",
+        use="encrypts with AES-GCM, and does not read the IV afterwards",
         at_aws="the HSM uses an IV of its own, so nobody can decrypt the data",
-        remedy="Store what `getIV()` returns after `doFinal` or `wrap`",
+        remedy="Store what `getIV()` returns after each `doFinal` or `wrap`",
         source=guide("java-lib-supported_5"),
     ),
     FindingRule(

@@ -190,6 +190,15 @@ RULES = (
         source=guide("java-lib-configs-getencoded"),
     ),
     FindingRule(
+        name="null-encoding",
+        effect=Effect.TELL,
+        evidence=Evidence.DOCUMENTED,
+        use="asks for the bytes of a key that stays in the HSM",
+        at_aws="`getEncoded()` is null, as here",
+        remedy="Make sure that the program does not need them",
+        source=guide("java-lib-configs-getencoded"),
+    ),
+    FindingRule(
         name="rsa-without-exponent",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,

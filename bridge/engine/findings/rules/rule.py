@@ -1,4 +1,4 @@
-"""The form of a row."""
+"""The form of a rule."""
 
 from enum import StrEnum
 from typing import NamedTuple
@@ -12,6 +12,7 @@ class Effect(StrEnum):
     REFUSE = "refuse"
     LIMIT = "limit"
     HABIT = "habit"  # it works, and harms a program in production
+    LOSS = "loss"  # it works, and its result is of no use to anybody
     HIDE = "hide"  # it keeps uses from the report
     NEED = "need"  # production needs a type, a mode or a setting
     TELL = "tell"  # it can only be reported
@@ -27,7 +28,7 @@ class Evidence(StrEnum):
 
 
 class FindingRule(NamedTuple):
-    """A row of the table.
+    """What a finding means.
 
     Attributes:
         use: the program's action.

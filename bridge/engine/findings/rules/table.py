@@ -1,15 +1,26 @@
-"""All rows, by door and by name."""
+"""All rules, by door and by name."""
 
 from collections.abc import Mapping
 
-from bridge.engine.findings.rules import aws, clients, cluster, command_line, habits, jce, keystore, pkcs11, verdict
+from bridge.engine.findings.rules import (
+    aws,
+    clients,
+    cluster,
+    command_line,
+    habits,
+    jce,
+    keystore,
+    pkcs11,
+    refusals,
+    verdict,
+)
 from bridge.engine.findings.rules.rule import FindingRule
 
 DOORS: Mapping[str, tuple[FindingRule, ...]] = {
     "JCE": (*jce.RULES, *keystore.RULES),
     "PKCS#11": pkcs11.RULES,
     "command line": command_line.RULES,
-    "every client": clients.RULES,
+    "every client": (*refusals.RULES, *clients.RULES),
     "cluster": cluster.RULES,
     "AWS's API": aws.RULES,
     "habits": habits.RULES,
@@ -19,7 +30,7 @@ DOORS: Mapping[str, tuple[FindingRule, ...]] = {
 FORBIDDEN = "this HSM's type or mode has refused it"
 """The detail of a need that the test's HSM did not meet."""
 
-FINDINGS: Mapping[str, FindingRule] = {row.name: row for rows in DOORS.values() for row in rows}
+FINDINGS: Mapping[str, FindingRule] = {rule.name: rule for rules in DOORS.values() for rule in rules}
 
 DEPRECATED: Mapping[str, str] = {
     "hsm1": "hsm1.medium: support ended on 31 March 2026",
@@ -29,23 +40,28 @@ DEPRECATED: Mapping[str, str] = {
     "fips-triple-des": "Triple DES: FIPS mode only decrypts with it, since 2024",
     "fips-pkcs1-encryption": "RSA PKCS#1 v1.5 encryption: FIPS mode refuses it, since 2024",
 }
-"""The rows for features that AWS has deprecated (user guide, "compliance-dep-notif")."""
+"""The rules for features that AWS has deprecated (user guide, "compliance-dep-notif")."""
 
 ABOUT_THE_MACHINE = frozenset({"other-system", "other-jdk", "no-configuration", "wrong-address", "key-on-one-hsm"})
-"""The rows that describe where a test runs. The report's text has them only on request."""
+"""The rules that describe where a test runs. The report's text has them only on request."""
 
 ABOUT_THE_SET_UP = frozenset({"own-commands", "own-options", "import-private-keys", "test-login", "clock"})
-"""The rows that describe how a test was prepared. The report's text only names them, unless it is asked for more."""
+"""The rules that describe how a test was prepared. The report's text only names them, unless it is asked for more."""
 
 ALWAYS_REFUSED_IF_STRICT = frozenset({"secret-usage", "unsupported-read", "standard-numbers"})
-"""The rows that no test can accept in the strict mode: there, the PKCS#11 module lacks what they describe."""
+"""The rules that no test can accept in the strict mode: there, the PKCS#11 module lacks what they describe."""
 
 
 def needs_non_fips(name: str) -> bool:
-    """Return whether a row is refused in FIPS mode."""
+    """Return whether a rule is refused in FIPS mode."""
     return name.startswith("fips-")
 
 
 def needs_hsm2m(name: str) -> bool:
-    """Return whether a row is refused by an hsm1.medium, which is always in FIPS mode."""
+    """Return whether a rule is refused by an hsm1.medium, which is always in FIPS mode."""
     return name == "hsm2m-only" or needs_non_fips(name)
+
+
+def depends_on_cluster(name: str) -> bool:
+    """Return whether an HSM refuses a finding only because of its type or mode."""
+    return needs_hsm2m(name) or name == "ecdsa-weak-hash"

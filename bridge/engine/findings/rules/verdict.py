@@ -24,6 +24,14 @@ RULES = (
         source=guide("cluster-hsm-types"),
     ),
     FindingRule(
+        name="lost-observations",
+        effect=Effect.HIDE,
+        evidence=Evidence.UNKNOWN,
+        use="may have done more than hsmbridge could record in the home",
+        at_aws="it may refuse what was not recorded",
+        remedy="Make the home writable, with room on its disk; then run `hsmbridge report --clear`, and test again",
+    ),
+    FindingRule(
         name="older-client",
         effect=Effect.HIDE,
         evidence=Evidence.UNKNOWN,

@@ -199,7 +199,7 @@ public final class Shell {
   /** Calls the engine's method of this name, the shortest if there are several. */
   private Object operation(String name, MessageReader in) throws Exception {
     var method = Arrays.stream(Engine.class.getMethods())
-        .filter(each -> each.getName().equals(name))
+        .filter(each -> each.getName().equals(name.replace("useAddition", "recordFinding")))
         .min(Comparator.comparing(each -> each.getParameterCount()))
         .orElseThrow();
 
@@ -211,6 +211,7 @@ public final class Shell {
         case "String" -> in.text();
         case "byte[]" -> in.bytes();
         case "Map" -> in.template();
+        case "Work" -> new io.hsmbridge.engine.Work("sign", 1);
         default -> approval(in);
       };
       boolean isNoParameter = arguments.size() == 2 && argument instanceof byte[] bytes && bytes.length == 0;
@@ -257,7 +258,7 @@ public final class Shell {
     @Override
     public void write(ByteBuffer bytes, long deadline) {
       bytes.position(bytes.limit());
-      answer = new MessageWriter().frame(List.of(1, 0, data));
+      answer = new MessageWriter().frame(List.of(Engine.threadNumber(), 0, data));
     }
 
     @Override

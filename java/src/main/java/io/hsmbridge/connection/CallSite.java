@@ -9,7 +9,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The place from which the program has called the provider, and the calls that led there. */
@@ -36,26 +35,6 @@ final class CallSite {
           "io.kotest.",
           "io.cucumber.");
 
-  /**
-   * A part of the program.
-   *
-   * @param caller the method that calls the provider
-   * @param returnsBoolean whether that method returns yes or no
-   * @param test the test on whose behalf it does so; empty if there is none
-   * @param isUnderRunner whether a test runner is among the calls, as in a set-up method
-   */
-  record Origin(String caller, boolean returnsBoolean, String test, boolean isUnderRunner) {
-
-    /**
-     * Returns whether this call carries on what an earlier one began. One test never carries on for
-     * another.
-     */
-    boolean continues(Origin earlier) {
-      boolean isOutsideTests = test.isEmpty() && !isUnderRunner;
-      return earlier.test.isEmpty() || isOutsideTests || test.equals(earlier.test);
-    }
-  }
-
   private final List<StackFrame> frames;
 
   private CallSite(List<StackFrame> frames) {
@@ -76,16 +55,6 @@ final class CallSite {
                 .anyMatch(CallSite::isOfProgram));
   }
 
-  /** Names the program's two nearest calls, in a fraction of the time that all calls take. */
-  static String nearestCall() {
-    return WALKER.walk(
-        all ->
-            all.filter(CallSite::isOfProgram)
-                .limit(2)
-                .map(frame -> methodOf(frame) + "@" + frame.getByteCodeIndex())
-                .collect(Collectors.joining(" ")));
-  }
-
   /** Returns the program's frames, from the nearest one up to the framework that calls it. */
   private List<StackFrame> programFrames() {
     return frames.stream()
@@ -103,44 +72,6 @@ final class CallSite {
         || frame.getDeclaringClass() == Constructor.class
         || frame.getClassName().contains("$$SpringCGLIB$$")
         || frame.getClassName().startsWith("org.junit.jupiter.engine.");
-  }
-
-  /** Returns the part of the program that is calling. */
-  Origin origin() {
-    List<StackFrame> program = programFrames();
-    if (program.isEmpty()) {
-      return new Origin("", false, "", false);
-    }
-    StackFrame caller = program.get(0);
-    StackFrame entry = program.get(program.size() - 1);
-    boolean returnsBoolean = caller.getDescriptor().endsWith(")Z");
-
-    // A class is initialised once for all tests, by whichever comes first.
-    boolean isStartUp =
-        program.stream().anyMatch(frame -> frame.getMethodName().equals("<clinit>"));
-    String test = !isStartUp && isTest(entry) ? methodOf(entry) : "";
-    return new Origin(methodOf(caller), returnsBoolean, test, !isOutsideTests());
-  }
-
-  /** Returns whether a method, as an origin names it, is among the calls. */
-  boolean isWithin(String method) {
-    return frames.stream().map(CallSite::methodOf).anyMatch(method::equals);
-  }
-
-  private static String methodOf(StackFrame frame) {
-    return frame.getClassName() + "." + frame.getMethodName();
-  }
-
-  /**
-   * Returns whether a method has an annotation such as {@code Test} or {@code ParameterizedTest}.
-   */
-  private static boolean isTest(StackFrame frame) {
-    try {
-      return annotationsOf(frame)
-          .anyMatch(annotation -> annotation.annotationType().getName().endsWith("Test"));
-    } catch (LinkageError e) {
-      return false; // one of its class's methods names a class that is missing
-    }
   }
 
   private static Stream<Annotation> annotationsOf(StackFrame frame) {

@@ -1,39 +1,33 @@
 package io.hsmbridge.connection;
 
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
 import io.hsmbridge.socket.RefusedLogin;
 import io.hsmbridge.socket.StoredLogin;
-import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.security.Provider;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import javax.security.auth.login.LoginException;
 
 /**
  * A provider's session with the HSM, and its login; the keys made through the provider share it.
  */
 public final class Connection {
-
-  private static final int MAX_REPORTED = 1024;
 
   private static final AtomicReference<Connection> LENT = new AtomicReference<>();
 
@@ -45,9 +39,7 @@ public final class Connection {
   private static final AtomicReference<RefusedLogin> LAST_REFUSED = new AtomicReference<>();
 
   private final Approvals approvals = new Approvals(this);
-  private final Probes probes = new Probes(this);
-  private final Habits habits = new Habits(this);
-  private final Set<List<String>> reportedFindings = ConcurrentHashMap.newKeySet();
+  private final Observer observer = new Observer(this);
   private final JvmEnvironment environment;
   private final boolean hasLimits;
 
@@ -116,7 +108,7 @@ public final class Connection {
       if (lent == null || !lent.loginAsSameUser(connection)) {
         return connection;
       }
-    } catch (LoginException e) {
+    } catch (LoginException | InternalException e) {
       connection.release();
       LENT.compareAndSet(null, lent);
       throw e;
@@ -147,7 +139,7 @@ public final class Connection {
   public void useSystemLogin() throws LoginException {
     try {
       loginWithSystemCredentials();
-    } catch (LoginException e) {
+    } catch (LoginException | InternalException e) {
       release();
       throw e;
     }
@@ -175,12 +167,8 @@ public final class Connection {
     return approvals;
   }
 
-  public Probes probes() {
-    return probes;
-  }
-
-  public Habits habits() {
-    return habits;
+  public Observer observer() {
+    return observer;
   }
 
   /**
@@ -189,12 +177,7 @@ public final class Connection {
   public void reportEnvironment(Provider provider) {
     environment.report(
         provider,
-        (name, detail) -> recordFinding(name, detail, () -> "", ExceptionMapping::unchecked));
-  }
-
-  /** Returns whether a use is not reported yet, and this thread may call the engine. */
-  public boolean isNewFinding(String name, String detail) {
-    return !reportedFindings.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
+        (name, detail) -> observer.found(name, detail, "", Work.NONE, ExceptionMapping::unchecked));
   }
 
   public boolean hasLimits() {
@@ -214,58 +197,10 @@ public final class Connection {
     recordFinding(name, detail, ExceptionMapping::unchecked);
   }
 
-  /**
-   * Reports that the program uses a feature that AWS lacks, and where. A use is sent once, unless
-   * it is refused.
-   *
-   * @param name a row of the engine's table, docs/findings.md
-   * @param detail such as the name of an algorithm; never a secret
-   * @param exception converts a refusal into AWS's exception
-   */
+  /** Reports a finding at the caller's place; see {@link Observer#found}. */
   public <E extends Exception> void recordFinding(
       String name, String detail, Function<HsmException, E> exception) throws E {
-    recordFinding(name, detail, () -> CallSite.current().place(), exception);
-  }
-
-  /** Returns whether this call has reported the use. */
-  <E extends Exception> boolean recordFinding(
-      String name, String detail, Supplier<String> place, Function<HsmException, E> exception)
-      throws E {
-    if (!isNewFinding(name, detail)) {
-      return false;
-    }
-
-    try {
-      engine().recordFinding(name, detail, place.get());
-    } catch (HsmException e) {
-      if (RefusalTexts.isByStrictMode(e, name)) {
-        throw exception.apply(e);
-      }
-      // An older daemon lacks the method or the row. Other failures are left to the operation that
-      // needs the HSM.
-      if (e.code() != ReturnCodes.ARGUMENTS_BAD) {
-        return false;
-      }
-    }
-
-    // A detail may be a label, and those have no end.
-    if (reportedFindings.size() >= MAX_REPORTED) {
-      reportedFindings.clear();
-    }
-    reportedFindings.add(List.of(name, detail));
-    return true;
-  }
-
-  /** Makes sure that the next use of a finding is sent again. */
-  void forgetFinding(String name, String detail) {
-    reportedFindings.remove(List.of(name, detail));
-  }
-
-  /** Forgets all that was sent to the report, so that it is sent again and not withdrawn. */
-  void forgetReports() {
-    reportedFindings.clear();
-    probes.forget();
-    habits.forget();
+    observer.found(name, detail, Observer.place(), Work.NONE, exception);
   }
 
   /** Signs as {@link Engine#sign} does, with approvals if the HSM requires them. */
@@ -362,7 +297,7 @@ public final class Connection {
       throw ExceptionMapping.login(e);
     } finally {
       // Also a login that the program repeats while it is logged in.
-      habits.loggedIn(credentials.user());
+      observer.loggedIn(credentials.user());
     }
   }
 

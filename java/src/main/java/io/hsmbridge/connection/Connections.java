@@ -29,9 +29,9 @@ public final class Connections {
     }
   }
 
-  /** Makes all connections report anew what they have reported, so that each test has its own. */
+  /** Tells the connections that a test begins. */
   public static void beginTest() {
-    all().forEach(Connection::forgetReports);
+    all().forEach(connection -> connection.observer().beginTest());
     DefaultProviders.forget();
   }
 

@@ -29,6 +29,7 @@ final class SharedSession {
 
   SharedSession(Locator.Result found) {
     engine = found.engine();
+    engine.onRefusal(Observer::locateRefusal);
     terms = found.terms();
     // A daemon's session ends with its sockets, which need no code of this jar to be closed.
     if (!(engine instanceof SocketEngine)) {

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -32,7 +33,43 @@ public abstract class Engine {
    * Names this process for the report. It is not random, because a random source could load this
    * provider.
    */
-  public static final String PROGRAM = ProcessHandle.current().pid() + "-" + System.nanoTime();
+  private static final String PROGRAM = ProcessHandle.current().pid() + "-" + System.nanoTime();
+
+  /** The options of a session that say how this provider reports what its program does. */
+  public static final Map<String, Object> OBSERVING =
+      Map.of("program", PROGRAM, "numbers", "threads", "notes_ivs", true);
+
+  /** These are no refusals by a rule, and are frequent or mean that a further call fails too. */
+  private static final Set<Long> NOT_BY_A_RULE =
+      Set.of(ReturnCodes.SIGNATURE_INVALID, ReturnCodes.DEVICE_REMOVED, ReturnCodes.DEVICE_BUSY);
+
+  private volatile Consumer<Engine> onRefusal = engine -> {};
+
+  /** Returns the number of a request, which tells the engine the calling thread. */
+  public static int threadNumber() {
+    return Math.max(1, System.identityHashCode(Thread.currentThread()));
+  }
+
+  /** Sets what runs after a refused call with keys. It must not refer to the engine's owner. */
+  public final void onRefusal(Consumer<Engine> action) {
+    onRefusal = action;
+  }
+
+  /** Runs that action, and returns the refusal. */
+  protected final HsmException refused(HsmException refusal) {
+    if (!NOT_BY_A_RULE.contains(refusal.code())) {
+      onRefusal.accept(this);
+    }
+    return refusal;
+  }
+
+  private <T> T attempt(Method method, MessageReader.Result<T> result, Object... arguments) {
+    try {
+      return call(method, result, arguments);
+    } catch (HsmException e) {
+      throw refused(e);
+    }
+  }
 
   /** Refuses an argument that is longer than {@link #MAX_DATA}. */
   public static void requireLength(int length) {
@@ -67,10 +104,10 @@ public abstract class Engine {
       byte[] signature,
       ByteBuffer output) {
     if (method == Method.VERIFY) {
-      call(method, MessageReader::nil, key, mechanism, parameter, data, signature);
+      attempt(method, MessageReader::nil, key, mechanism, parameter, data, signature);
       return output;
     }
-    byte[] result = call(method, MessageReader::bytes, key, mechanism, parameter, data);
+    byte[] result = attempt(method, MessageReader::bytes, key, mechanism, parameter, data);
     if (output == null) {
       return ByteBuffer.wrap(result);
     }
@@ -154,19 +191,19 @@ public abstract class Engine {
 
   /** Generates a secret key; the engine adds its defaults to the attributes. */
   public long generateKey(long mechanism, Map<String, Object> template) {
-    return call(Method.GENERATE_KEY, MessageReader::number, mechanism, template);
+    return attempt(Method.GENERATE_KEY, MessageReader::number, mechanism, template);
   }
 
   /** Generates a key pair, and returns the handles of the public and the private key. */
   public long[] generateKeyPair(
       long mechanism, Map<String, Object> publicTemplate, Map<String, Object> privateTemplate) {
-    return call(
+    return attempt(
         Method.GENERATE_KEY_PAIR, MessageReader::pair, mechanism, publicTemplate, privateTemplate);
   }
 
   /** Checks the size, curve or parameter set in the template of a new secret or public key. */
   public void checkGeneration(long mechanism, Map<String, Object> template) {
-    call(Method.CHECK_GENERATION, MessageReader::nil, mechanism, template);
+    attempt(Method.CHECK_GENERATION, MessageReader::nil, mechanism, template);
   }
 
   /**
@@ -175,7 +212,7 @@ public abstract class Engine {
    * secret key's {@code VALUE}.
    */
   public long importKey(Map<String, Object> template) {
-    return call(Method.IMPORT_KEY, MessageReader::number, template);
+    return attempt(Method.IMPORT_KEY, MessageReader::number, template);
   }
 
   /**
@@ -183,7 +220,7 @@ public abstract class Engine {
    * implicit import.
    */
   public long importForUse(Map<String, Object> template) {
-    return call(Method.IMPORT_FOR_USE, MessageReader::number, template);
+    return attempt(Method.IMPORT_FOR_USE, MessageReader::number, template);
   }
 
   /**
@@ -191,7 +228,7 @@ public abstract class Engine {
    * all attributes.
    */
   public long[] find(Map<String, Object> template) {
-    return call(Method.FIND, MessageReader::numbers, template);
+    return attempt(Method.FIND, MessageReader::numbers, template);
   }
 
   /** Returns a string that changes with each change of the keys that this session may see. */
@@ -222,11 +259,11 @@ public abstract class Engine {
    * persistent.
    */
   public void setAttributes(long key, Map<String, Object> template) {
-    call(Method.SET_ATTRIBUTES, MessageReader::nil, key, template);
+    attempt(Method.SET_ATTRIBUTES, MessageReader::nil, key, template);
   }
 
   public void destroy(long key) {
-    call(Method.DESTROY, MessageReader::nil, key);
+    attempt(Method.DESTROY, MessageReader::nil, key);
   }
 
   /**
@@ -272,7 +309,7 @@ public abstract class Engine {
             .map(one -> Arrays.asList(one.username(), one.role(), one.signature()))
             .toList();
     byte[] token = approval.approvalData();
-    return call(
+    return attempt(
         Method.SIGN_APPROVED,
         MessageReader::bytes,
         key,
@@ -288,7 +325,7 @@ public abstract class Engine {
    * {@link #encrypt}.
    */
   public byte[] wrap(long wrappingKey, long mechanism, byte[] parameter, long key) {
-    return call(Method.WRAP, MessageReader::bytes, wrappingKey, mechanism, parameter, key);
+    return attempt(Method.WRAP, MessageReader::bytes, wrappingKey, mechanism, parameter, key);
   }
 
   /**
@@ -302,7 +339,7 @@ public abstract class Engine {
       byte[] parameter,
       byte[] wrapped,
       Map<String, Object> template) {
-    return call(
+    return attempt(
         Method.UNWRAP,
         MessageReader::number,
         unwrappingKey,
@@ -318,7 +355,7 @@ public abstract class Engine {
    * secret.
    */
   public long derive(long baseKey, long mechanism, byte[] parameter, Map<String, Object> template) {
-    return call(Method.DERIVE, MessageReader::number, baseKey, mechanism, parameter, template);
+    return attempt(Method.DERIVE, MessageReader::number, baseKey, mechanism, parameter, template);
   }
 
   /**
@@ -327,7 +364,8 @@ public abstract class Engine {
    */
   public byte[] deriveValue(
       long baseKey, long mechanism, byte[] parameter, Map<String, Object> template) {
-    return call(Method.DERIVE_VALUE, MessageReader::bytes, baseKey, mechanism, parameter, template);
+    return attempt(
+        Method.DERIVE_VALUE, MessageReader::bytes, baseKey, mechanism, parameter, template);
   }
 
   /** Returns the strict mode: {@code false}, {@code true} or {@code limits}. */
@@ -339,23 +377,30 @@ public abstract class Engine {
    * Records that the program uses a feature that AWS lacks; the strict mode may refuse it. Needs no
    * login.
    */
-  public void recordFinding(String name, String detail, String callSite) {
-    call(Method.USE_ADDITION, MessageReader::nil, name, detail, callSite);
+  public void recordFinding(String name, String detail, String callSite, Work work) {
+    if (work.operation().isEmpty()) {
+      call(Method.RECORD_FINDING, MessageReader::nil, name, detail, callSite);
+      return;
+    }
+    try {
+      call(Method.RECORD_FINDING, MessageReader::nil, name, detail, callSite, work.asMap());
+    } catch (HsmException e) {
+      if (!RefusalTexts.lacksArguments(e)) {
+        throw e;
+      }
+      recordFinding(name, detail, callSite, Work.NONE);
+    }
+  }
+
+  /** Records that the provider itself has refused a call, as AWS's does. Needs no login. */
+  public void recordRefusal(String name, String detail, String callSite, Work work) {
+    call(Method.RECORD_REFUSAL, MessageReader::nil, name, detail, callSite, work.asMap());
   }
 
   /**
-   * Takes back one {@link #recordFinding} with the same arguments; the engine allows that for few
-   * rows.
-   */
-  public void withdrawAddition(String name, String detail, String callSite) {
-    call(Method.WITHDRAW_ADDITION, MessageReader::nil, name, detail, callSite);
-  }
-
-  /**
-   * Notes a request of the program, so that the engine can find its habits.
+   * Notes a request of the program, for the report.
    *
-   * @param request {@code connection}, {@code login}, {@code search}, {@code attributes} or {@code
-   *     session-key}
+   * @param request such as {@code search}; docs/protocol.md lists them
    * @param subject the handle of a new session key or of a key that was found; else equal for equal
    *     requests
    * @param path equal for requests to which the same calls have led; with 0, the request is only

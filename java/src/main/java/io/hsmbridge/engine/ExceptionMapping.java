@@ -28,7 +28,7 @@ public final class ExceptionMapping {
 
   private ExceptionMapping() {}
 
-  /** Maps a refusal of login or logout. */
+  /** Maps a refusal of login or logout; throws if the HSM is busy. */
   public static LoginException login(HsmException e) {
     if (e.code() == ReturnCodes.PIN_INCORRECT) {
       return new FailedLoginException(
@@ -41,6 +41,9 @@ public final class ExceptionMapping {
     }
     if (e.code() == ReturnCodes.USER_ALREADY_LOGGED_IN) {
       return new AccountAlreadyLoggedInException(e.getMessage(), e);
+    }
+    if (e.code() == ReturnCodes.DEVICE_BUSY) {
+      throw unchecked(e);
     }
     return withCause(new LoginException(withAwsPrefix(e)), e);
   }
@@ -130,17 +133,17 @@ public final class ExceptionMapping {
 
   /** Maps a refusal while a keystore is changed. */
   public static KeyStoreException keyStore(HsmException e) {
-    return convert(unchecked(e), KeyStoreException::new);
+    return convert(unlessTemporary(e), KeyStoreException::new);
   }
 
   /** Maps a refusal while a keystore is written. */
   public static IOException store(HsmException e) {
-    return convert(unchecked(e), IOException::new);
+    return convert(unlessTemporary(e), IOException::new);
   }
 
   /** Maps a refusal to destroy a key. */
   public static DestroyFailedException destroy(HsmException e) {
-    RuntimeException cause = unchecked(e);
+    RuntimeException cause = unlessTemporary(e);
     return withCause(new DestroyFailedException(cause.getMessage()), cause);
   }
 
@@ -230,8 +233,19 @@ public final class ExceptionMapping {
     return constructor.apply(cause.getMessage(), cause);
   }
 
+  /**
+   * Returns the cause for a checked exception, but throws it if the HSM is busy or lost. Programs
+   * retry on these classes (user guide, "troubleshoot-hsm-throttling").
+   */
+  private static RuntimeException unlessTemporary(HsmException e) {
+    if (e.code() == ReturnCodes.DEVICE_BUSY || e.code() == ReturnCodes.DEVICE_REMOVED) {
+      throw unchecked(e);
+    }
+    return unchecked(e);
+  }
+
   private static RuntimeException unlessUnauthenticated(HsmException e) {
-    RuntimeException cause = unchecked(e);
+    RuntimeException cause = unlessTemporary(e);
     if (cause instanceof AuthenticationException) {
       throw cause;
     }

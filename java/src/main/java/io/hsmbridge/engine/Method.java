@@ -33,8 +33,8 @@ public enum Method {
   DERIVE("derive", false),
   DERIVE_VALUE("deriveValue", true),
   STRICTNESS("strictness", true),
-  USE_ADDITION("useAddition", true),
-  WITHDRAW_ADDITION("withdrawAddition", false),
+  RECORD_FINDING("useAddition", true),
+  RECORD_REFUSAL("recordRefusal", false),
   NOTE_REQUEST("noteRequest", false);
 
   /** Whether it may be sent again if the first answer is lost. */

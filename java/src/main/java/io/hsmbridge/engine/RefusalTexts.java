@@ -19,6 +19,11 @@ public final class RefusalTexts {
     return refusal.getMessage().startsWith("There is no method ");
   }
 
+  /** Returns whether the daemon is too old for the last arguments of a method. */
+  static boolean lacksArguments(HsmException refusal) {
+    return refusal.getMessage().startsWith("The arguments have another number");
+  }
+
   /**
    * Returns whether the strict mode has refused a finding. It uses the code that AWS would, so
    * {@code DEVICE_BUSY}, for example, may also come from a daemon that is busy.

@@ -25,11 +25,11 @@ import java.util.concurrent.atomic.AtomicReference;
  * calls in memory that both share. A call that takes and returns nothing is several times as fast
  * as one with arguments, which are boxed on this side and converted on the other.
  *
- * <p>The memory begins with a header of fixed width in little-endian order: three fields of 8
- * bytes, the session's number, the key's handle and the mechanism; then five of 4 bytes, the index
- * of the method in {@link #METHODS}, the lengths of parameter (-1 for none), data and signature,
- * and the length of the result, which the host writes. After the header come data, parameter and
- * signature; the result replaces them.
+ * <p>The memory begins with a header of fixed width in little-endian order: two fields of 4 bytes,
+ * the numbers of the session and the thread; two of 8 bytes, the key's handle and the mechanism;
+ * then five of 4 bytes, the index of the method in {@link #METHODS}, the lengths of parameter (-1
+ * for none), data and signature, and the length of the result, which the host writes. After the
+ * header come data, parameter and signature; the result replaces them.
  *
  * <p>There are only as many channels as processors. More threads in the host at once would wait for
  * each other and slow down those that work.
@@ -38,10 +38,7 @@ public final class InProcess {
 
   /** The host identifies a method by its index here. */
   private static final List<Method> METHODS =
-      List.of(Method.SIGN, Method.VERIFY, Method.ENCRYPT, Method.DECRYPT);
-
-  /** All messages have the same number, because each waits for its answer. */
-  private static final int REQUEST_NUMBER = 1;
+      List.of(Method.SIGN, Method.VERIFY, Method.ENCRYPT, Method.DECRYPT, Method.NOTE_REQUEST);
 
   private static final int RESULT_LENGTH = 40;
   private static final int HEADER = 44;
@@ -84,7 +81,7 @@ public final class InProcess {
   /** Opens a new session as {@link Host#open} does. */
   public Engine open(String cluster, Map<String, Object> rules) {
     Map<String, Object> request = new HashMap<>(rules);
-    request.put("program", Engine.PROGRAM);
+    request.putAll(Engine.OBSERVING);
     return new HostedEngine(host.open(cluster, request));
   }
 
@@ -154,7 +151,7 @@ public final class InProcess {
       MessageWriter last = writers.getAndSet(null);
       MessageWriter writer = last == null ? new MessageWriter() : last;
       try {
-        return read(host.ask(session, writer.request(REQUEST_NUMBER, method, arguments)), result);
+        return read(host.ask(session, writer.request(threadNumber(), method, arguments)), result);
       } finally {
         writer.wipeUsed(); // passwords and keys
         writers.set(writer);
@@ -179,6 +176,16 @@ public final class InProcess {
             "The host has another version than this jar: " + e.getMessage() + ".");
       } finally {
         Arrays.fill(frame, (byte) 0);
+      }
+    }
+
+    /** Takes the shared memory for the one note that follows each encryption with AES-GCM. */
+    @Override
+    public void noteRequest(String request, long subject, long path, String callSite) {
+      if (request.equals("iv") && subject == 0 && callSite.isEmpty()) {
+        process(Method.NOTE_REQUEST, 0, 0, null, ByteBuffer.wrap(EMPTY), null, null);
+      } else {
+        super.noteRequest(request, subject, path, callSite);
       }
     }
 
@@ -209,7 +216,12 @@ public final class InProcess {
       Channel channel = idle.removeFirst();
       try {
         channel.write(data, options, signatureBytes);
-        channel.memory.putLong(0, session).putLong(8, key).putLong(16, mechanism);
+        channel
+            .memory
+            .putInt(0, (int) session)
+            .putInt(4, threadNumber())
+            .putLong(8, key)
+            .putLong(16, mechanism);
         channel
             .memory
             .putInt(24, METHODS.indexOf(method))
@@ -218,6 +230,8 @@ public final class InProcess {
 
         channel.work.run();
         return channel.read(output);
+      } catch (HsmException e) {
+        throw refused(e);
       } finally {
         channel.wipe();
         idle.addFirst(channel);

@@ -130,6 +130,7 @@ public abstract class HsmKey implements Key, Destroyable {
       return connection.engine().export(handle);
     } catch (HsmException e) {
       if (e.isMissingKey() || NOT_EXPORTABLE.contains(e.code())) {
+        connection.observer().readNoEncoding();
         return null;
       }
       throw ExceptionMapping.unchecked(e);
@@ -142,7 +143,7 @@ public abstract class HsmKey implements Key, Destroyable {
 
   /** Notes that somebody reads an attribute: AWS's provider asks the cluster for each. */
   final void noteRead() {
-    connection.habits().readAttribute(handle);
+    connection.observer().readAttribute(handle);
   }
 
   /**

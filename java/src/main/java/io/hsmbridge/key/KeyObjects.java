@@ -58,7 +58,7 @@ public final class KeyObjects {
   private static Map<String, Object> attributesOfNew(Connection connection, long handle) {
     Map<String, Object> attributes = connection.engine().attributes(handle);
     if (Boolean.FALSE.equals(attributes.get(Attributes.TOKEN))) {
-      connection.habits().madeSessionKey(handle);
+      connection.observer().madeSessionKey(handle);
     }
     return attributes;
   }

@@ -8,9 +8,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Starts the command {@code hsmbridge} of this computer. */
 public final class CommandLauncher {
+
+  /** A variable has a limited length, and a program's own code comes first. */
+  private static final int MAX_CODE_PATHS = 100;
 
   private CommandLauncher() {}
 
@@ -21,6 +25,18 @@ public final class CommandLauncher {
           "the command hsmbridge does not run on Windows; use HsmBridgeContainer of hsmbridge-testcontainers instead");
     }
     return start(Home.find(), Redirect.PIPE, Redirect.PIPE, Redirect.PIPE, arguments);
+  }
+
+  /**
+   * Returns the program's folders, jars and source file, so that the file of a run notices their
+   * changes. The libraries that Maven and Gradle download never change.
+   */
+  private static String ownCode() {
+    return Stream.of("jdk.launcher.sourcefile", "jdk.module.path", "java.class.path")
+        .flatMap(name -> Stream.of(System.getProperty(name, "").split(File.pathSeparator)))
+        .filter(path -> !path.isEmpty() && !path.matches(".*/\\.(m2|gradle)/.*"))
+        .limit(MAX_CODE_PATHS)
+        .collect(Collectors.joining(File.pathSeparator));
   }
 
   static Process start(
@@ -48,6 +64,9 @@ public final class CommandLauncher {
             .map(Path::toString)
             .collect(Collectors.joining(File.pathSeparator)));
     environment.put("HSMBRIDGE_HOME", home.folder().toString());
+    if (environment.containsKey("HSMBRIDGE_REPORT")) {
+      environment.put("HSMBRIDGE_CLASS_PATH", ownCode());
+    }
 
     builder.redirectInput(input).redirectOutput(output).redirectError(error);
     // Older JDKs wait for the process in a new thread, which must not keep the application's class

@@ -1,5 +1,6 @@
 package io.hsmbridge.socket;
 
+import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.MessageReader;
 import io.hsmbridge.engine.MessageReader.Result;
@@ -52,7 +53,7 @@ final class Link {
       Method method, Result<T> result, boolean loggedIn, long deadline, Object... arguments)
       throws IOException {
     sent = false;
-    number = number == Integer.MAX_VALUE ? 1 : number + 1;
+    number = Engine.threadNumber();
     try {
       ByteBuffer request = writer.request(number, method, arguments);
       if (!loggedIn && request.remaining() > MAX_BEFORE_LOGIN) {

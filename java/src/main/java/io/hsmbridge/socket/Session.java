@@ -28,7 +28,7 @@ final class Session {
   /** Opens a session with the first request of a link. */
   static void open(Link link, ClientOptions options, long deadline) throws IOException {
     Map<String, Object> request = new HashMap<>(options.rules());
-    request.put("program", Engine.PROGRAM);
+    request.putAll(Engine.OBSERVING);
     if (options.cluster() != null) {
       request.put("cluster", options.cluster());
     }

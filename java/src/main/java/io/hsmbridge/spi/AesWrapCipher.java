@@ -36,6 +36,7 @@ final class AesWrapCipher extends HsmCipher {
     if (!(spec instanceof IvParameterSpec given) || mechanism() == CLOUDHSM_AES_KEY_WRAP_ZERO_PAD) {
       super.start(spec);
     } else if (!Arrays.equals(given.getIV(), DEFAULT_IV)) {
+      refuse("with another IV");
       throw new InvalidAlgorithmParameterException(
           transformation.name()
               + " takes only the default IV, 0xA6A6A6A6A6A6A6A6. Give that one, or none.");

@@ -9,6 +9,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.text.Quoting;
 import java.security.Key;
 import java.security.UnrecoverableKeyException;
@@ -49,6 +50,7 @@ public final class AttributeSearch {
 
     List<Key> found = getKeys(attributes);
     if (found.size() > 1) {
+      connection.observer().refused("one-label-for-a-pair", "", Work.NONE);
       throw new UnrecoverableKeyException(
           "KeyStore should return only one key for the provided attributes "
               + spec
@@ -92,7 +94,7 @@ public final class AttributeSearch {
   private List<Key> keysOf(Object query, long... handles) {
     List<KeyStoreEntry> entries = KeyStoreEntry.readExisting(connection.engine(), handles);
     connection
-        .habits()
+        .observer()
         .searched(query, entries.stream().mapToLong(KeyStoreEntry::handle).toArray());
     return entries.stream().map(entry -> (Key) entry.key(connection)).toList();
   }

@@ -22,12 +22,15 @@ abstract class DataCipher extends CipherSpi {
   CipherInput input;
 
   final Connection connection;
-  final OwnThread ownThread;
+  final Uses uses;
 
   DataCipher(Connection connection) {
     this.connection = connection;
-    this.ownThread = new OwnThread(connection, "Cipher");
+    this.uses = new Uses(connection, "Cipher");
   }
+
+  /** Runs when the program reads the IV, or when the result that it belongs to is dropped. */
+  void onReadIv() {}
 
   /** Drops collected data. */
   void restart() {
@@ -116,6 +119,7 @@ abstract class DataCipher extends CipherSpi {
       requireRoom(output.remaining(), result.length);
     } catch (ShortBufferException e) {
       Arrays.fill(result, (byte) 0);
+      onReadIv();
       throw e;
     }
     restart();
@@ -124,7 +128,7 @@ abstract class DataCipher extends CipherSpi {
 
   private byte[] finish(byte[] data, int offset, int length)
       throws IllegalBlockSizeException, BadPaddingException {
-    ownThread.finishes();
+    uses.finishes();
 
     try {
       return input.finish(data, offset, length);

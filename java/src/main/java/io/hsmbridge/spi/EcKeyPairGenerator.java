@@ -27,8 +27,7 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
   public void initialize(int bits, SecureRandom random) {
     use(
         Curve.ofSize(bits)
-            .orElseThrow(
-                () -> new InvalidParameterException(Curve.unknown("of " + bits + " bits"))));
+            .orElseThrow(() -> new InvalidParameterException(refuse("of " + bits + " bits"))));
   }
 
   @Override
@@ -61,9 +60,12 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
 
   private void use(Optional<Curve> curve, String description)
       throws InvalidAlgorithmParameterException {
-    use(
-        curve.orElseThrow(
-            () -> new InvalidAlgorithmParameterException(Curve.unknown(description))));
+    use(curve.orElseThrow(() -> new InvalidAlgorithmParameterException(refuse(description))));
+  }
+
+  private String refuse(String description) {
+    refuseCurve();
+    return Curve.unknown(description);
   }
 
   private void use(Curve curve) {

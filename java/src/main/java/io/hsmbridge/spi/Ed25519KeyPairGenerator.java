@@ -26,6 +26,7 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
   @Override
   public void initialize(int bits, SecureRandom random) {
     if (bits != BITS) {
+      refuseCurve();
       throw new InvalidParameterException("An Ed25519 key has 255 bits, not " + bits + ".");
     }
     setTemplates(CURVE, Map.of());
@@ -35,6 +36,7 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
   void use(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     String name = parameters instanceof NamedParameterSpec named ? named.getName() : null;
     if (!"Ed25519".equalsIgnoreCase(name)) {
+      refuseCurve();
       throw new InvalidAlgorithmParameterException(
           "An Ed25519 key pair needs NamedParameterSpec.ED25519 or a KeyPairAttributesMap, not "
               + (name == null ? "other parameters" : name)

@@ -1,10 +1,12 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.connection.Connection;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.ProviderSelectionGuard;
 import io.hsmbridge.software.Software;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
+import java.security.PublicKey;
 import java.util.Set;
 
 /**
@@ -17,8 +19,10 @@ final class FallbackService extends Provider.Service {
   private static final Set<String> WITH_KEY = Set.of("Cipher", "KeyAgreement", "Mac", "Signature");
 
   private final Provider.Service other;
+  private final Connection connection;
+  private final String requested;
 
-  private FallbackService(Provider.Service other) {
+  private FallbackService(Provider.Service other, Connection connection, String requested) {
     super(
         other.getProvider(),
         other.getType(),
@@ -27,13 +31,15 @@ final class FallbackService extends Provider.Service {
         null,
         null);
     this.other = other;
+    this.connection = connection;
+    this.requested = requested;
   }
 
   /**
    * Returns null if no other provider has the algorithm, or if the caller is not JCA's search of
    * all providers.
    */
-  static Provider.Service of(String type, String algorithm) {
+  static Provider.Service of(Connection connection, String type, String algorithm) {
     // JCA also asks for parts of a transformation, such as AES//NoPadding, when the HSM has the
     // whole.
     boolean offered =
@@ -50,7 +56,9 @@ final class FallbackService extends Provider.Service {
                                         .startsWith("sun.security.jca.ProviderList$")));
 
     return offered
-        ? Software.service(type, algorithm).map(FallbackService::new).orElse(null)
+        ? Software.service(type, algorithm)
+            .map(other -> new FallbackService(other, connection, algorithm))
+            .orElse(null)
         : null;
   }
 
@@ -61,8 +69,16 @@ final class FallbackService extends Provider.Service {
 
   @Override
   public boolean supportsParameter(Object parameter) {
-    return parameter instanceof HsmKey key
-        && other.supportsParameter(key)
-        && ProviderSelectionGuard.allowNextTry(getType(), key);
+    if (!(parameter instanceof HsmKey key)) {
+      return false;
+    }
+    if (other.supportsParameter(key) && ProviderSelectionGuard.allowNextTry(getType(), key)) {
+      return true;
+    }
+
+    if (key.belongsTo(connection) && !(key instanceof PublicKey)) {
+      AlgorithmRequests.refuse(connection, getType(), requested);
+    }
+    return false;
   }
 }

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Arrays;
+import java.util.Set;
 import javax.crypto.spec.GCMParameterSpec;
 
 /**
@@ -24,6 +25,7 @@ import javax.crypto.spec.GCMParameterSpec;
 final class GcmCipher extends HsmCipher {
 
   private static final int TAG_BITS = 128;
+  private static final Set<Integer> JDK_TAG_BITS = Set.of(96, 104, 112, 120, 128);
   private static final int TAG_SIZE = TAG_BITS / Byte.SIZE;
 
   /** The length of the IVs that the HSM generates and puts before the ciphertext. */
@@ -32,13 +34,14 @@ final class GcmCipher extends HsmCipher {
   private final ByteArrayOutputStream aad = new ByteArrayOutputStream();
   private SinglePartInput data;
 
-  /** Whether the program has an IV that is not the HSM's: its own, or the zeros. */
+  /** Whether the program has an IV that is not the next result's: its own, or an earlier one. */
   private boolean hasOtherIv;
 
-  private boolean hasGeneratedIv;
+  /** Reports the read of the last encryption's IV; null unless that is still to come. */
+  private Runnable unread;
 
-  /** Withdraws the finding that the program has not read the HSM's IV; null if there is none. */
-  private Runnable withdrawal;
+  /** The encryptions since the program last read an IV. */
+  private long encryptions;
 
   GcmCipher(Connection connection, Transformation transformation) {
     super(connection, transformation);
@@ -48,8 +51,7 @@ final class GcmCipher extends HsmCipher {
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     iv = isEncrypting() ? new byte[IV_SIZE] : null;
     hasOtherIv = spec != null;
-    hasGeneratedIv = false;
-    withdrawal = null;
+    unread = null;
 
     if (spec == null) {
       if (!isEncrypting()) {
@@ -64,6 +66,9 @@ final class GcmCipher extends HsmCipher {
           "Wrong parameter type: GCM takes a GCMParameterSpec, not " + Quoting.type(spec) + ".");
     }
     if (gcm.getTLen() != TAG_BITS) {
+      if (JDK_TAG_BITS.contains(gcm.getTLen())) {
+        refuse("with a tag of " + gcm.getTLen() + " bits");
+      }
       throw new InvalidAlgorithmParameterException(
           "The HSM's GCM tags have " + TAG_BITS + " bits, not " + gcm.getTLen() + ".");
     }
@@ -111,20 +116,21 @@ final class GcmCipher extends HsmCipher {
   @Override
   byte[] stripIv(byte[] sealed) {
     iv = Arrays.copyOf(sealed, IV_SIZE);
-    hasGeneratedIv = true;
-    if (hasOtherIv && withdrawal == null) {
-      withdrawal = connection.habits().encryptedWithOtherIv();
-    }
+    encryptions++;
+    unread = connection.observer().madeIv(hasOtherIv);
     return Arrays.copyOfRange(sealed, IV_SIZE, sealed.length);
   }
 
   @Override
   void onReadIv() {
-    hasOtherIv |= !hasGeneratedIv;
-    Runnable pending = withdrawal;
-    withdrawal = null;
-    if (pending != null) {
-      pending.run();
+    hasOtherIv = true;
+    if (unread != null) {
+      unread.run();
+      unread = null;
+      if (encryptions > 1) {
+        connection.recordFinding("gcm-iv-not-read", "it reads only the last of several");
+      }
+      encryptions = 0;
     }
   }
 

@@ -12,6 +12,7 @@ import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Method;
 import io.hsmbridge.engine.Values;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;
@@ -46,9 +47,6 @@ abstract class HsmCipher extends DataCipher {
 
   /** Null if the cipher has none, or the HSM has not generated it yet. */
   byte[] iv;
-
-  /** Runs after each initialisation. */
-  Runnable onInit = () -> {};
 
   /**
    * The algorithm and mode, such as {@code AES/CBC}, of a transformation that the HSM lacks; else
@@ -108,9 +106,6 @@ abstract class HsmCipher extends DataCipher {
   byte[] stripIv(byte[] wrapped) {
     return wrapped;
   }
-
-  /** Runs when the program reads the IV, alone or in the parameters. */
-  void onReadIv() {}
 
   final boolean isEncrypting() {
     return mode == Cipher.ENCRYPT_MODE || mode == Cipher.WRAP_MODE;
@@ -195,8 +190,12 @@ abstract class HsmCipher extends DataCipher {
     if (withoutPadding != null) {
       throw new InvalidKeyException("The transformation names no padding. " + availablePaddings());
     }
-    transformation.requireMode(opmode);
     mode = opmode;
+    callersKey = newKey;
+    if (!transformation.modes().contains(opmode)) {
+      refuse("to " + Transformation.verb(opmode));
+    }
+    transformation.requireMode(opmode);
     requireKind(newKey);
 
     AlgorithmParameterSpec own = spec;
@@ -215,15 +214,23 @@ abstract class HsmCipher extends DataCipher {
 
     unwrapTemplate = AttributeTemplates.of(attributes);
     start(own);
-    callersKey = newKey;
     key = new KeyInUse(connection, newKey, Map.of());
     boolean forData = mode == Cipher.ENCRYPT_MODE || mode == Cipher.DECRYPT_MODE;
     input = forData ? newInput() : null;
 
-    onInit.run();
+    uses.onUse.run();
     if (spec instanceof UnwrapParameterSpec && !isKnownToAws(spec)) {
       connection.recordFinding("unwrap-spec", transformation.name());
     }
+  }
+
+  /** Records that {@code init} is refused for something that the JDK's cipher takes. */
+  final void refuse(String what) {
+    String operation = Transformation.verb(mode).split(" ")[0];
+    Work work = new Work(operation, callersKey instanceof HsmKey own ? own.handle() : 0);
+    connection
+        .observer()
+        .refused("unsupported-algorithm", transformation.name() + " " + what, work);
   }
 
   private static boolean isKnownToAws(AlgorithmParameterSpec spec) {
@@ -246,6 +253,9 @@ abstract class HsmCipher extends DataCipher {
         transformation.keyAlgorithm().equals("RSA") ? half : SecretKey.class;
 
     if (!kind.isInstance(candidate) || !transformation.hasKeysFor(candidate.getAlgorithm())) {
+      if (kind == half && candidate instanceof RSAKey) {
+        refuse("with the other key of the pair");
+      }
       String wantedHalf = isEncrypting() ? "a public " : "a private ";
       String wanted = kind == SecretKey.class ? "a secret " : wantedHalf;
       throw new InvalidKeyException(
@@ -264,8 +274,11 @@ abstract class HsmCipher extends DataCipher {
   @Override
   protected final byte[] engineWrap(Key payload)
       throws IllegalBlockSizeException, InvalidKeyException {
-    ownThread.finishes();
+    uses.finishes();
     if (!(payload instanceof HsmKey wrapped)) {
+      connection
+          .observer()
+          .refused("software-key-in-init", "wrap", new Work("wrap", key.use(handle -> handle)));
       throw new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.");
     }
     if (!wrapped.belongsTo(connection)) {
@@ -286,7 +299,7 @@ abstract class HsmCipher extends DataCipher {
   @Override
   protected final Key engineUnwrap(byte[] wrapped, String algorithm, int kind)
       throws InvalidKeyException, NoSuchAlgorithmException {
-    ownThread.finishes();
+    uses.finishes();
     Map<String, Object> template =
         AttributeTemplates.forUnwrapping(unwrapTemplate, algorithm, kind);
     if (wrapped == null) {

@@ -9,7 +9,6 @@ import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
-import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.key.Curve;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -29,7 +28,6 @@ import java.security.spec.ECParameterSpec;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.KeyAgreementSpi;
@@ -165,7 +163,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
         complete(template, known.get());
         Engine engine = connection.engine();
         long derived =
-            derive(base -> engine.derive(base, Mechanisms.ECDH1_DERIVE, parameter(), template));
+            key.finish(base -> engine.derive(base, Mechanisms.ECDH1_DERIVE, parameter(), template));
         secret = KeyObjects.ofSecret(connection, derived, known.get().standardName);
       }
 
@@ -243,27 +241,8 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     Map<String, Object> template =
         complete(AttributeTemplates.of(attributes), SecretAlgorithm.GENERIC_SECRET);
     Engine engine = connection.engine();
-    return derive(
+    return key.finish(
         handle -> engine.deriveValue(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
-  }
-
-  /**
-   * Runs the derivation. If ECDH without a KDF is refused, a program that goes on with a KDF works
-   * with AWS.
-   */
-  private <T> T derive(LongFunction<T> operation) {
-    try {
-      T result = key.finish(operation);
-      if (kdf != Mechanisms.KDF_NULL) {
-        connection.probes().usedAnother("KeyAgreement");
-      }
-      return result;
-    } catch (HsmException e) {
-      if (kdf == Mechanisms.KDF_NULL && e.code() == ReturnCodes.ATTRIBUTE_VALUE_INVALID) {
-        connection.probes().refused("KeyAgreement", "ecdh-plain-key");
-      }
-      throw e;
-    }
   }
 
   private byte[] parameter() {

@@ -5,10 +5,13 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;
+import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
+import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.KeyFactory;
@@ -47,16 +50,55 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
   private final Connection connection;
   private final KeyEncoder encoder;
-  private final OwnThread ownThread;
+  private final Uses uses;
 
   HsmKeyFactory(Connection connection, KeyEncoder encoder) {
     this.connection = connection;
     this.encoder = encoder;
-    this.ownThread = new OwnThread(connection, "KeyFactory");
+    this.uses = new Uses(connection, "KeyFactory");
   }
 
   @Override
   protected PublicKey engineGeneratePublic(KeySpec spec) throws InvalidKeySpecException {
+    try {
+      return importPublic(spec);
+    } catch (InvalidKeySpecException e) {
+      throw refused(e, spec, KeyFactory::generatePublic);
+    }
+  }
+
+  @Override
+  protected PrivateKey engineGeneratePrivate(KeySpec spec) throws InvalidKeySpecException {
+    try {
+      return importPrivate(spec);
+    } catch (InvalidKeySpecException e) {
+      throw refused(e, spec, KeyFactory::generatePrivate);
+    }
+  }
+
+  private interface Import {
+    Key apply(KeyFactory factory, KeySpec spec) throws InvalidKeySpecException;
+  }
+
+  /** Records the provider's own refusal of a key that the JDK takes, and returns it. */
+  private InvalidKeySpecException refused(
+      InvalidKeySpecException refusal, KeySpec spec, Import inSoftware) {
+    // The engine's refusals have a cause, and it has recorded them.
+    if (refusal.getCause() == null && spec != null && isValid(spec, inSoftware)) {
+      connection.observer().refused("unsupported-key", spec.getClass().getSimpleName(), Work.NONE);
+    }
+    return refusal;
+  }
+
+  private boolean isValid(KeySpec spec, Import inSoftware) {
+    try {
+      return inSoftware.apply(Software.keyFactory(encoder.algorithm), spec) != null;
+    } catch (GeneralSecurityException | RuntimeException e) {
+      return false;
+    }
+  }
+
+  private PublicKey importPublic(KeySpec spec) throws InvalidKeySpecException {
     KeyEncoder keyEncoder = encoderFor(spec);
     byte[] encoded;
     if (spec instanceof KeyAttributesMap map) {
@@ -80,8 +122,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     return (PublicKey) key;
   }
 
-  @Override
-  protected PrivateKey engineGeneratePrivate(KeySpec spec) throws InvalidKeySpecException {
+  private PrivateKey importPrivate(KeySpec spec) throws InvalidKeySpecException {
     KeyEncoder keyEncoder = encoderFor(spec);
     byte[] encoded;
     if (spec instanceof KeyAttributesMap map) {
@@ -122,6 +163,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
     byte[] encoded = key.getEncoded();
     if (encoded == null) {
+      connection.observer().refused("key-not-extractable", "getKeySpec", Work.NONE);
       throw ExceptionMapping.notExtractable();
     }
     if (!(key instanceof PublicKey)) {
@@ -185,7 +227,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
   private HsmKey importKey(KeySpec spec, long keyClass, long keyType, String name, byte[] encoded)
       throws InvalidKeySpecException {
-    ownThread.finishes();
+    uses.finishes();
     try {
       KeyAttributesMap attributes = spec instanceof KeyAttributesMap map ? map : null;
       Map<String, Object> template = AttributeTemplates.forImport(attributes, keyClass, keyType);

@@ -5,6 +5,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.text.Quoting;
 import java.security.InvalidAlgorithmParameterException;
@@ -20,13 +21,13 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
 
   private final Connection connection;
   private final SecretAlgorithm algorithm;
-  private final OwnThread ownThread;
+  private final Uses uses;
   private Map<String, Object> template;
 
   HsmKeyGenerator(Connection connection, SecretAlgorithm algorithm) {
     this.connection = connection;
     this.algorithm = algorithm;
-    this.ownThread = new OwnThread(connection, "KeyGenerator");
+    this.uses = new Uses(connection, "KeyGenerator");
     template = ofSize(algorithm.defaultBits);
   }
 
@@ -43,6 +44,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
           "A key size is a number of bits and a multiple of 8, not " + requested + ".");
     }
     if (algorithm == SecretAlgorithm.DESEDE && bits != algorithm.defaultBits) {
+      connection.observer().refused("unsupported-key", "DESede " + requested, Work.GENERATE);
       throw new InvalidParameterException(
           "A DESede key has 192 bits, 168 without parity, not " + requested + ".");
     }
@@ -63,15 +65,23 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
               + Quoting.type(parameters)
               + ".");
     }
-    Map<String, Object> next = AttributeTemplates.forGeneration((KeyAttributesMap) parameters);
-    algorithm.complete(next);
+    Map<String, Object> next;
+    try {
+      next = AttributeTemplates.forGeneration((KeyAttributesMap) parameters);
+      algorithm.complete(next);
+    } catch (InvalidAlgorithmParameterException e) {
+      connection
+          .observer()
+          .refused("refused-attribute", "KeyAttributesMap", new Work("generate", 0));
+      throw e;
+    }
     connection.checkGeneration(algorithm.generation, next, ExceptionMapping::parameters);
     template = next;
   }
 
   @Override
   protected SecretKey engineGenerateKey() {
-    ownThread.finishes();
+    uses.finishes();
     try {
       long handle = connection.engine().generateKey(algorithm.generation, template);
       return KeyObjects.ofSecret(connection, handle, algorithm.standardName);

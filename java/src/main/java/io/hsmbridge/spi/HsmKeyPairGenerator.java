@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.KeyObjects;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.KeyPair;
@@ -38,14 +39,30 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
   public final void initialize(AlgorithmParameterSpec parameters, SecureRandom random)
       throws InvalidAlgorithmParameterException {
     if (parameters instanceof KeyPairAttributesMap pair) {
-      Map<String, Object> ofPublic = AttributeTemplates.forGeneration(pair.getPublic());
-      Map<String, Object> ofPrivate = AttributeTemplates.forGeneration(pair.getPrivate());
-      complete(ofPublic, ofPrivate);
-      setTemplates(ofPublic, ofPrivate);
+      useAttributes(pair);
     } else {
       use(parameters);
     }
     check(ExceptionMapping::parameters);
+  }
+
+  private void useAttributes(KeyPairAttributesMap pair) throws InvalidAlgorithmParameterException {
+    try {
+      Map<String, Object> ofPublic = AttributeTemplates.forGeneration(pair.getPublic());
+      Map<String, Object> ofPrivate = AttributeTemplates.forGeneration(pair.getPrivate());
+      complete(ofPublic, ofPrivate);
+      setTemplates(ofPublic, ofPrivate);
+    } catch (InvalidAlgorithmParameterException e) {
+      connection
+          .observer()
+          .refused("refused-attribute", "KeyPairAttributesMap", new Work("generate_pair", 0));
+      throw e;
+    }
+  }
+
+  /** Records that the program asks for a curve that the HSM lacks. */
+  final void refuseCurve() {
+    connection.observer().refused("unsupported-key", "CURVE_NOT_SUPPORTED", Work.GENERATE_PAIR);
   }
 
   /** Checks with the engine that it generates such keys. */

@@ -4,6 +4,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.JvmEnvironment;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Text;
 import java.io.IOException;
@@ -106,7 +107,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
    */
   private Set<String> aliases() {
     KeyStoreAliasLookup.Labels labels = unchecked(keys::labels);
-    connection.habits().listed();
+    connection.observer().listed();
 
     Set<String> sorted = new TreeSet<>(labels.ofPrivateAndSecretKeys());
     sorted.addAll(certificates.aliases());
@@ -154,6 +155,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     List<KeyStoreEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
     List<KeyStoreEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
+      connection.observer().refused("one-label-for-a-pair", "", Work.NONE);
       throw new UnrecoverableKeyException(
           onlyOneKey(alias)
               + ", but "
@@ -309,6 +311,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
       // A command does not see the session keys of a program.
       String command =
           key.isPersistent() ? "`hsmbridge key delete " + key.filter() + "`, or with " : "";
+      connection.observer().refused("refused-entry", "deleteEntry", Work.NONE);
       throw new KeyStoreException(
           "The keystore never destroys HSM keys. Remove \""
               + Quoting.printable(alias)
@@ -331,7 +334,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     // KeyStoreWithAttributes asks for the empty alias, to learn whether the keystore is loaded.
     if (!alias.isEmpty()) {
       connection
-          .habits()
+          .observer()
           .searched(alias, found.stream().mapToLong(KeyStoreEntry::handle).toArray());
     }
     return found;

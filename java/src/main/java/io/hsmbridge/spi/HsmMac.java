@@ -30,7 +30,7 @@ final class HsmMac extends MacSpi {
   private final int length;
   private final long keyType;
   private final ByteArrayOutputStream data = new ByteArrayOutputStream();
-  private final OwnThread ownThread;
+  private final Uses uses;
   private KeyInUse key;
 
   private HsmMac(Connection connection, long mechanism, int length, long keyType) {
@@ -38,7 +38,7 @@ final class HsmMac extends MacSpi {
     this.mechanism = mechanism;
     this.length = length;
     this.keyType = keyType;
-    this.ownThread = new OwnThread(connection, "Mac");
+    this.uses = new Uses(connection, "Mac");
   }
 
   static HsmMac hmac(Connection connection, Hash hash) {
@@ -89,7 +89,7 @@ final class HsmMac extends MacSpi {
       throw new IllegalStateException(
           "The message authentication code has no key: call init first.");
     }
-    ownThread.finishes();
+    uses.finishes();
     try {
       return key.sign(mechanism, null, data.toByteArray());
     } catch (HsmException e) {

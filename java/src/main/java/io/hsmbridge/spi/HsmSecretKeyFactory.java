@@ -9,6 +9,7 @@ import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.DerivationSpec;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;
@@ -80,6 +81,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
   protected KeySpec engineGetKeySpec(SecretKey key, Class<?> kind) throws InvalidKeySpecException {
     byte[] encoded = key == null ? null : key.getEncoded();
     if (encoded == null) {
+      connection.observer().refused("key-not-extractable", "getKeySpec", Work.NONE);
       throw ExceptionMapping.notExtractable();
     }
 

@@ -19,18 +19,18 @@ import java.security.SignatureSpi;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.List;
 import java.util.Map;
+import java.util.zip.CRC32;
 
 /** Signs and verifies with keys of the HSM; subclasses add parameters and encodings. */
 class HsmSignature extends SignatureSpi {
 
   final Connection connection;
 
-  /** Runs after each initialisation. */
-  Runnable onInit;
+  final Uses uses;
 
   private final long mechanism;
   private final List<String> keyAlgorithms;
-  private final OwnThread ownThread;
+  private final CRC32 checksum = new CRC32();
   private SignatureInput input;
   private KeyInUse key;
   private boolean started;
@@ -45,13 +45,7 @@ class HsmSignature extends SignatureSpi {
     this.mechanism = mechanism;
     this.input = input;
     this.keyAlgorithms = List.of(keyAlgorithms);
-    this.onInit = () -> connection.probes().usedAnother(keyAlgorithms[0]);
-    this.ownThread = new OwnThread(connection, "Signature");
-  }
-
-  /** Returns the algorithm of its keys, which a signature that replaces it has too. */
-  final String family() {
-    return keyAlgorithms.get(0);
+    this.uses = new Uses(connection, "Signature");
   }
 
   void requireKey(Key candidate) throws InvalidKeyException {
@@ -103,6 +97,7 @@ class HsmSignature extends SignatureSpi {
       input.reset();
     }
     started = false;
+    checksum.reset();
     key = KeyInUse.release(key);
 
     requireKey(candidate);
@@ -116,7 +111,7 @@ class HsmSignature extends SignatureSpi {
       }
     }
 
-    onInit.run();
+    uses.onUse.run();
   }
 
   @Override
@@ -127,6 +122,7 @@ class HsmSignature extends SignatureSpi {
   @Override
   protected final void engineUpdate(byte[] data, int offset, int length) throws SignatureException {
     input().update(data, offset, length);
+    checksum.update(data, offset, length);
     started = true;
   }
 
@@ -142,10 +138,14 @@ class HsmSignature extends SignatureSpi {
 
   @Override
   protected final byte[] engineSign() throws SignatureException {
+    // The high bit keeps it from being 0, which stands for unknown data.
+    long message = 1L << Integer.SIZE | checksum.getValue();
     byte[] data = finish();
     try {
+      connection.observer().beginsSignature(message);
       return encode(key.sign(mechanism, parameter(), data));
     } catch (HsmException e) {
+      connection.observer().failedSignature(message);
       throw ExceptionMapping.signature(e);
     } catch (IllegalStateException e) {
       throw new SignatureException(e.getMessage(), e);
@@ -185,8 +185,9 @@ class HsmSignature extends SignatureSpi {
   }
 
   private byte[] finish() throws SignatureException {
-    ownThread.finishes();
+    uses.finishes();
     started = false;
+    checksum.reset();
     byte[] data = input().finish();
     if (key == null) {
       throw new SignatureException("The signature has no key: call initSign or initVerify first.");

@@ -7,6 +7,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.HsmPublicKey;
 import io.hsmbridge.key.SoftwareKeys;
@@ -135,6 +136,7 @@ final class KeyStoreEntrySetter {
                   + Quoting.forShell(alias)
                   + "`."
               : "generate it with the alias as its label.";
+      connection.observer().refused("refused-entry", "setKeyEntry", Work.NONE);
       throw new KeyStoreException(
           "The given alias \""
               + Quoting.printable(alias)
@@ -225,7 +227,8 @@ final class KeyStoreEntrySetter {
     return new KeyStoreException(refusal.getMessage(), refusal);
   }
 
-  private static KeyStoreException inUse(String alias, String user) {
+  private KeyStoreException inUse(String alias, String user) {
+    connection.observer().refused("refused-entry", "setKeyEntry", Work.NONE);
     return new KeyStoreException(
         "The alias \"" + Quoting.printable(alias) + "\" is in use by " + user + ".");
   }

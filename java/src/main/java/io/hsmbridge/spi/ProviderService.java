@@ -2,7 +2,10 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.JdkProviderLoader;
+import io.hsmbridge.connection.Observer;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.quorum.ApprovalHandler;
 import io.hsmbridge.quorum.AsksForApprovals;
@@ -38,10 +41,6 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   private static final Pattern OWN =
       Pattern.compile("(io\\.hsmbridge|com\\.amazonaws\\.cloudhsm\\.jce)\\..*");
 
-  /** The descriptor of a {@code getInstance} that takes a provider or its name. */
-  private static final Pattern WITH_PROVIDER =
-      Pattern.compile("\\(Ljava/lang/String;L[^;]*/(String|Provider);\\).*");
-
   private static final StackWalker WALKER =
       StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
@@ -52,6 +51,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   private final String requested;
 
   private final String finding;
+  private final long family;
 
   ProviderService(Provider provider, Connection connection, ServiceRow row, String requested) {
     // While it chooses a provider, Cipher compares the mode and the padding with the service's
@@ -67,6 +67,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     this.connection = connection;
     this.requested = requested;
     this.finding = row.finding(requested);
+    this.family = AlgorithmRequests.family(row.type(), row.algorithm());
   }
 
   ProviderService withName(String name) {
@@ -101,11 +102,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
 
     connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
-    if (finding != null && isUndecided() && isNeeded()) {
-      reportFinding(spi);
-    } else if (finding != null && spi instanceof HsmSignature signature) {
-      signature.onInit = () -> connection.probes().usedAnotherFinding(signature.family());
-    }
+    observe(spi, finding != null && isNeeded());
     return spi;
   }
 
@@ -115,18 +112,14 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    * refused are those of signatures.
    */
   boolean isHiddenFromCaller() {
-    boolean mayBeRefused =
-        finding != null
-            && row.type().equals("Signature")
-            && connection.isNewFinding(finding, requested);
-    if (!mayBeRefused || !isLookUpOfProgram()) {
+    if (finding == null || !row.type().equals("Signature") || !isLookUpOfProgram()) {
       return false;
     }
     try {
-      return row.factory().create(connection) instanceof HsmSignature signature
-          && connection.probes().refusesLookUp(signature.family(), finding, requested);
-    } catch (NoSuchAlgorithmException e) {
-      return false; // newInstance says so
+      ask("getService", Observer.place());
+      return false;
+    } catch (NoSuchAlgorithmException refusal) {
+      return true;
     }
   }
 
@@ -139,29 +132,39 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
         .isEmpty();
   }
 
-  /**
-   * Returns whether the report lacks this name, or has it only as a request that may be withdrawn.
-   */
-  private boolean isUndecided() {
-    return connection.isNewFinding(finding, requested)
-        || connection.probes().isOpen(finding, requested);
+  /** Has each use of a new SPI reported, with the finding that its name is, if any. */
+  private void observe(Object spi, boolean hasFinding) throws NoSuchAlgorithmException {
+    String place = hasFinding ? Observer.place() : "";
+    Observer observer = connection.observer();
+    Runnable onUse =
+        () -> {
+          if (hasFinding) {
+            observer.found(finding, requested, place, Work.NONE, ExceptionMapping::unchecked);
+          }
+          observer.usedAlgorithm(family);
+        };
+
+    if (spi instanceof HsmCipher cipher) {
+      // Not yet: JCA also tries the cipher AES for every AES/…, which this one then refuses.
+      cipher.uses.onUse = onUse;
+    } else if (spi instanceof HsmSignature signature) {
+      if (hasFinding) {
+        ask("getInstance", place);
+      }
+      signature.uses.onUse = onUse;
+    } else {
+      onUse.run();
+    }
   }
 
-  private void reportFinding(Object spi) throws NoSuchAlgorithmException {
-    if (spi instanceof HsmCipher cipher) {
-      // JCA also tries the cipher AES for every AES/…, which this one then refuses.
-      cipher.onInit = () -> connection.recordFinding(finding, requested);
-    } else if (spi instanceof HsmSignature signature) {
+  private void ask(String method, String place) throws NoSuchAlgorithmException {
+    Work work = new Work(method, family);
+    try {
       connection
-          .probes()
-          .asked(signature.family(), finding, requested, ProviderService::noSuchAlgorithm);
-      signature.onInit =
-          () -> {
-            connection.probes().used(finding, requested);
-            connection.probes().usedAnotherFinding(signature.family());
-          };
-    } else {
-      connection.recordFinding(finding, requested, ProviderService::noSuchAlgorithm);
+          .observer()
+          .found(finding, requested, place, work, ProviderService::noSuchAlgorithm);
+    } finally {
+      connection.observer().askedForAlgorithm(family);
     }
   }
 
@@ -189,7 +192,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       named |=
           frame.getMethodName().equals("chooseProvider")
               || frame.getMethodName().equals("getInstance")
-                  && WITH_PROVIDER.matcher(frame.getDescriptor()).matches();
+                  && AlgorithmRequests.WITH_PROVIDER.matcher(frame.getDescriptor()).matches();
     }
 
     return named || !Software.has(row.type(), requested);

@@ -4,6 +4,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
 import java.security.AlgorithmParameters;
@@ -73,6 +74,15 @@ final class PssSignature extends HsmSignature {
     return Parameters.pss(hash.mechanism, mgfHash.mechanism, saltLength);
   }
 
+  private Hash hashOf(String name) throws InvalidAlgorithmParameterException {
+    try {
+      return Hash.require(name);
+    } catch (InvalidAlgorithmParameterException e) {
+      connection.observer().refused("unsupported-algorithm", "PSS with " + name, Work.NONE);
+      throw e;
+    }
+  }
+
   @Override
   void setParameters(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     if (!(parameters instanceof PSSParameterSpec pss)) {
@@ -80,7 +90,7 @@ final class PssSignature extends HsmSignature {
           "RSA PSS takes a PSSParameterSpec, not " + Quoting.type(parameters) + ".");
     }
 
-    Hash requested = Hash.require(pss.getDigestAlgorithm());
+    Hash requested = hashOf(pss.getDigestAlgorithm());
     if (fixed != null && requested != fixed) {
       throw new InvalidAlgorithmParameterException(
           "This signature algorithm hashes with "
@@ -106,7 +116,7 @@ final class PssSignature extends HsmSignature {
           "The salt is too long: " + describeMinimumSize(requested, pss.getSaltLength()));
     }
 
-    use(requested, Hash.require(mgf.getDigestAlgorithm()), pss.getSaltLength());
+    use(requested, hashOf(mgf.getDigestAlgorithm()), pss.getSaltLength());
   }
 
   @Override

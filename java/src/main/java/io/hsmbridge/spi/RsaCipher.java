@@ -41,7 +41,14 @@ final class RsaCipher extends HsmCipher {
   @Override
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     if (defaults != null) {
-      oaep = defaults.with(spec, anyHash);
+      try {
+        oaep = defaults.with(spec, anyHash);
+      } catch (InvalidAlgorithmParameterException e) {
+        if (spec instanceof OAEPParameterSpec) {
+          refuse("with other hashes");
+        }
+        throw e;
+      }
       if (oaep.hash() != oaep.mgfHash()) {
         connection.recordFinding(
             "oaep-two-hashes", oaep.hash().standardName + ", " + oaep.mgfHash().standardName);

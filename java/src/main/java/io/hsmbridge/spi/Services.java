@@ -42,9 +42,11 @@ public final class Services {
    * Returns a service under the requested name or alias, or null if the strict mode hides it from
    * the caller. For a missing service, see {@link FallbackService}.
    */
-  public static Provider.Service withName(Provider.Service service, String type, String name) {
+  public static Provider.Service withName(
+      Connection connection, Provider.Service service, String type, String name) {
     if (service == null) {
-      return FallbackService.of(type, name);
+      AlgorithmRequests.lacks(connection, type, name);
+      return FallbackService.of(connection, type, name);
     }
     if (service instanceof ProviderService own) {
       ProviderService named = own.withName(name);

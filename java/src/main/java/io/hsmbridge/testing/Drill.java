@@ -6,9 +6,9 @@ public enum Drill {
   LOSE_HSM,
   /** Each HSM in turn cannot be reached, and a new one at another address takes its place. */
   REPLACE_HSM,
-  /** The HSMs refuse an operation one more time than AWS's client retries it. */
+  /** The HSMs refuse each operation of the call in turn, once more than AWS's client retries. */
   THROTTLE,
-  /** The HSMs refuse all logins, as if the password were wrong. */
+  /** The HSMs refuse all logins, as if the password were wrong. Five lock the account. */
   REFUSE_LOGIN;
 
   /** One call of the tested program. */

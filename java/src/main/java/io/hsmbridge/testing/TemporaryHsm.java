@@ -4,6 +4,7 @@ import io.hsmbridge.fixture.LocalHsm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Provider;
+import java.util.Map;
 
 /**
  * A new, empty HSM for a test, whose provider is registered and logged in until the HSM is closed.
@@ -106,6 +107,16 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
   @Override
   public void reset() {
     hsm.control().reset();
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * @throws IllegalStateException {@inheritDoc}
+   */
+  @Override
+  public Map<String, Long> operations(String label) {
+    return hsm.control().operations(label);
   }
 
   /**

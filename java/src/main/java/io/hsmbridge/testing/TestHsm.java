@@ -1,6 +1,7 @@
 package io.hsmbridge.testing;
 
 import java.security.Provider;
+import java.util.Map;
 
 /**
  * The HSM of a test. A test that uses only this interface runs with a {@link TemporaryHsm}, and
@@ -55,6 +56,20 @@ public interface TestHsm {
    * @throws AssertionError if the program never met the fault, or failed before it
    */
   Outcome drill(Drill drill, Drill.Program program);
+
+  /**
+   * Returns what the HSM has done with the keys of a label, since the test began or the HSM was
+   * reset. A signature that another provider has made is not among them.
+   *
+   * @param label the one that the keys had at that time
+   * @return the number of each operation that has happened: {@code generate}, {@code import},
+   *     {@code sign}, {@code verify}, {@code encrypt}, {@code decrypt}, {@code wrap}, {@code
+   *     unwrap} and {@code derive}
+   * @throws IllegalStateException if the HSM is closed, or has used too many labels to know
+   */
+  default Map<String, Long> operations(String label) {
+    throw new UnsupportedOperationException(getClass().getName() + " counts no operations.");
+  }
 
   /**
    * Returns the report for this HSM: whether its programs would work in production.

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.MessageWriter;
 import io.hsmbridge.engine.ReturnCodes;
@@ -49,7 +50,7 @@ class LinkPoolTest {
     @Override
     public void read(ByteBuffer buffer, long deadline) {
       Map<String, Object> answer = Map.of("protocol", 1, "session", new byte[32]);
-      buffer.put(new MessageWriter().frame(List.of(1, 0, answer)));
+      buffer.put(new MessageWriter().frame(List.of(Engine.threadNumber(), 0, answer)));
     }
 
     @Override

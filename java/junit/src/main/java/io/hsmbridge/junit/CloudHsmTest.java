@@ -92,7 +92,8 @@ public @interface CloudHsmTest {
   boolean awsLimits() default false;
 
   /**
-   * The findings that fail a test, unless {@link AcceptFinding} names them.
+   * The findings that fail a test, unless {@link AcceptFinding} or {@link ExpectFinding} names
+   * them.
    *
    * @return the mildest verdict that does so
    */

@@ -22,6 +22,13 @@ final class Findings {
       If this does no harm in your production, say why on the test or its class:
         @AcceptFinding(name = "%s", reason = "...")""";
 
+  private static final String HOW_TO_EXPECT =
+      """
+
+
+      If the program is meant to meet this refusal, as a probe or a negative test is, say so:
+        @ExpectFinding(name = "%s", reason = "...")""";
+
   private Findings() {}
 
   /** Returns the name by which the report knows a class or a test. */
@@ -37,8 +44,10 @@ final class Findings {
    * Returns an error whose stack trace is the place of the first finding, not that of the check.
    */
   static AssertionError errorFor(HsmControl.Failure failure, ExtensionContext test) {
+    String name = failure.names().get(0);
+    String expect = failure.refusals().contains(name) ? HOW_TO_EXPECT.formatted(name) : "";
     AssertionError error =
-        new AssertionError(failure.text() + HOW_TO_ACCEPT.formatted(failure.names().get(0)));
+        new AssertionError(failure.text() + expect + HOW_TO_ACCEPT.formatted(name));
     String place = failure.places().stream().findFirst().orElse("");
     error.setStackTrace(framesOf(place, test).toArray(StackTraceElement[]::new));
     return error;

@@ -31,6 +31,7 @@ final class ManagedHsm {
   private final LocalHsm local;
   private final Deque<Checkpoint> checkpoints = new ArrayDeque<>();
   private Map<String, String> accepted = Map.of();
+  private Map<String, String> expected = Map.of();
 
   /** Whether the extension has closed the HSM, or has blamed the test that did. */
   private boolean isEndKnown;
@@ -108,11 +109,15 @@ final class ManagedHsm {
     }
   }
 
-  /** Replaces the accepted findings; the map has the reason for each name. */
-  void accept(Map<String, String> reasons) {
-    if (!reasons.equals(accepted)) {
-      local.control().accept(reasons);
-      accepted = reasons;
+  /** Replaces the accepted and the expected findings. */
+  void declare(Settings settings) {
+    if (!settings.accepted().equals(accepted)) {
+      local.control().accept(settings.accepted());
+      accepted = settings.accepted();
+    }
+    if (!settings.expected().equals(expected)) {
+      local.control().expect(settings.expected());
+      expected = settings.expected();
     }
   }
 

@@ -120,7 +120,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
 
   private void activate() {
     hsm.makeCurrent();
-    hsm.accept(settings.accepted());
+    hsm.declare(settings);
   }
 
   TemporaryHsm hsm() {

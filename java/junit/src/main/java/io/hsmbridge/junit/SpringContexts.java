@@ -71,7 +71,7 @@ final class SpringContexts implements ContextCustomizerFactory {
     /** Any test can be the one that starts the context, so the settings of its class apply. */
     void beginStartUp() {
       if (settings != null) {
-        hsm.accept(settings.accepted());
+        hsm.declare(settings);
         hasUncheckedStartUp = true;
       }
     }
@@ -88,7 +88,7 @@ final class SpringContexts implements ContextCustomizerFactory {
       Optional<HsmControl.Failure> failure = hsm.check(test, failOn);
 
       FailOn passes = failure.isEmpty() ? failOn : FailOn.NEVER;
-      startUps.add(new StartUp(passes, settings.accepted().keySet()));
+      startUps.add(new StartUp(passes, settings.accepted().keySet(), settings.expected().keySet()));
       return neverFails ? Optional.empty() : failure;
     }
 

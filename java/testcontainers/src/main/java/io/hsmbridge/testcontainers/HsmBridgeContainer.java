@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.security.Provider;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -387,6 +388,16 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   @Override
   public void reset() {
     requests().reset();
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * @throws IllegalStateException {@inheritDoc}
+   */
+  @Override
+  public Map<String, Long> operations(String label) {
+    return requests().operations(label);
   }
 
   /**

@@ -83,7 +83,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     Services.of(this, connection).forEach(this::putService);
     if (byProgram) {
       ReplaceableProvider.removeOffered();
-      connection.habits().connected();
+      connection.observer().connected();
       DefaultProviders.created(connection);
     }
   }
@@ -115,7 +115,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
             ConfigValues.cluster(config.getCluster()),
             ConfigValues.logging(config.getCloudHsmLogging()));
     Services.of(this, connection).forEach(this::putService);
-    connection.habits().connected();
+    connection.observer().connected();
   }
 
   private static String nameFor(CloudHsmProviderConfig config) {
@@ -157,7 +157,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
 
   @Override
   public Service getService(String type, String algorithm) {
-    return Services.withName(super.getService(type, algorithm), type, algorithm);
+    return Services.withName(connection, super.getService(type, algorithm), type, algorithm);
   }
 
   /**

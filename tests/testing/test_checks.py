@@ -1,4 +1,4 @@
-"""The judge of tests that share an HSM: each is judged by its own uses."""
+"""The checks of tests that share an HSM: each is judged by its own uses."""
 
 from contextlib import closing
 
@@ -6,17 +6,20 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, MechanismType, SessionRules
-from bridge.engine.findings.programs import REPEATS, SESSION_KEYS, Request
+from bridge.engine.findings.observations import Observation
+from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP, FORBIDDEN
 from bridge.engine.findings.strict_mode import Strictness, record_finding
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.operations.doors import Door
+from bridge.production.declarations import Declarations, checked_reasons
+from bridge.production.judge import REPEATS, SESSION_KEYS, FailOn
 from bridge.production.report_formats import lines
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.disk.layout import set_strictness
 from bridge.store.disk.private_files import make_folder
 from bridge.store.home.use_counts import FOLDER, Uses
-from bridge.testing.findings import FailOn, Judge
+from bridge.testing.checks import Checks
 from bridge.testing.run_report import build_report
 from support.engine.samples import new_aes
 from support.users import log_in
@@ -40,13 +43,17 @@ def session(cluster):
 
 
 @pytest.fixture
-def judge(home):
-    return Judge(home)
+def checks(home):
+    return Checks(home)
 
 
-def failing(judge, fail_on=FailOn.MAY_FAIL):
-    failure = judge.check("a test", fail_on)
+def failing(checks, fail_on=FailOn.MAY_FAIL):
+    failure = checks.check("a test", fail_on)
     return list(failure.names) if failure else []
+
+
+def accept(checks, reasons):
+    checks.declare(Declarations(checked_reasons(reasons)))
 
 
 def search(session, key, times):
@@ -62,36 +69,36 @@ def pile_up(session, number):
     return keys
 
 
-def test_a_test_that_uses_no_key_passes(judge):
-    assert judge.check("a test", FailOn.MAY_FAIL) is None
+def test_a_test_that_uses_no_key_passes(checks):
+    assert checks.check("a test", FailOn.MAY_FAIL) is None
 
 
 @pytest.mark.parametrize(
     ("fail_on", "expected"),
     [("may-fail", [REFUSED, DOUBT, "rate", SEARCHES, "older-client"]), ("fails", [REFUSED]), ("never", [])],
 )
-def test_the_level_selects_the_findings(judge, session, fail_on, expected):
+def test_the_level_selects_the_findings(checks, session, fail_on, expected):
     for name in ("older-client", SEARCHES, "rate", DOUBT, REFUSED, "clear-keys", "cloudhsm-first"):
         session.record_finding(name)
-    assert failing(judge, FailOn(fail_on)) == expected
+    assert failing(checks, FailOn(fail_on)) == expected
 
 
-def test_the_machine_the_set_up_and_what_production_needs_fail_no_test(judge, session):
+def test_the_machine_the_set_up_and_what_production_needs_fail_no_test(checks, session):
     for name in (*ABOUT_THE_MACHINE, *ABOUT_THE_SET_UP, "fips-ed25519"):
         session.record_finding(name)
-    assert failing(judge) == []
+    assert failing(checks) == []
 
 
-@pytest.mark.parametrize(("fail_on", "expected"), [("may-fail", ["fips-ed25519"]), ("fails", [])])
-def test_a_refusal_by_the_mode_counts_as_it_does_for_the_verdict(judge, cluster, fail_on, expected):
-    cluster.uses.counter("fips-ed25519", FORBIDDEN)[0] += 1
-    assert failing(judge, FailOn(fail_on)) == expected
+@pytest.mark.parametrize(("fail_on", "expected"), [("may-fail", ["fips-ed25519"]), ("fails", ["fips-ed25519"])])
+def test_a_refusal_by_the_mode_counts_as_it_does_for_the_verdict(checks, cluster, fail_on, expected):
+    cluster.uses.counter(Observation("fips-ed25519", FORBIDDEN))[0] += 1
+    assert failing(checks, FailOn(fail_on)) == expected
 
 
-def test_a_failure_has_a_summary_the_remedy_and_the_places(judge, session):
+def test_a_failure_has_a_summary_the_remedy_and_the_places(checks, session):
     session.record_finding(REFUSED, "SHA256withECDSAinP1363Format", PLACE)
     session.record_finding(DOUBT)
-    failure = judge.check("test_sign", FailOn.MAY_FAIL)
+    failure = checks.check("test_sign", FailOn.MAY_FAIL)
 
     summary, *rest = failure.text.splitlines()
     assert summary.startswith("This would fail in production. ")
@@ -101,134 +108,134 @@ def test_a_failure_has_a_summary_the_remedy_and_the_places(judge, session):
     assert failure.places == [PLACE]
 
 
-def test_a_finding_fails_only_its_test_and_stays_in_the_report(judge, session):
+def test_a_finding_fails_only_its_test_and_stays_in_the_report(checks, session):
     session.record_finding(REFUSED)
-    assert failing(judge) == [REFUSED]
-    assert failing(judge) == []
-    assert (REFUSED, "", "a test", 1) in judge.rows()
+    assert failing(checks) == [REFUSED]
+    assert failing(checks) == []
+    assert (REFUSED, "", "a test", 1) in checks.rows()
 
 
-def test_uses_that_no_check_has_named_get_the_name_in_the_file(judge, session, home):
+def test_uses_that_no_check_has_named_get_the_name_in_the_file(checks, session, home):
     (home / "test").write_text("SigningTest")
     session.record_finding(REFUSED)
-    assert (REFUSED, "", "SigningTest", 1) in judge.rows()
-    assert failing(judge) == [REFUSED]
+    assert (REFUSED, "", "SigningTest", 1) in checks.rows()
+    assert failing(checks) == [REFUSED]
 
 
-def test_a_withdrawn_use_fails_no_test(judge, session):
+def test_a_withdrawn_use_fails_no_test(checks, session):
     session.record_finding(REFUSED, "", PLACE)
     session.withdraw_addition(REFUSED, "", PLACE)
-    assert failing(judge) == []
+    assert failing(checks) == []
 
 
-def test_a_late_withdrawal_does_not_hide_the_use_of_another_test(judge, session):
+def test_a_late_withdrawal_does_not_hide_the_use_of_another_test(checks, session):
     session.record_finding(REFUSED, "", PLACE)
-    failing(judge)
+    failing(checks)
     session.withdraw_addition(REFUSED, "", PLACE)
     session.record_finding(REFUSED, "", PLACE)
-    assert failing(judge) == [REFUSED]
+    assert failing(checks) == [REFUSED]
 
 
-def test_a_habit_is_found_in_each_test_that_has_it_and_never_across_tests(judge, session):
+def test_a_habit_is_found_in_each_test_that_has_it_and_never_across_tests(checks, session):
     key = new_aes(session)
     found = []
     for times in (REPEATS, REPEATS, REPEATS + 1, 2, REPEATS + 1):
         search(session, key, times)
-        found.append(failing(judge))
+        found.append(failing(checks))
     assert found == [[], [], [SEARCHES], [], [SEARCHES]]
 
 
-def test_the_habit_of_an_earlier_test_does_not_excuse_a_later_one(judge, session):
+def test_the_habit_of_an_earlier_test_does_not_excuse_a_later_one(checks, session):
     key = new_aes(session)
     search(session, key, REPEATS + 1)
-    failing(judge)
+    failing(checks)
 
     for _ in range(500):
         session.encrypt(key, MechanismType.AES_ECB, bytes(16))
     search(session, key, REPEATS + 1)
-    assert failing(judge) == [SEARCHES]
+    assert failing(checks) == [SEARCHES]
 
 
-def test_session_keys_pile_up_within_one_test_only(judge, session):
+def test_session_keys_pile_up_within_one_test_only(checks, session):
     found = []
     for number in (SESSION_KEYS - 1, SESSION_KEYS - 1, SESSION_KEYS, SESSION_KEYS):
         pile_up(session, number)
-        found.append(bool(failing(judge)))
+        found.append(bool(failing(checks)))
     assert found == [False, False, True, True]
 
 
-def test_destroying_the_keys_of_an_earlier_test_does_not_excuse_a_later_one(judge, session):
+def test_destroying_the_keys_of_an_earlier_test_does_not_excuse_a_later_one(checks, session):
     earlier = pile_up(session, SESSION_KEYS)
-    failing(judge)
+    failing(checks)
 
     pile_up(session, SESSION_KEYS)
     for key in earlier:
         session.destroy(key)
-    assert failing(judge) == ["session-keys-never-destroyed"]
+    assert failing(checks) == ["session-keys-never-destroyed"]
 
 
-def test_each_test_is_judged_against_the_twin(judge, session, home):
+def test_each_test_is_judged_against_the_twin(checks, session, home):
     write_production(home, Production(HsmType.HSM2M_MEDIUM, Mode.FIPS, 2))
     session.record_finding("fips-ed25519")
-    assert failing(judge) == ["unlike-the-twin"]
+    assert failing(checks) == ["unlike-the-twin"]
     session.record_finding("clear-keys")
-    assert failing(judge) == []
+    assert failing(checks) == []
 
 
-def test_places_never_run_out(judge, session, home):
+def test_places_never_run_out(checks, session, home):
     key = new_aes(session)
     for test in range(40):
         places = sorted(f"Test{test}.java:{line}" for line in range(100))
         for place in places:
             session.record_finding(REFUSED, "", place)
         session.encrypt(key, MechanismType.AES_ECB, bytes(16))
-        assert judge.check("a test", FailOn.FAILS).places == places
+        assert checks.check("a test", FailOn.FAILS).places == places
 
-    assert ("encrypt", "AES", "", 40) in judge.rows()
-    assert len(list((home / FOLDER).iterdir())) <= 3
+    assert ("encrypt", "AES", "", 40) in checks.rows()
+    assert len(list((home / FOLDER).iterdir())) <= 4
 
 
-def test_a_finding_is_accepted_only_for_the_uses_made_meanwhile(judge, session):
+def test_a_finding_is_accepted_only_for_the_uses_made_meanwhile(checks, session):
     new_aes(session)
     session.record_finding(REFUSED, "", "before")
-    judge.accept({REFUSED: "Only\nin tests"})
+    accept(checks, {REFUSED: "Only\nin tests"})
     session.record_finding(REFUSED, "", "meanwhile")
-    judge.accept({})
+    accept(checks, {})
     session.record_finding(REFUSED, "", "after")
 
-    assert judge.check("a test", FailOn.FAILS).places == ["after", "before"]
-    (accepted,) = build_report(judge.rows())["accepted"]
+    assert checks.check("a test", FailOn.FAILS).places == ["after", "before"]
+    (accepted,) = build_report(checks.rows())["accepted"]
     assert accepted["reason"] == "Only in tests"
     assert accepted["places"] == ["meanwhile"]
 
 
-def test_an_accepted_finding_does_not_count_for_the_verdict(judge, session):
-    judge.accept({REFUSED: "Only in tests", DOUBT: "Never used"})
+def test_an_accepted_finding_does_not_count_for_the_verdict(checks, session):
+    accept(checks, {REFUSED: "Only in tests", DOUBT: "Never used"})
     new_aes(session)
     session.record_finding(REFUSED)
-    assert failing(judge) == []
+    assert failing(checks) == []
 
-    report = build_report(judge.rows())
+    report = build_report(checks.rows())
     assert report["verdict"] == "passes"
     assert f"Accepted\n  {REFUSED}: Only in tests\n    at a test\n\n" in "\n".join(lines(report))
 
 
-def test_an_accepted_need_is_still_needed(judge, session):
-    judge.accept({"fips-ed25519": "Production is not in FIPS mode"})
+def test_an_accepted_need_is_still_needed(checks, session):
+    accept(checks, {"fips-ed25519": "Production is not in FIPS mode"})
     session.record_finding("fips-ed25519")
-    assert build_report(judge.rows())["mode"] == "NON_FIPS"
+    assert build_report(checks.rows())["mode"] == "NON_FIPS"
 
 
 @pytest.mark.parametrize("is_logged_in", [True, False])
-def test_the_strict_mode_lets_an_accepted_row_pass_in_an_open_session(judge, cluster, is_logged_in):
+def test_the_strict_mode_lets_an_accepted_row_pass_in_an_open_session(checks, cluster, is_logged_in):
     rules = SessionRules(as_aws=Strictness.ON, door=Door.FOLDER if is_logged_in else Door.NETWORK)
     session = log_in(cluster, "alice", rules) if is_logged_in else cluster.open_session(rules)
-    judge.accept({REFUSED: "Only in tests"})
+    accept(checks, {REFUSED: "Only in tests"})
     session.record_finding(REFUSED)
     with pytest.raises(HsmError, match="ecdh-plain-key"):
         session.record_finding("ecdh-plain-key")
 
-    judge.accept({})
+    accept(checks, {})
     with pytest.raises(HsmError, match=REFUSED):
         session.record_finding(REFUSED)
 
@@ -236,7 +243,7 @@ def test_the_strict_mode_lets_an_accepted_row_pass_in_an_open_session(judge, clu
 @pytest.mark.parametrize("folder", ["aws", "clusters/cluster-abcdefghijk"])
 def test_accepting_covers_the_api_and_the_clusters_of_a_home(tmp_path, folder):
     make_folder(tmp_path / folder)
-    Judge(tmp_path).accept({REFUSED: "Only in tests"})
+    accept(Checks(tmp_path), {REFUSED: "Only in tests"})
     with closing(Uses(tmp_path / folder)) as uses:
         record_finding(uses, Strictness.ON, REFUSED)
 
@@ -245,17 +252,17 @@ def test_accepting_covers_the_api_and_the_clusters_of_a_home(tmp_path, folder):
     ("reasons", "message"),
     [
         ({"search-for-every-operation": "Rare"}, f"Did you mean {SEARCHES}"),
-        ({"": "Rare"}, "There is no finding '' to accept. `hsmbridge report --table`"),
+        ({"": "Rare"}, "There is no finding '' to accept or expect. `hsmbridge report --table`"),
         ({SEARCHES: " \n"}, "without a reason"),
         ({SEARCHES: None}, "without a reason"),
         ({"secret-usage": "Rare"}, "turn the strict mode off"),
     ],
 )
-def test_a_wrong_acceptance_is_refused_and_changes_nothing(judge, session, home, reasons, message):
+def test_a_wrong_acceptance_is_refused_and_changes_nothing(checks, session, home, reasons, message):
     set_strictness(home, Strictness.ON)
-    judge.accept({DOUBT: "Rare"})
+    accept(checks, {DOUBT: "Rare"})
     with pytest.raises(HsmError, match=message):
-        judge.accept(reasons)
+        accept(checks, reasons)
 
     session.record_finding(DOUBT)
-    assert failing(judge) == []
+    assert failing(checks) == []

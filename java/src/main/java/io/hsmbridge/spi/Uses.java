@@ -3,10 +3,13 @@ package io.hsmbridge.spi;
 import io.hsmbridge.connection.Connection;
 
 /**
- * Notices that several threads use one JCA object. One that prepares the object for another thread
- * does not count.
+ * Reports the uses of one JCA object, and notices that several threads use it. One that prepares
+ * the object for another thread does not count.
  */
-final class OwnThread {
+final class Uses {
+
+  /** Reports the algorithm. It runs for each operation, since the object may outlive a test. */
+  Runnable onUse = () -> {};
 
   private final Connection connection;
   private final String type;
@@ -18,13 +21,14 @@ final class OwnThread {
   private int last;
 
   /** {@code type} is JCA's name for the object, such as {@code Cipher}. */
-  OwnThread(Connection connection, String type) {
+  Uses(Connection connection, String type) {
     this.connection = connection;
     this.type = type;
   }
 
   /** Notes that the current thread ends an operation of the object. */
   void finishes() {
+    onUse.run();
     int current = System.identityHashCode(Thread.currentThread());
     int before = last;
     last = current;

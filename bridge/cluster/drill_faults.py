@@ -1,0 +1,142 @@
+"""The faults of a drill, which end with its process.
+
+The HSMs only have the mark :data:`MARK`. What fails is in a file of the home, and applies while the drill holds a lock.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import asdict, dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from bridge.cluster.hsm_group import HsmGroup
+from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.cluster.key_sync import synchronise
+from bridge.engine import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING
+from bridge.engine.findings.callers import CALLER
+from bridge.engine.limits import MAX_FAILED_LOGINS
+from bridge.engine.state.membership import NO_FAULTS, Faults, Power
+from bridge.store.disk.errors import translate_errors
+from bridge.store.disk.private_files import OWNER_ONLY
+
+MARK = Faults(order=1, fail="drill")
+
+_TRIES = 4  # one more than AWS's client hides with retries (user guide, "java-lib-configs-retry")
+_PLAN = "drill"
+_LOCK = "drill.lock"
+
+
+@dataclass
+class Plan:
+    """What fails in one round of a drill, and what the program has done in it.
+
+    Attributes:
+        throttled: the name of the operation that is throttled, if any.
+        after: the number of such operations that pass before, in all threads together.
+        threads: how many threads are throttled at most: the first, and those that come while it is.
+        tries: by operation and thread, how often it was tried.
+        victims: by thread, how often it was throttled.
+        refused_logins: by user.
+    """
+
+    throttled: str = ""
+    after: int = 0
+    threads: int = 0
+    refuses_logins: bool = False
+    tries: dict[str, dict[str, int]] = field(default_factory=dict)
+    victims: dict[str, int] = field(default_factory=dict)
+    refused_logins: dict[str, int] = field(default_factory=dict)
+
+    def check(self, operation: str, thread: str) -> None:
+        """Count an operation.
+
+        Raises:
+            HsmError: ``DEVICE_BUSY`` if it is throttled.
+        """
+        tries = self.tries.setdefault(operation, {})
+        tries[thread] = tries.get(thread, 0) + 1
+        if operation != self.throttled or sum(tries.values()) <= self.after:
+            return
+
+        # Later threads are spared, because a retry may run in one.
+        if len(self.victims) < self.threads and _TRIES not in self.victims.values():
+            self.victims.setdefault(thread, 0)
+        if self.victims.get(thread, _TRIES) < _TRIES:
+            self.victims[thread] += 1
+            raise HsmError(ReturnCode.DEVICE_BUSY, f"The drill has throttled the operation {operation}.")
+
+    def refuse_login(self, user: str) -> HsmError:
+        """Count a login, and return the refusal that a real HSM has for a wrong password."""
+        self.refused_logins[user] = self.refused_logins.get(user, 0) + 1
+        if self.refused_logins[user] > MAX_FAILED_LOGINS:
+            return locked_account()
+        return HsmError(ReturnCode.PIN_INCORRECT, "The drill refuses each password.")
+
+
+def locked_account() -> HsmError:
+    """Return the consequence of too many refused logins. A drill locks no account for good."""
+    message = f"The account is locked after {MAX_FAILED_LOGINS} wrong passwords: do not retry a refused login."
+    return HsmError(ReturnCode.PIN_LOCKED, message, finding=NO_FINDING)
+
+
+def drill_lock(home: Path) -> InterProcessLock:
+    """Return the lock that a running drill holds."""
+    with translate_errors(home):
+        (home / _LOCK).touch(OWNER_ONLY)
+    return InterProcessLock(home / _LOCK)
+
+
+@contextmanager
+def edit_plan(home: Path) -> Iterator[Plan]:
+    """Yield the home's plan, and save it even if the block raises."""
+    path = home / _PLAN
+    with translate_errors(home):
+        path.touch(OWNER_ONLY)
+        # One line is overwritten: truncating the file would make some file systems wait for the disk.
+        with InterProcessLock(path), path.open("r+", encoding="ascii") as file:
+            plan = Plan(**json.loads(file.readline() or "{}"))
+            try:
+                yield plan
+            finally:
+                file.seek(0)
+                file.write(f"{json.dumps(asdict(plan))}\n")
+
+
+def _is_marked(hsms: HsmGroup) -> bool:
+    return any(hsm.membership.faults.fail == MARK.fail for hsm in hsms.all() if hsm.membership.power is Power.ON)
+
+
+def end_abandoned_drill(hsms: HsmGroup) -> None:
+    """If the process of a drill has ended, remove its marks, which brings a lost HSM back."""
+    if not _is_marked(hsms):
+        return
+
+    with suppress(HsmError), drill_lock(hsms.home).if_free(), hsms.exclusive_access():
+        running = [hsm for hsm in hsms.all() if hsm.membership.power is Power.ON]
+        synchronise(running)
+        for hsm in running:
+            with hsm.transaction(local=True) as transaction:
+                membership = hsm.membership
+                faults = NO_FAULTS if membership.faults.fail == MARK.fail else membership.faults
+                transaction.put(replace(membership, faults=faults, revision=membership.revision + 1))
+
+
+def with_drill(hsms: HsmGroup, session: int, name: str, operation: Callable[..., Any]) -> Callable[..., Any]:
+    """Add the faults of a running drill to an operation of a session with the whole cluster."""
+
+    def call(*arguments: Any, **keywords: Any) -> Any:
+        if _is_marked(hsms):
+            with edit_plan(hsms.home) as plan:
+                plan.check(name, f"{session} {CALLER.thread}")
+                if name == "login" and plan.refuses_logins:
+                    role, user, *_ = arguments
+                    # People type passwords as names, so the file gets only the numbers of real users.
+                    known = hsms.first().find_user(role, user.lower())
+                    raise plan.refuse_login(str(known.number) if known else "")
+        return operation(*arguments, **keywords)
+
+    return call

@@ -1,0 +1,146 @@
+"""Observe what a program does after a refusal."""
+
+from __future__ import annotations
+
+import zlib
+from collections import Counter
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from bridge.engine.findings.callers import CALLER, Recent
+from bridge.engine.findings.observations import Observation, Outcome, Tally
+
+GET_INSTANCE = "getInstance"
+GET_SERVICE = "getService"
+"""These two ask for an algorithm. Their key is a number that is equal for algorithms for the same kind of key."""
+
+GENERATE = "generate"
+GENERATE_PAIR = "generate_pair"
+IMPORT = "import"
+"""The data of the first two is the new key's label, and that of an import is the key's value."""
+
+_MAX_OPEN = 256
+_CRC_BITS = 32
+_SENT_BY_JAVA = 1 << 19  # of longer data, the engine sees only this beginning
+
+
+class Work(NamedTuple):
+    """What a call was meant to do, whatever its mechanism.
+
+    Attributes:
+        operation: such as ``encrypt``.
+        key: the handle of the key that it uses; 0 if there is none.
+        data: the :func:`fingerprint` of its data; 0 if that is not known.
+    """
+
+    operation: str
+    key: int = 0
+    data: int = 0
+
+    def is_same(self, other: Work) -> bool:
+        """Compare the operations and their data, or without data their keys."""
+        if self.data and other.data:
+            return (self.operation, self.data) == (other.operation, other.data)
+        return (self.operation, self.key) == (other.operation, other.key)
+
+
+def fingerprint(data: bytes | memoryview, before: int = 1 << _CRC_BITS) -> int:
+    """Return the length of data plus one, followed by their CRC-32; ``before`` is that of the earlier pieces."""
+    length, crc = divmod(before, 1 << _CRC_BITS)
+    return (length + len(data)) << _CRC_BITS | zlib.crc32(data, crc)
+
+
+@dataclass
+class _Refused:
+    """A thread's refused work, the ways that were refused, and the fingerprint of the pieces that it has done since."""
+
+    work: Work
+    refusals: list[Observation] = field(default_factory=list)
+    pieces: int = fingerprint(b"")
+    has_message: bool = False
+
+
+class Fallbacks:
+    """The refusals of one program that something may still follow. Not thread-safe.
+
+    Attributes:
+        threads: the latest refused work of each thread, until the thread does other work.
+        messages: for a thread, the fingerprint of the message whose digest it is about to send.
+    """
+
+    def __init__(self, tally: Tally) -> None:
+        self.threads = Recent[int, _Refused]()
+        self.messages = Recent[int, int]()
+        self._tally = tally
+        self._requests = Counter[tuple[int, Observation]]()
+
+    def asked(self, family: int, request: Observation) -> None:
+        """Note a request for an algorithm that AWS lacks, whether it was refused or not."""
+        if len(self._requests) < _MAX_OPEN or (family, request) in self._requests:
+            self._requests[family, request] += 1
+
+    def used_algorithm(self, family: int, tally: Tally) -> None:
+        """Observe that an algorithm has followed the requests of its family, in any thread."""
+        for request in [request for each, request in self._requests if each == family]:
+            outcome = Outcome.FELL_BACK if request.outcome == Outcome.REFUSED else Outcome.WENT_ON
+            tally.add(request._replace(outcome=outcome), self._requests.pop((family, request)))
+
+    def refused(self, refusal: Observation, work: Work) -> None:
+        """Note a refusal of the calling thread."""
+        work = self._with_message(work)
+        refused = self.threads.get(CALLER.thread)
+        if refused is None or not refused.work.is_same(work):
+            refused = self.threads.keep(CALLER.thread, _Refused(work))
+
+        # Without data, the same refusal again may be that of the next piece of work.
+        if not work.data and refusal in refused.refusals:
+            refused.refusals.remove(refusal)
+        refused.refusals = [*refused.refusals[-_MAX_OPEN:], refusal]
+        if work.data:
+            refused.work = work
+
+    def locate(self, place: str) -> None:
+        """Observe the place of the calling thread's latest refusal, unless it has one."""
+        refused = self.threads.get(CALLER.thread)
+        if refused is None or refused.refusals[-1].place or not place:
+            return
+
+        refusal = refused.refusals.pop()
+        located = refusal._replace(place=place)
+        self._tally.add(located)
+        self._tally.add(refusal._replace(outcome=Outcome.LOCATED))
+        self.refused(located, refused.work)
+
+    def refused_message(self, message: int) -> None:
+        """Note the fingerprint of the message whose signature the calling thread was just refused."""
+        refused = self.threads.get(CALLER.thread)
+        if refused is not None and refused.work.operation == "sign" and not refused.has_message:
+            refused.work = refused.work._replace(data=message)
+            refused.has_message = True
+
+    def succeeded(self, work: Work, data: bytes = b"") -> None:
+        """Observe whether the calling thread's work is the one that was refused; ``data`` may be a piece of that."""
+        if CALLER.thread in self.messages:
+            data = b""  # it is only the digest
+        work = self._with_message(work)
+        refused = self.threads.get(CALLER.thread)
+        if refused is None:
+            return
+
+        if work.operation != refused.work.operation and work.operation in (GENERATE, GENERATE_PAIR, IMPORT):
+            return  # another way may need another key
+        if data and work.operation == refused.work.operation:
+            if refused.work.data >> _CRC_BITS == _SENT_BY_JAVA + 1:
+                data = data[: _SENT_BY_JAVA + 1 - (refused.pieces >> _CRC_BITS)]
+            refused.pieces = fingerprint(data, refused.pieces)
+            if refused.pieces >> _CRC_BITS < refused.work.data >> _CRC_BITS:
+                return
+            work = work._replace(data=refused.pieces)
+
+        del self.threads[CALLER.thread]
+        if refused.work.is_same(work):
+            for refusal in refused.refusals:
+                self._tally.add(refusal._replace(outcome=Outcome.FELL_BACK))
+
+    def _with_message(self, work: Work) -> Work:
+        return work._replace(data=self.messages.pop(CALLER.thread, work.data))

@@ -1,0 +1,133 @@
+"""What is recorded about programs. An observation is never taken back: what came of it is a further one."""
+
+from __future__ import annotations
+
+import hmac
+from collections.abc import Iterator
+from enum import StrEnum
+from typing import NamedTuple
+
+from bridge.typing_override import override
+
+AVAILABILITY_CHECK = "availability-check"
+"""The name for token keys that were created or found while the key availability check was on."""
+
+TESTED = "tested"
+"""The name for work of an HSM whose type and mode are the detail."""
+
+SET_UP = "set up"
+"""The name of the operations that change a cluster or its users."""
+
+LOST = "lost-observations"
+"""The finding for observations that had no room."""
+
+COMPLETE = "complete"
+"""The place of logins that are counted since version 0.4.0: the engine records all that a program does after them."""
+
+_MAX_PENDING = 64
+
+
+class Outcome(StrEnum):
+    """What has happened. The values are stored in the folder ``uses`` and in the files of runs."""
+
+    DONE = ""
+    REFUSED = "refused"
+    FELL_BACK = "fell-back"  # after a refusal, the same work has succeeded
+    LOCATED = "located"  # one without a place has been observed again, with its place
+    ASKED = "asked"  # the program has got an algorithm, which it may never use
+    WENT_ON = "went-on"  # after that, it has used one for the same kind of key
+    IV_READ = "iv-read"
+    WITHDRAWN = "withdrawn"  # a jar up to 0.5.0 has seen one of the above
+
+    # Of a call path, which the detail names.
+    REPEATED = "repeated"  # it has made a request again, and an operation has followed
+    KEPT = "kept"  # such a request has served more than ten operations, or more than two of other threads alone
+    MADE = "made"  # it has made a session key
+    PEAK = "peak"  # and so has more than ever
+    DESTROYED = "destroyed"
+    REPLACED = "replaced"  # it destroys old keys, and has made one without a new peak
+    GREW = "grew"  # it destroys old keys, and has a new peak all the same
+
+
+class Observation(NamedTuple):
+    """Something that a program has done; equal ones are counted.
+
+    Attributes:
+        name: a finding's, or an operation's.
+        detail: for example an algorithm, or the kind of an operation's key; never a secret or a label.
+        place: where in the user's program it happened. For an operation, the :func:`label_digest` of its key,
+            and after a space the handle of a token key.
+        outcome: an :class:`Outcome`.
+        declared: what the team had declared about the finding then; see :mod:`bridge.production.declarations`.
+    """
+
+    name: str
+    detail: str = ""
+    place: str = ""
+    outcome: str = ""
+    declared: str = ""
+
+    def without_key(self) -> Observation:
+        """Return an operation without the digest of its key, and any other observation as it is."""
+        return self._replace(place="") if self.place.startswith("#") else self
+
+
+def label_digest(masking_key: bytes, label: str) -> str:
+    """Return a name for a key that does not reveal its label to anybody who cannot open the cluster."""
+    message = f"label {label}".encode(errors="replace")
+    return f"#{hmac.digest(masking_key, message, 'sha256')[:8].hex()}"
+
+
+def new_counter() -> memoryview:
+    """Return a counter that is not saved."""
+    return memoryview(bytearray(8)).cast("Q")
+
+
+class Tally:
+    """Counts observations; this base class discards them, and the store's saves them."""
+
+    def counter(self, observation: Observation) -> memoryview:
+        """Return a counter, which ``counter[0] += 1`` increments without a call."""
+        return new_counter()
+
+    def key_counter(self, observation: Observation) -> memoryview:
+        """Return the counter of an operation with one key. Many keys do not take the room of findings."""
+        return new_counter()
+
+    def add(self, observation: Observation, times: int = 1) -> None:
+        """Count an observation."""
+        self.counter(observation)[0] += times
+
+    def round(self) -> int:
+        """Return a number that changes when the counts are cleared, as they are after each test."""
+        return 0
+
+    def clearings(self) -> memoryview:
+        """Return a counter that changes when the counts are next cleared; it is much quicker than :meth:`round`."""
+        return new_counter()
+
+    def accepts(self, name: str) -> bool:
+        """Return whether a test has accepted a finding. This may read a file, so ask only before a refusal."""
+        return False
+
+
+NO_TALLY = Tally()
+
+
+class PendingTally(Tally):
+    """Holds a few observations until another tally takes them."""
+
+    def __init__(self) -> None:
+        self._counters: dict[Observation, memoryview] = {}
+
+    @override
+    def counter(self, observation: Observation) -> memoryview:
+        if observation not in self._counters and len(self._counters) >= _MAX_PENDING:
+            observation = Observation(LOST)
+        return self._counters.setdefault(observation, new_counter())
+
+    def drain(self) -> Iterator[tuple[Observation, int]]:
+        """Yield each observation with its count, and forget them."""
+        while self._counters:
+            observation, counter = self._counters.popitem()
+            yield observation, counter[0]

@@ -1,0 +1,74 @@
+"""Notice that the code of a tested program has changed, by its contents: a build may write the same classes again."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+import zipfile
+import zlib
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from pathlib import Path
+
+Versions = Mapping[str, Mapping[str, str]]
+"""For a folder of classes, a jar or a source file: a digest of the :data:`WHOLE`, and one of some of its classes."""
+
+WHOLE = ""
+
+_FILE_OF_TESTS = re.compile(r"(test_.*|.*_test)\.py")
+
+
+class Code:
+    """The code as it is now. Each path is read once, and classes that are gone count as unchanged."""
+
+    def __init__(self) -> None:
+        self._digests: dict[str, Mapping[str, str]] = {}
+
+    def versions(self, paths: Iterable[str], places: Iterable[str]) -> Versions:
+        """Return the versions of these paths, with those of the classes that the places name."""
+        names = {WHOLE}.union(*map(_names_in, places))
+        found = {path: self._read(path) for path in paths}
+        return {path: {name: each[name] for name in names & each.keys()} for path, each in found.items() if each}
+
+    def changed_path(self, earlier: Versions, place: str = "") -> str:
+        """Return a path in which a class of the place has changed, or anything if it names none; else nothing."""
+        names = {name for name in _names_in(place) if any(name in digests for digests in earlier.values())} or {WHOLE}
+        for path, digests in earlier.items():
+            # A finding of pytest depends on its own file of tests, and on no other.
+            if place and _FILE_OF_TESTS.fullmatch(Path(path).name):
+                if Path(path).stem not in _names_in(place):
+                    continue
+                if Path(path).parent.is_dir() and not self._read(path):
+                    return path
+            if any(self._read(path).get(name, digests[name]) != digests[name] for name in names & digests.keys()):
+                return path
+        return ""
+
+    def _read(self, path: str) -> Mapping[str, str]:
+        if path not in self._digests:
+            files = defaultdict[str, list[tuple[str, int]]](list)
+            for file, checksum in sorted(_checksums(Path(path))):
+                files[WHOLE].append((file, checksum))
+                if file.endswith((".class", ".java")):
+                    files[Path(file).stem.partition("$")[0]].append((file, checksum))
+            self._digests[path] = {
+                name: hashlib.sha256(ascii(each).encode()).hexdigest()[:16] for name, each in files.items()
+            }
+        return self._digests[path]
+
+
+def _names_in(place: str) -> set[str]:
+    return set(re.findall(r"\w+", place))
+
+
+def _checksums(path: Path) -> Iterator[tuple[str, int]]:
+    with suppress(OSError, ValueError, zipfile.BadZipFile):
+        if path.is_dir():
+            for file in path.rglob("*.class"):
+                yield str(file.relative_to(path)), zlib.crc32(file.read_bytes())
+        elif path.suffix == ".jar":
+            with zipfile.ZipFile(path) as jar:
+                yield from ((each.filename, each.CRC) for each in jar.infolist() if each.filename.endswith(".class"))
+        elif path.is_file():
+            yield path.name, zlib.crc32(path.read_bytes())

@@ -1,0 +1,32 @@
+"""Read the counts of releases up to 0.5.0, in folders and in files of runs, as today's observations."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+
+from bridge.engine.findings.habits import FEW
+from bridge.engine.findings.observations import Observation, Outcome
+from bridge.engine.findings.rules.table import FORBIDDEN
+from bridge.production.declarations import ACCEPTED, TOO_FEW_HSMS
+
+_SERVED = "served-operations"
+"""They counted the operations after a habit's requests, and dropped the habit if each request had served many."""
+
+
+def upgraded(stored: Mapping[Observation, int]) -> Counter[Observation]:
+    """Return the observations; those of this release are unchanged."""
+    observations = Counter[Observation]()
+    for each, count in stored.items():
+        if not each.outcome and stored.get(Observation(_SERVED, each.name, each.place), 0) > FEW * count:
+            continue
+
+        if each.name == "fips-weak-hash":
+            each = each._replace(name="ecdsa-weak-hash")
+        if each.detail == FORBIDDEN and not each.outcome:
+            each = each._replace(outcome=Outcome.REFUSED)
+        if each.name == TOO_FEW_HSMS and each.declared:
+            each = each._replace(outcome=ACCEPTED)
+        if each.name not in (_SERVED, "large-cipher"):
+            observations[each] += count
+    return observations

@@ -1,0 +1,229 @@
+"""Decide what observations mean. Tests, the console and ``report`` all ask :func:`judge`."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from enum import StrEnum
+from typing import NamedTuple, NotRequired, TypedDict
+
+from bridge.engine.findings.ivs import HAS_NO_IV
+from bridge.engine.findings.observations import SET_UP, Observation, Outcome
+from bridge.engine.findings.rules.rule import Effect, Evidence
+from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
+from bridge.production.declarations import ACCEPTED, EXPECTED, TESTED_ALGORITHM
+
+REPEATS = 20
+"""A request is a habit if one path has repeated it so often, unless the program mostly keeps the result."""
+
+SESSION_KEYS = 50
+"""It is a habit if one path has so many session keys at once, and leaves as many behind, unless they are a cache."""
+
+_REPLACED_PER_GROWTH = 10
+"""A bounded cache replaces many more keys than it adds. It adds a few if threads fill it at the same time."""
+
+_LIBRARIES = (
+    "com.amazonaws.",
+    "com.auth0.",
+    "com.google.crypto.",
+    "com.nimbusds.",
+    "io.jsonwebtoken.",
+    "io.netty.",
+    "io.smallrye.",
+    "org.apache.",
+    "org.bouncycastle.",
+    "org.jose4j.",
+    "org.opensaml.",
+    "org.springframework.",
+    "software.amazon.",
+)
+"""A team cannot keep these from reading the attributes of a key."""
+
+SECTIONS = {
+    "refused": "AWS refuses",
+    "may-be-refused": "AWS may refuse",
+    "limits": "Above AWS's limits",
+    "habits": "Habits that stop production",
+    "not-recorded": "Cannot be judged",
+    "needs": "Production needs",
+    "notes": "Notes on other differences from AWS",
+}
+
+HANDLED = "handled"
+SETTLED_SECTIONS = {HANDLED: "Refusals that the program has handled", EXPECTED: "Expected", ACCEPTED: "Accepted"}
+
+WITH_KEYS = frozenset(
+    {"generate", "import", "destroy", "sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "derive", "clear-keys"}
+)
+
+Finding = TypedDict(
+    "Finding",
+    {
+        "row": str,  # its name
+        "evidence": str,
+        "source": str,
+        "see": str,  # the same as source
+        "use": str,
+        "at-aws": str,
+        "remedy": str,
+        "details": list[str],
+        "places": list[str],
+        "refusals": int,  # how often the program has met a refusal
+        "section": NotRequired[str],
+        "verdict": NotRequired[str],  # that of a run with this finding alone
+        "reason": NotRequired[str],  # only if it is accepted or expected
+        "what": NotRequired[str],  # only in the list of what is deprecated
+    },
+)
+
+
+class FailOn(StrEnum):
+    """The mildest verdict that fails a test or a build."""
+
+    MAY_FAIL = "may-fail"
+    FAILS = "fails"
+    NEVER = "never"
+
+
+_FAILING = {FailOn.MAY_FAIL: ("fails", "may-fail"), FailOn.FAILS: ("fails",), FailOn.NEVER: ()}
+
+
+class Judgement(NamedTuple):
+    """A verdict, and the findings of all sections in the order of their table."""
+
+    verdict: str
+    findings: Sequence[Finding]
+
+    def failing(self, fail_on: FailOn) -> list[Finding]:
+        """Return the findings that fail a test, the gravest first."""
+        return [each for verdict in _FAILING[fail_on] for each in self.findings if each["verdict"] == verdict]
+
+
+class _Ruling(NamedTuple):
+    section: str
+    verdict: str = "passes"
+    reason: str = ""
+
+
+_CERTAIN_REFUSAL = _Ruling("refused", "fails")
+_POSSIBLE_REFUSAL = _Ruling("may-be-refused", "may-fail")
+
+# Nobody knows whether production reaches a limit that a test reached, or has the load at which a habit hurts.
+_RULINGS = {
+    Effect.LIMIT: _Ruling("limits", "may-fail"),
+    Effect.HABIT: _Ruling("habits", "may-fail"),
+    Effect.LOSS: _Ruling("habits", "fails"),
+    Effect.HIDE: _Ruling("not-recorded", "may-fail"),
+    Effect.NEED: _Ruling("needs"),
+    Effect.TELL: _Ruling("notes"),
+}
+
+
+def judge(observations: Mapping[Observation, int]) -> Judgement:
+    """Judge a test or a run. The result depends only on the counts, with their declarations, and not on their order."""
+    accepted = {each.name: each.declared for each in sorted(observations) if each.outcome == ACCEPTED}
+    groups = defaultdict[tuple[str, _Ruling], Counter[Observation]](Counter)
+    for conclusion, count in _conclusions(observations):
+        if count > 0:
+            ruling = _ruling(conclusion, accepted.get(conclusion.name, conclusion.declared))
+            groups[conclusion.name, ruling][conclusion] += count
+
+    findings = []
+    for name, ruling in sorted(groups, key=lambda group: (list(FINDINGS).index(group[0]), group)):
+        finding = finding_for(name, groups[name, ruling])
+        finding.update({"section": ruling.section, "verdict": ruling.verdict})
+        if ruling.reason:
+            finding["reason"] = ruling.reason
+        findings.append(finding)
+
+    judgement = Judgement("passes" if any(map(_is_work, observations)) else "empty", findings)
+    if failing := judgement.failing(FailOn.MAY_FAIL):
+        return Judgement(failing[0]["verdict"], findings)
+    return judgement
+
+
+def _conclusions(observations: Mapping[Observation, int]) -> Iterator[tuple[Observation, int]]:
+    """Yield how often each finding was done, was refused and not handled, or was refused and followed by a fallback."""
+    outcomes = defaultdict[Observation, Counter[str]](Counter)
+    for observation, count in observations.items():
+        if observation.name in FINDINGS:
+            outcomes[observation._replace(outcome="")][observation.outcome] += count
+
+    # A program that leaves an algorithm unused, and then uses it or another, has probed for it.
+    probed = {
+        (subject.name, subject.detail)
+        for subject, seen in outcomes.items()
+        if seen[Outcome.WENT_ON] and not seen[Outcome.DONE]
+    }
+
+    for subject, seen in outcomes.items():
+        refused = seen[Outcome.REFUSED] - seen[Outcome.LOCATED]
+        withdrawn = seen[Outcome.WITHDRAWN]
+        handled = min(refused, max(seen[Outcome.FELL_BACK], withdrawn))
+        yield subject._replace(outcome=Outcome.FELL_BACK), handled
+        yield subject._replace(outcome=Outcome.REFUSED), refused - handled
+
+        done = seen[Outcome.DONE] + seen[Outcome.ASKED] - seen[Outcome.IV_READ] - max(0, withdrawn - handled)
+        if (subject.name, subject.detail) in probed:
+            yield subject._replace(name=TESTED_ALGORITHM), done
+        elif seen[Outcome.IV_READ]:
+            yield subject._replace(detail=""), done  # this place needs its IVs
+        else:
+            yield subject, done
+
+        if _repeats_for_each_operation(seen) or _leaks_session_keys(seen):
+            yield subject._replace(detail=""), 1
+
+
+def _repeats_for_each_operation(seen: Counter[str]) -> bool:
+    repeats = seen[Outcome.REPEATED]
+    return repeats >= REPEATS and repeats - seen[Outcome.KEPT] >= min(REPEATS, repeats / 2)
+
+
+def _leaks_session_keys(seen: Counter[str]) -> bool:
+    left = seen[Outcome.MADE] - seen[Outcome.DESTROYED]
+    is_cache = seen[Outcome.REPLACED] > _REPLACED_PER_GROWTH * seen[Outcome.GREW]
+    return min(seen[Outcome.PEAK], left) >= SESSION_KEYS and not is_cache
+
+
+def _ruling(conclusion: Observation, declared: str) -> _Ruling:
+    rule = FINDINGS[conclusion.name]
+    kind, _, reason = declared.partition(": ")
+    if kind == ACCEPTED or (kind == EXPECTED and conclusion.outcome != Outcome.DONE):
+        return _Ruling(kind, reason=reason)
+    if conclusion.outcome == Outcome.FELL_BACK and rule.effect is not Effect.LIMIT:
+        return _Ruling(HANDLED)
+
+    if rule.effect is Effect.REFUSE:
+        return _CERTAIN_REFUSAL if rule.evidence in (Evidence.SEEN, Evidence.DOCUMENTED) else _POSSIBLE_REFUSAL
+    if conclusion.outcome == Outcome.REFUSED and rule.effect is not Effect.LIMIT:
+        # The team has chosen the type and mode, while a setting of production may differ from the test's.
+        return _CERTAIN_REFUSAL if conclusion.detail == FORBIDDEN else _POSSIBLE_REFUSAL
+    if rule.name == "attributes-for-each-operation" and conclusion.place.startswith(_LIBRARIES):
+        return _RULINGS[Effect.TELL]
+    if conclusion.detail == HAS_NO_IV:
+        return _RULINGS[Effect.TELL]  # no provider could decrypt it, so the program drops it, as a health check does
+    return _RULINGS[rule.effect]
+
+
+def _is_work(observation: Observation) -> bool:
+    if observation.name == "KMS":
+        return not observation.detail.startswith(("List", "GenerateRandom", "DescribeCustomKeyStores"))
+    return observation.name in WITH_KEYS or observation.name == SET_UP or observation.outcome == Outcome.REFUSED
+
+
+def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
+    """Describe a finding, with its details and places."""
+    rule = FINDINGS[name]
+    return {
+        "row": name,
+        "evidence": rule.evidence.value,
+        "source": rule.source,
+        "see": rule.source,
+        "use": rule.use,
+        "at-aws": rule.at_aws,
+        "remedy": rule.remedy,
+        "details": sorted({each.detail for each in conclusions} - {""}),
+        "places": sorted({each.place for each in conclusions} - {""}),
+        "refusals": sum(count for each, count in conclusions.items() if each.outcome != Outcome.DONE),
+    }

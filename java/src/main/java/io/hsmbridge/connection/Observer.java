@@ -1,0 +1,214 @@
+package io.hsmbridge.connection;
+
+import io.hsmbridge.engine.Engine;
+import io.hsmbridge.engine.ExceptionMapping;
+import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.RefusalTexts;
+import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.engine.Work;
+import io.hsmbridge.software.SoftwareOnlyThreads;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Tells the engine what only the provider knows: what a program asks for, and where. It decides
+ * nothing; see docs/production.md. Only the strict mode's refusal stops the program here.
+ */
+public final class Observer {
+
+  /**
+   * The subject of a request about no particular key or user. No handle is this large, so hashes
+   * start here.
+   */
+  private static final long NO_KEY = 1L << 62;
+
+  /** Finding a place takes longer than AES-GCM, so further IVs in a second count without one. */
+  private static final int IVS_WITH_PLACE = 256;
+
+  private final Connection connection;
+  private final AtomicLong ivs = new AtomicLong();
+  private volatile long ivsSince = System.nanoTime();
+
+  /** The families with a request for what AWS lacks. The engine needs no word of other uses. */
+  private final Set<Long> askedFamilies = ConcurrentHashMap.newKeySet();
+
+  /** Set from a thread's failed signature to its next one. */
+  private final ThreadLocal<Boolean> hasFailedSignature = new ThreadLocal<>();
+
+  Observer(Connection connection) {
+    this.connection = connection;
+  }
+
+  /** Returns the place in the program that is calling. */
+  public static String place() {
+    return CallSite.current().place();
+  }
+
+  /**
+   * Records that the program does something that may fail with AWS.
+   *
+   * @param name one of docs/findings.md
+   * @param detail such as the name of an algorithm; never a secret
+   * @param exception converts the strict mode's refusal into AWS's exception
+   */
+  public <E extends Exception> void found(
+      String name, String detail, String place, Work work, Function<HsmException, E> exception)
+      throws E {
+    try {
+      if (!SoftwareOnlyThreads.isMarked()) {
+        connection.engine().recordFinding(name, detail, place, work);
+      }
+    } catch (HsmException e) {
+      // An older daemon lacks the method or the finding. Other failures are left to the operation
+      // that needs the HSM.
+      if (RefusalTexts.isByStrictMode(e, name)) {
+        throw exception.apply(e);
+      }
+    }
+  }
+
+  /** Records that the provider itself refuses a call because of a rule of CloudHSM. */
+  public void refused(String name, String detail, Work work) {
+    tellOrDoubt(engine -> engine.recordRefusal(name, detail, place(), work));
+  }
+
+  /** Gives the engine the place of a call that it may have recorded as a refusal. */
+  static void locateRefusal(Engine engine) {
+    tell(engine, same -> same.noteRequest("refusal", 0, 0, place()));
+  }
+
+  /** Makes {@link #usedAlgorithm} report the next use of a family. Call it after the request. */
+  public void askedForAlgorithm(long family) {
+    askedFamilies.add(family);
+  }
+
+  /** Notes that the program uses an algorithm; those of a family can replace each other. */
+  public void usedAlgorithm(long family) {
+    if (!askedFamilies.isEmpty() && askedFamilies.remove(family)) {
+      tell(engine -> engine.noteRequest("algorithm", family, 0, ""));
+    }
+  }
+
+  /** Notes the message of a signature that has failed: the engine has seen only its digest. */
+  public void failedSignature(long fingerprint) {
+    hasFailedSignature.set(true);
+    tell(engine -> engine.noteRequest("refused-message", fingerprint, 0, ""));
+  }
+
+  /** Notes the message of the next signature, if this thread's last one has failed. */
+  public void beginsSignature(long fingerprint) {
+    if (hasFailedSignature.get() != null) {
+      hasFailedSignature.remove();
+      tell(engine -> engine.noteRequest("message", fingerprint, 0, ""));
+    }
+  }
+
+  /** Notes that the program has created a provider. */
+  public void connected() {
+    note("connection", NO_KEY);
+  }
+
+  void loggedIn(String user) {
+    note("login", subject(user.hashCode()));
+  }
+
+  /** Notes a search with the handles that it found, whether the HSM or a cache has answered it. */
+  public void searched(Object query, long[] found) {
+    // Of a pair, the private key has the higher handle.
+    note(
+        "search",
+        Arrays.stream(found).max().orElseGet(() -> subject(String.valueOf(query).hashCode())));
+  }
+
+  /** Notes a search for all keys. */
+  public void listed() {
+    note("search", NO_KEY);
+  }
+
+  /**
+   * Notes a read of a key's numbers or encoding, unless the JDK makes it, which the program cannot
+   * change.
+   */
+  public void readAttribute(long handle) {
+    if (CallSite.isCalledByProgram()) {
+      note("attributes", handle);
+    }
+  }
+
+  /** Notes that such a read has got null. */
+  public void readNoEncoding() {
+    if (CallSite.isCalledByProgram()) {
+      connection.recordFinding("null-encoding", "");
+    }
+  }
+
+  /** Notes that the program has a new session key. */
+  public void madeSessionKey(long handle) {
+    note("session-key", handle);
+  }
+
+  /**
+   * Notes where the HSM has just made an IV. Returns what to run when the program has read it, or
+   * will never get the result that it belongs to.
+   */
+  public Runnable madeIv(boolean hasOtherIv) {
+    long now = System.nanoTime();
+    if (now - ivsSince > TimeUnit.SECONDS.toNanos(1)) {
+      ivsSince = now;
+      ivs.set(0);
+    }
+    if (ivs.getAndIncrement() >= IVS_WITH_PLACE) {
+      return () -> tell(engine -> engine.noteRequest("iv", 0, 0, ""));
+    }
+
+    String place = place();
+    long subject = hasOtherIv ? 0 : 1;
+    tellOrDoubt(engine -> engine.noteRequest("new-iv", subject, 0, place));
+    return () -> tell(engine -> engine.noteRequest("iv", subject, 0, place));
+  }
+
+  void beginTest() {
+    ivs.set(0);
+  }
+
+  private void note(String request, long subject) {
+    tell(
+        engine -> {
+          CallSite site = CallSite.current();
+          engine.noteRequest(request, subject, site.path(), site.place());
+        });
+  }
+
+  /** Sends what a verdict must not miss; a daemon that is too old for it records that instead. */
+  private void tellOrDoubt(Consumer<Engine> message) {
+    if (!tell(message)) {
+      found("older-daemon", "", "", Work.NONE, ExceptionMapping::unchecked);
+    }
+  }
+
+  private boolean tell(Consumer<Engine> message) {
+    return tell(connection.engine(), message);
+  }
+
+  /** Returns false if the daemon does not know the message. */
+  private static boolean tell(Engine engine, Consumer<Engine> message) {
+    try {
+      if (!SoftwareOnlyThreads.isMarked()) {
+        message.accept(engine);
+      }
+      return true;
+    } catch (HsmException e) {
+      // Other failures are left to the next operation that needs the HSM.
+      return e.code() != ReturnCodes.ARGUMENTS_BAD;
+    }
+  }
+
+  private static long subject(int hash) {
+    return NO_KEY + Integer.toUnsignedLong(hash);
+  }
+}

@@ -1,0 +1,30 @@
+package io.hsmbridge.engine;
+
+import java.util.Map;
+
+/**
+ * What a call was meant to do, so that the engine can see the program do it in another way.
+ *
+ * @param operation such as {@code encrypt}; docs/protocol.md lists them
+ * @param key the handle of the key that it uses, or 0
+ * @param data the engine's fingerprint of its data or of a new key's label; 0 if it is not known
+ */
+public record Work(String operation, long key, long data) {
+
+  private static final long NO_LABEL = 1L << Integer.SIZE;
+
+  /** A call that has no other way. */
+  public static final Work NONE = new Work("", 0);
+
+  public static final Work GENERATE = new Work("generate", 0, NO_LABEL);
+  public static final Work GENERATE_PAIR = new Work("generate_pair", 0, NO_LABEL);
+
+  /** Describes a call that is refused before it has its data. */
+  public Work(String operation, long key) {
+    this(operation, key, 0);
+  }
+
+  Map<String, Object> asMap() {
+    return Map.of("operation", operation, "key", key, "data", data);
+  }
+}
