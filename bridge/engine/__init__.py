@@ -10,8 +10,8 @@ from bridge.engine.mechanisms import MechanismType, parameters
 from bridge.engine.model import objects, quorum, settings, users
 from bridge.engine.model import profiles as hsm_types_and_modes
 from bridge.engine.model.users import Role, User
-from bridge.engine.operations.context import SessionRules
 from bridge.engine.operations.search import KeyInfo
+from bridge.engine.operations.session_rules import SessionRules
 from bridge.engine.session import Session
 
 __all__ = [

@@ -10,7 +10,8 @@ from bridge.engine.model.audit import Event, Opcode
 from bridge.engine.model.profiles import HsmType, Mode, mode_of
 from bridge.engine.model.settings import Settings
 from bridge.engine.model.users import FIRST_ADMIN, Actor, Role, User, new_user, user_without_login
-from bridge.engine.operations.context import Context, SessionRules
+from bridge.engine.operations.context import Context
+from bridge.engine.operations.session_rules import SessionRules
 from bridge.engine.session import Session
 from bridge.engine.state.hsm import State
 from bridge.engine.state.session import SessionState

@@ -14,8 +14,9 @@ from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.profiles import FIPS_KEY_BANS, Mode, Profile
 from bridge.engine.model.templates import Provenance, complete
 from bridge.engine.model.users import Role
-from bridge.engine.operations.context import Context, finding_of_kind
+from bridge.engine.operations.context import Context
 from bridge.engine.operations.key_ids import record_reused_ids
+from bridge.engine.operations.observer import finding_of_kind
 from bridge.engine.state.session import not_logged_in
 from bridge.engine.state.storage import Transaction
 

@@ -17,7 +17,7 @@ from bridge.aws.iam.identities import FIRST_ACCOUNT
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role
 from bridge.engine.model.profiles import HsmType
-from bridge.engine.operations.context import SessionRules
+from bridge.engine.operations.session_rules import SessionRules
 from support.aws.account import DAY, REGION
 from support.aws.customer import NEW, Customer, activate, add_alice, session_in
 from support.engine.samples import new_aes, new_pair, refused

@@ -10,7 +10,7 @@ from bridge.engine.model.audit import LogType, Opcode
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.quorum import KeyQuorum, Service
 from bridge.engine.model.users import Actor
-from bridge.engine.operations.context import SessionRules
+from bridge.engine.operations.session_rules import SessionRules
 from bridge.store import read_audit
 from support.engine.approvers import approved, log_in_as, register
 from support.engine.calls import GIVEN_FLAGS, PRIVATE, PUBLIC, SECRET, new_key, parameter_of, perform, prepare, uses

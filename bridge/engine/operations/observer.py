@@ -1,0 +1,145 @@
+"""Count a session's operations, findings and refusals, for the report."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from bridge.engine.errors import NO_FINDING, HsmError
+from bridge.engine.findings.fallbacks import GET_INSTANCE, GET_SERVICE, Work
+from bridge.engine.findings.ivs import UNREAD_IV
+from bridge.engine.findings.observations import COMPLETE, NO_TALLY, TESTED, Observation, Outcome, Tally, label_digest
+from bridge.engine.findings.rules.refusals import finding_of
+from bridge.engine.findings.rules.table import FORBIDDEN, depends_on_cluster
+from bridge.engine.findings.strict_mode import observation_of, outcome_of, strict_refusal
+from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
+from bridge.engine.keys.material import size_name
+from bridge.engine.limits import MIN_RSA_BITS
+from bridge.engine.model.objects import HsmObject
+from bridge.engine.model.profiles import HsmType
+from bridge.engine.operations.session_rules import SessionRules
+from bridge.engine.state.hsm import State
+from bridge.engine.state.session import SessionState
+
+
+class Observer:
+    """The part of a session's context that observes."""
+
+    def __init__(self, hsm: State, rules: SessionRules, session: SessionState) -> None:
+        self.hsm = hsm
+        self.rules = rules
+        self.session = session
+        self.tally = NO_TALLY if rules.internal else hsm.tally
+        if session.program.tally is not self.tally:
+            session.program = hsm.programs.named(rules.program, self.tally)
+
+    @property
+    def tally_for_findings(self) -> Tally:
+        """The HSM's tally; a remote client's findings reach it only with a login."""
+        if self.session.user is not None or self.rules.door.is_owner:
+            return self.tally
+        return self.session.before_login
+
+    def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
+        """See :meth:`Session.record_finding`."""
+        if name == self.rules.exempt_from:
+            return
+
+        outcome = outcome_of(self.tally, self.rules.as_aws, name)
+        if outcome is Outcome.DONE and work is not None:
+            if work.operation == GET_SERVICE:
+                return
+            if work.operation == GET_INSTANCE:
+                outcome = Outcome.ASKED
+
+        self.observe(observation_of(name, detail, place, outcome), work)
+        if outcome is Outcome.REFUSED:
+            raise strict_refusal(name, detail)
+
+    def observe(self, observation: Observation, work: Work | None) -> None:
+        """Count a finding. If it is a refusal or a request, watch for what follows it."""
+        self.tally_for_findings.add(observation)
+        if observation.outcome == Outcome.DONE:
+            return
+
+        with self.session.program as program:
+            if work is not None and work.operation in (GET_INSTANCE, GET_SERVICE):
+                program.fallbacks.asked(work.key, observation)
+            elif self.session.user is not None:
+                program.fallbacks.refused(observation, work or Work(""))
+
+    def observe_error(self, error: HsmError, work: Work | None = None) -> None:
+        """Record an error, once, if a rule of CloudHSM is its cause."""
+        if name := finding_of(error):
+            error.finding = NO_FINDING
+            detail = FORBIDDEN if depends_on_cluster(name) else error.code.name
+            self.observe(Observation(name, detail, "", Outcome.REFUSED), work)
+
+    @contextmanager
+    def attempt(self, work: Work) -> Iterator[None]:
+        """Observe whether the block's work is refused, or succeeds."""
+        try:
+            yield
+        except HsmError as error:
+            self.observe_error(error, work)
+            raise
+
+        with self.session.program as program:
+            program.fallbacks.succeeded(work)
+
+    def count_iv(self) -> None:
+        """Count an IV that the HSM has made, and that the program has yet to read from its client."""
+        if self.rules.notes_ivs:
+            self.tally.add(UNREAD_IV)
+
+    def count_login(self) -> None:
+        """Count a login, and the findings from before it."""
+        self.tally.add(Observation("login", "", COMPLETE))
+        for observation, times in self.session.before_login.drain():
+            self.tally.add(observation, times)
+
+        if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
+            self.record_finding("hsm1")
+
+    def count(self, operation: str, obj: HsmObject | None = None) -> None:
+        """Count an operation for the report."""
+        self.counter(operation, obj)[0] += 1
+        if obj is not None:
+            with self.session.program as program:
+                program.operations += 1
+                program.repeats.used(obj.handle)
+
+    def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
+        """Return the counter of an operation with this key, and record the findings that the key needs."""
+        self.tally.add(Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.settings.mode.name}"))
+        if obj is None:
+            return self.tally.counter(Observation(operation))
+
+        self.record_key_kind(obj.attributes)
+
+        kind = obj.key_type.title
+        if obj.key_type in (KeyType.RSA, KeyType.EC):
+            kind += f" {size_name(obj.attributes)}"
+        digest = label_digest(self.hsm.masker.key, obj.label)
+        key = f"{digest} {obj.handle}" if Attribute.TOKEN in obj.allowed else digest
+        return self.tally.key_counter(Observation(operation, kind, key))
+
+    def record_key_kind(self, attributes: Attributes) -> None:
+        """Record the finding for a kind of key that some types or modes of HSM lack."""
+        name = finding_of_kind(attributes)
+        if name == "hsm2m-only":
+            self.record_finding(name, "ML-DSA")
+        elif name is not None:
+            self.record_finding(name)
+
+
+def finding_of_kind(attributes: Attributes) -> str | None:
+    """Return the finding for a kind of key that some types or modes of HSM lack; None if all have it."""
+    key_type = attributes[Attribute.KEY_TYPE]
+    if key_type == KeyType.EC_EDWARDS:
+        return "fips-ed25519"
+    if key_type == KeyType.ML_DSA:
+        return "hsm2m-only"
+    if key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
+        return "fips-small-rsa"
+    return None
