@@ -107,3 +107,45 @@ def test_fork_works_while_threads_of_its_parent_change_keys(home, monkeypatch):
     assert done.stdout.split() == ["0"] * 20, done
     assert labels(home) >= {f"child {number}" for number in range(20)}
     assert verify_audit(home, lambda: "") > 0
+
+
+_FORKS_DURING_FIRST_USE = """
+import builtins
+import queue
+
+interruptions = queue.Queue()
+real_import = builtins.__import__
+
+def interrupted_import(name, *arguments, **options):
+    if name.startswith("cryptography") and threading.current_thread() is worker:
+        has_forked = threading.Event()
+        interruptions.put(has_forked)
+        has_forked.wait(0.05)  # a fork that waits for this thread must not wait forever
+    return real_import(name, *arguments, **options)
+
+def work():
+    make("a thread's")
+    interruptions.put(None)
+
+worker = threading.Thread(target=work)
+builtins.__import__ = interrupted_import
+worker.start()
+children = []
+while has_forked := interruptions.get():
+    child = os.fork()
+    if child == 0:
+        signal.alarm(180)
+        make(f"child {len(children)}")
+        os._exit(0)
+    children.append(child)
+    has_forked.set()
+print(*{os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) for child in children})
+"""
+
+
+def test_fork_works_while_a_thread_of_its_parent_makes_the_first_key(home, monkeypatch):
+    """cryptography imports its own classes when it first needs them, under locks; this forks during each import."""
+    monkeypatch.delenv("COVERAGE_PROCESS_CONFIG", raising=False)
+    command = [sys.executable, "-c", _LOGGED_IN + _FORKS_DURING_FIRST_USE, home]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.stdout.split() == ["0"], done

@@ -75,7 +75,8 @@ class Observation(NamedTuple):
 def label_digest(masking_key: bytes, label: str) -> str:
     """Return a name for a key that does not reveal its label to anybody who cannot open the cluster."""
     message = f"label {label}".encode(errors="replace")
-    return f"#{hmac.digest(masking_key, message, 'sha256')[:8].hex()}"
+    # Not hmac.digest: it lets other threads run, and so fork, while OpenSSL holds a lock.
+    return f"#{hmac.new(masking_key, message, 'sha256').hexdigest()[:16]}"
 
 
 def new_counter() -> memoryview:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Container
 from dataclasses import dataclass
 
@@ -92,6 +93,10 @@ def _encrypted_zeros(algorithm: BlockCipherAlgorithm) -> bytes:
     zeros = bytes(algorithm.block_size // 8)
     return encryptor.update(zeros)[:CHECK_VALUE_BYTES]
 
+
+# cryptography builds its table of ciphers at their first use, under a lock. A fork must wait until no other thread is
+# doing that, or it would inherit the lock and hang at its own first cipher.
+os.register_at_fork(before=lambda: _encrypted_zeros(algorithms.AES(bytes(16))))
 
 _KINDS = {
     KeyType.AES: _Kind(
