@@ -13,8 +13,8 @@ from pathlib import Path
 from bridge.engine.findings.ivs import UNREAD_IV
 from bridge.engine.findings.observations import COMPLETE, LOST, Observation, Outcome
 from bridge.engine.findings.rules.table import FINDINGS
+from bridge.locate.runs import KEPT_RUNS
 from bridge.production.earlier_releases import upgraded
-from bridge.production.runs import KEPT_RUNS
 from bridge.production.twin_cluster import with_twin
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE, clusters_in

@@ -18,12 +18,12 @@ from typing import Any, NamedTuple, TypeVar
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
+from bridge.locate.runs import KEPT_RUNS, RUN, is_named
 from bridge.production.code_versions import Code, Versions
 from bridge.production.declarations import Declarations
 from bridge.production.earlier_releases import upgraded
 from bridge.production.judge import SECTIONS
 from bridge.production.report import Report, report_of
-from bridge.production.runs import KEPT_RUNS, RUN, is_named
 from bridge.store.disk.private_files import replace_file
 from bridge.text import MAX_FILE_BYTES, file_bytes, json_value
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from bridge.production.runs import named_run
+from bridge.locate.runs import named_run
 from bridge.testing.fixture_options import HELP
 from bridge.text import absolute_path, setting
 

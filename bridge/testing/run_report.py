@@ -13,12 +13,12 @@ from typing import Any
 from bridge.engine.errors import HsmError
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
+from bridge.locate.runs import named_run
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect
 from bridge.production.report import report_of
 from bridge.production.report_file import MAX_RATE, Part, Rows, rows_of, still_valid, update_run_file, uses_of
 from bridge.production.report_formats import VERBOSE, lines
-from bridge.production.runs import named_run
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
 PYTEST = "pytest"

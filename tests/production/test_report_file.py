@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from bridge.engine.findings.rules.table import FORBIDDEN
-from bridge.production.runs import RUN_VARIABLES
+from bridge.locate.runs import RUN_VARIABLES
 from bridge.testing.run_report import RunReport
 from bridge.text import MAX_FILE_BYTES
 from support.cli.command import answer, refusal, run

@@ -8,7 +8,7 @@ import pytest
 
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FORBIDDEN
-from bridge.production.runs import KEPT_RUNS, RUN_VARIABLES
+from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
 from bridge.store.home.use_counts import add_uses
 from bridge.testing.run_report import RunReport
 from support.cli.command import answer, refusal, run

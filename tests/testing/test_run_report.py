@@ -6,8 +6,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from bridge.locate.runs import RUN_VARIABLES
 from bridge.production.report_file import uses_of
-from bridge.production.runs import RUN_VARIABLES
 from bridge.testing.run_report import RunReport, of_test
 from support.run_files import publish
 

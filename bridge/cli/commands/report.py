@@ -16,6 +16,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import DOORS
+from bridge.locate.runs import RUN, is_named, named_run
 from bridge.production.collection import collect_for_run, folders_of
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.report import Report, report_of
@@ -23,7 +24,6 @@ from bridge.production.report_file import MAX_RATE, Part, read_run_file, update_
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
-from bridge.production.runs import RUN, is_named, named_run
 from bridge.quoting import for_shell, printable
 from bridge.server.home_lock import record_older_daemons
 from bridge.store import default_home, require_home
