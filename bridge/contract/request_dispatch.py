@@ -18,6 +18,7 @@ from bridge.engine.findings.strict_mode import Strictness, strictness_of
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.model.quorum import Service, approval_of
 from bridge.engine.model.settings import ClientSwitches
+from bridge.locate.runs import run_of_client
 from bridge.upgrades import explain_failure
 
 _log = logging.getLogger(__name__)
@@ -33,6 +34,7 @@ RULES = {
     "unique_labels": bool,
     "as_aws": str,
     "program": str,
+    "run_variables": str,
     "notes_ivs": bool,
     "component": str,
     "ecdh_without_kdf": bool,
@@ -46,6 +48,7 @@ def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
     fields = {**options, **others}
     if "extractable" in fields:
         fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
+    fields["run"] = run_of_client(fields.pop("run_variables", ""))
 
     switches = {name: fields.pop(name) for name in ClientSwitches._fields if name in fields}
     if fields.pop("component", None) is not None:

@@ -22,6 +22,7 @@ from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
+from bridge.locate.runs import run_variables
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
@@ -129,6 +130,7 @@ class JPypeHost:
         # Java sees the variables as they were when the JVM started, perhaps for another test.
         by_property = jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws")
         options["as_aws"] = str(by_property or strictness_from_env())
+        options["run_variables"] = run_variables()
         repeats = "repeats" not in requested or bool(requested["repeats"])
         rules = session_rules({**options, **self._rules}, repeats=repeats)
 

@@ -67,7 +67,7 @@ def rule_macros() -> list[str]:
 
     options = []
     for name, value in rules.items():
-        if name.startswith(("home.", "file.", "daemon.", "tree.")):
+        if name.startswith(("home.", "file.", "daemon.", "run.", "tree.")):
             macro = name.upper().replace(".", "_")
             strings = ", ".join(f'"{item}"' for item in value.split(", "))
             options.append(f"-DRULE_{macro}={strings}")

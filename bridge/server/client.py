@@ -15,6 +15,7 @@ from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.engine.forwarding import ForwardingSession
 from bridge.engine.state.session import session_closed
+from bridge.locate.runs import run_variables
 from bridge.server.endpoint import dial, has_client_identity, missing_certificate_error
 from bridge.server.link import HELLO, Link
 from bridge.typing_override import override
@@ -161,6 +162,7 @@ def open_session(
         if as_aws is not Strictness.OFF:
             rules = {"as_aws": as_aws.value, **(rules or {})}
         options = {"numbers": "threads", "cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
+        options["run_variables"] = run_variables() or None
         chosen_options = {name: value for name, value in options.items() if value is not None}
 
         response = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **chosen_options})

@@ -3,13 +3,14 @@
 import json
 import os
 import zipfile
+from contextlib import closing
 
 import pytest
 
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
-from bridge.store.home.use_counts import add_uses
+from bridge.store.home.use_counts import Uses, add_uses
 from bridge.testing.run_report import RunReport
 from support.cli.command import answer, refusal, run
 
@@ -135,21 +136,34 @@ def verdict(home, name, *options):
     return answer(run(home, {"HSMBRIDGE_RUN": name}, "report", "--json", *options))["verdict"]
 
 
-def test_named_runs_share_a_home_without_clearing_each_other(home):
-    verdict(home, "a", "--clear")
-    add_uses(home, {Observation("ecdsa-p1363"): 1})
-    verdict(home, "b", "--clear")
-    assert [verdict(home, name) for name in "abc"] == ["fails", "empty", "fails"]
+def observe(home, name, *names):
+    with closing(Uses(home)) as uses:
+        for each in names:
+            uses.of_run(f"HSMBRIDGE_RUN={name}" if name else "").add(Observation(each))
+
+
+def test_a_named_run_neither_sees_nor_clears_the_findings_of_another(home):
+    observe(home, "a", "ecdsa-p1363")
+    observe(home, "b", "sign")
+    assert verdict(home, "b", "--check", "--clear") == "passes"
+    assert [verdict(home, name) for name in ("a", "b", "c", "")] == ["fails", "empty", "empty", "fails"]
 
     verdict(home, "", "--clear")
-    assert [verdict(home, name) for name in "abc"] == ["empty"] * 3
+    assert verdict(home, "a") == "empty"
 
 
-def test_a_run_inherits_nothing_that_an_earlier_one_has_judged_and_cleared(home):
-    add_uses(home, {Observation("ecdsa-p1363"): 1, Observation("sign", "AES"): 1})
+def test_a_named_run_says_that_it_leaves_out_another(home):
+    observe(home, "b", "sign")
+    assert run(home, {"HSMBRIDGE_RUN": "b"}, "report").stderr == ""
+    observe(home, "a", "ecdsa-p1363")
+    assert "leaves out what other named runs" in run(home, {"HSMBRIDGE_RUN": "b"}, "report").stderr
+
+
+def test_a_named_run_judges_and_clears_the_findings_of_programs_without_a_name(home):
+    observe(home, "", "ecdsa-p1363")
     assert verdict(home, "a") == "fails"
     verdict(home, "a", "--clear")
-    assert verdict(home, "b") == "empty"
+    assert [verdict(home, name) for name in "ab"] == ["empty", "empty"]
 
 
 def test_an_iv_that_a_running_program_is_about_to_read_is_not_lost(home, monkeypatch):
@@ -170,10 +184,14 @@ def test_a_finding_of_pytest_outlasts_changes_of_other_tests(file, changed, code
     assert check(file) == code
 
 
-def test_a_home_keeps_few_runs(home):
-    for number in range(2 * KEPT_RUNS):
-        verdict(home, str(number), "--clear")
-    assert len(list((home / "uses/runs").iterdir())) == KEPT_RUNS + 2
+def test_a_home_keeps_few_runs_also_under_one_daemon(home):
+    with closing(Uses(home)) as uses:
+        for number in range(4 * KEPT_RUNS):
+            uses.of_run(f"HSMBRIDGE_RUN={number}").add(Observation("ecdsa-p1363"))
+            for path in (home / "uses").iterdir():  # the clock of a file system is coarse
+                os.utime(path, (0, path.stat().st_mtime - 1))
+    assert len(list((home / "uses").iterdir())) == KEPT_RUNS + 1
+    assert verdict(home, str(3 * KEPT_RUNS)) == "fails"
 
 
 def test_check_with_clear_judges_first(home):

@@ -22,7 +22,7 @@ from bridge.pkcs11.constants import Ckm
 from bridge.production.collection import collect
 from bridge.production.declarations import Declarations
 from bridge.production.judge import judge
-from support.cli.command import ALICE, clean_environment, run
+from support.cli.command import ALICE, answer, clean_environment, run
 from support.cli.dialogue import dialogue
 from support.engine.samples import new_aes
 from support.pkcs11.cryptoki import Program
@@ -98,10 +98,11 @@ def daemon(tmp_path_factory):
 
 
 @contextmanager
-def java_program(daemon, *command):
+def java_program(daemon, *command, **variables):
     source = Path(__file__).with_name("java") / "Stories.java"
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-    with subprocess.Popen([*command, source], env=clean_environment(daemon.home, ALICE), **pipes) as program:
+    environment = clean_environment(daemon.home, ALICE | variables)
+    with subprocess.Popen([*command, source], env=environment, **pipes) as program:
 
         def succeeds(step):
             print(step, file=program.stdin, flush=True)
@@ -243,3 +244,31 @@ def test_a_curve_that_the_command_lacks_is_recorded_in_the_home_that_it_names(da
     options = ("--curve", "brainpoolP256r1", "--public-label", "a", "--private-label", "b", "--home", daemon.home)
     assert run(tmp_path, ALICE, "key", "generate-asymmetric-pair", "ec", *options).exit_code == 2
     assert [each["row"] for each in findings_in(collect(daemon.home))] == ["unsupported-key"]
+
+
+@pytest.mark.parametrize("client", ["java", "hosted_java", "c", "command_line", "remote_command_line"])
+@pytest.mark.parametrize(
+    "variables", [{"HSMBRIDGE_RUN": " läuft\n2 "}, {"GITHUB_RUN_ID": "7", "GITHUB_RUN_ATTEMPT": "2", "BUILD_TAG": "a"}]
+)
+def test_a_finding_belongs_to_the_run_of_its_program(daemon, tmp_path, monkeypatch, client, variables):
+    step = "wrap PKCS1 one"
+    collect(daemon.home, take=True)
+    if client.endswith("java"):
+        plain = (find_jdk() / "bin/java", "-cp", jar_path())
+        command = plain if client == "java" else (sys.executable, "-m", "bridge.cli", "java")
+        with java_program(daemon, *command, **variables) as succeeds:
+            succeeds(step)
+    elif client == "c":
+        module = Module(build.build(), daemon)
+        for name, value in (module.environment | variables).items():
+            monkeypatch.setenv(name, value)
+        with closing(Program(module.path, tmp_path)) as program, pytest.raises(HsmError):
+            program.login(PIN)
+            run_in_c(program, step)
+    else:
+        endpoint = {"HSMBRIDGE_ENDPOINT": f"unix:{daemon.home}/engine.sock"} if client.startswith("remote") else {}
+        run(daemon.home, ALICE | variables | endpoint, *command_of(step).split())
+
+    assert answer(run(daemon.home, {"HSMBRIDGE_RUN": "another"}, "report", "--json"))["refused"] == []
+    (finding,) = answer(run(daemon.home, variables, "report", "--json"))["refused"]
+    assert finding["row"] == "fips-pkcs1-encryption"

@@ -1,11 +1,11 @@
-"""A plugin of pytest that hides the developer's own HSM, logins and AWS account from all tests."""
+"""A plugin of pytest that hides the developer's own HSM, logins, AWS account and CI run from all tests."""
 
 import os
 from collections.abc import Generator
 
 import pytest
 
-_PREFIXES = ("AWS_", "HSM", "CLOUDHSM_", "DESTINATION_CLOUDHSM_")
+_PREFIXES = ("AWS_", "HSM", "CLOUDHSM_", "DESTINATION_CLOUDHSM_", "GITHUB_RUN_", "CI_PIPELINE_ID", "BUILD_TAG")
 _OPTIONS_OF_THE_TESTS = ("HSMBRIDGE_SEED", "HSMBRIDGE_SOAK", "HSMBRIDGE_SOAK_SECONDS")
 
 

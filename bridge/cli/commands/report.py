@@ -17,7 +17,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import DOORS
 from bridge.locate.runs import RUN, is_named, named_run
-from bridge.production.collection import collect_for_run, folders_of
+from bridge.production.collection import collect, folders_of
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.report import Report, report_of
 from bridge.production.report_file import MAX_RATE, Part, read_run_file, update_run_file
@@ -204,7 +204,14 @@ def _home_uses(*, clear: bool, check: bool) -> Counter[Observation]:
 
     with translate_errors(home):
         record_older_daemons(folders_of(home))
-    return collect_for_run(home, named_run(), take=clear, judges=check)
+
+    run = named_run()
+    if run and (check or not clear) and collect(home).keys() - collect(home, run).keys():
+        click.echo(
+            f"hsmbridge: This is the report of {printable(run)}. It leaves out what other named runs have done here.",
+            err=True,
+        )
+    return collect(home, run, take=clear)
 
 
 def _other_reports(home: Path, command: str) -> Iterator[str]:

@@ -18,6 +18,7 @@ from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import record_finding, strictness_from_env
 from bridge.engine.model.profiles import HsmType
+from bridge.locate.runs import named_run
 from bridge.store.disk.layout import home_strictness, require_home
 from bridge.store.home.use_counts import Uses
 
@@ -115,7 +116,7 @@ def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") 
             require_home(hsm)
             with closing(Uses(hsm)) as uses:
                 strictness = strictness_from_env().or_stricter(home_strictness(hsm))
-                record_finding(uses, strictness, name, detail)
+                record_finding(uses.of_run(named_run()), strictness, name, detail)
         else:
             hsm.record_finding(name, detail)
     except HsmError as error:

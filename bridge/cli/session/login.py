@@ -25,6 +25,7 @@ from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path
+from bridge.locate.runs import named_run
 from bridge.store.disk.layout import CLUSTERS, LOGIN, default_home
 from bridge.text import setting
 
@@ -185,7 +186,8 @@ def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
         return
 
     with open_cluster(find_home(where.cluster)) as cluster:
-        session = cluster.open_session(SessionRules(min_hsms=min_hsms, repeats=repeats, as_aws=strictness_from_env()))
+        rules = SessionRules(min_hsms=min_hsms, repeats=repeats, as_aws=strictness_from_env(), run=named_run())
+        session = cluster.open_session(rules)
         note_command(session)
         yield session
 

@@ -99,6 +99,10 @@ class Tally:
         """Count an observation."""
         self.counter(observation)[0] += times
 
+    def of_run(self, run: str) -> Tally:
+        """Return the tally of a named run, which other named runs neither see nor clear; without a name, this one."""
+        return self
+
     def round(self) -> int:
         """Return a number that changes when the counts are cleared, as they are after each test."""
         return 0

@@ -29,7 +29,7 @@ class Observer:
         self.hsm = hsm
         self.rules = rules
         self.session = session
-        self.tally = NO_TALLY if rules.internal else hsm.tally
+        self.tally = NO_TALLY if rules.internal else hsm.tally.of_run(rules.run)
         if session.program.tally is not self.tally:
             session.program = hsm.programs.named(rules.program, self.tally)
 

@@ -33,6 +33,7 @@ class SessionRules:
         notes_ivs: whether the client notes that its program reads the IVs of AES-GCM.
         local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
         hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
+        run: the name of the run of tests that the program belongs to, if it has one.
     """
 
     defaults: Attributes = field(default_factory=dict)
@@ -51,3 +52,4 @@ class SessionRules:
     notes_ivs: bool = False
     local: bool = False
     hasher: PasswordHasher | None = None
+    run: str = ""

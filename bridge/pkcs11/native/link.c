@@ -21,10 +21,11 @@ enum {
     PROTOCOL_VERSION = 1,
     REQUEST_HEAD_ELEMENTS = 2, /* number and method */
     ANSWER_ELEMENTS = 3,       /* number, code and result */
-    FIXED_HELLO_OPTIONS = 6,
+    FIXED_HELLO_OPTIONS = 7,
     ANSWER_MILLISECONDS = 1000 * ANSWER_SECONDS,
     MAX_PROGRAM_NAME = 96,
     MAX_STRICTNESS = 64,
+    MAX_RUN_VARIABLES = 2048,
 };
 
 /* A connection's answers come in order, so the number of a request is free to name its thread, for the report. */
@@ -182,6 +183,15 @@ static void write_option(Writer *writer, const char *name, const char *value) {
     write_text(writer, value);
 }
 
+/* The protocol's strings are UTF-8, and the name of a file or the value of a variable may not be. */
+static void keep_ascii(char *text) {
+    for (char *at = text; *at; at++) {
+        if (*at < ' ' || *at > '~') {
+            *at = '?';
+        }
+    }
+}
+
 /* Names this process for the report: "PID-TIME NAME". In containers, many short programs have the same id. */
 static void name_program(char *text, size_t room) {
     static _Atomic long long first_call;
@@ -196,12 +206,29 @@ static void name_program(char *text, size_t room) {
     const char *name = program_invocation_short_name;
 #endif
     snprintf(text, room, "%ld-%lld %s", (long)getpid(), (long long)first_call, name);
+    keep_ascii(text);
+}
 
-    /* The protocol's strings are UTF-8, and a file's name may not be. */
-    for (char *at = text; *at; at++) {
-        if (*at < ' ' || *at > '~') {
-            *at = '?';
+/* Lists the variables that name the program's run; none if they do not fit, and then it counts for any run. */
+static void list_run_variables(char *text, size_t room) {
+    static const char *const NAMES[] = {RULE_RUN_VARIABLES};
+    size_t used = 0;
+    *text = '\0';
+    for (size_t i = 0; i < sizeof NAMES / sizeof *NAMES; i++) {
+        const char *value = variable(NAMES[i]);
+        if (!value) {
+            continue;
         }
+
+        int length = snprintf(text + used, room - used, "%s=%s", NAMES[i], value);
+        if (length < 0 || (size_t)length + 1 >= room - used) {
+            *text = '\0';
+            return;
+        }
+        keep_ascii(text + used);
+        used += (size_t)length;
+        text[used++] = '\n';
+        text[used] = '\0';
     }
 }
 
@@ -210,6 +237,8 @@ static void write_hello(Call *call, const Slot *slot, bool join, const char *str
     const Place *place = &slot->place;
     char program[MAX_PROGRAM_NAME];
     name_program(program, sizeof program);
+    char run_variables[MAX_RUN_VARIABLES];
+    list_run_variables(run_variables, sizeof run_variables);
 
     size_t options = FIXED_HELLO_OPTIONS;
     if (strictness) {
@@ -229,6 +258,7 @@ static void write_hello(Call *call, const Slot *slot, bool join, const char *str
     write_map(&call->request, options);
     write_option(&call->request, "client", "hsmbridge-pkcs11");
     write_option(&call->request, "program", program);
+    write_option(&call->request, "run_variables", run_variables);
     write_option(&call->request, "numbers", "threads");
     write_option(&call->request, "interface", "pkcs11");
     write_option(&call->request, "behavior", place->options);

@@ -1,9 +1,11 @@
 """Count observations in a home, for the report.
 
 The counts are in memory-mapped files, which costs no system call and survives a killed process. Each process has its
-own file, which a later one reuses, and a second one for its operations with keys. A file is a row of slots: a count of
-8 bytes, then name, detail, place and any outcome in UTF-8, separated by tabs and padded with zeros. The last slot has
-no count, and ends with the number of times that the file was cleared.
+own file, which a later one reuses, and a second one for its operations with keys. It has two more for each named run,
+whose names end with a dot and the run's digest.
+
+A file is a row of slots: a count of 8 bytes, then name, detail, place and any outcome in UTF-8, separated by tabs and
+padded with zeros. The last slot has no count, and ends with the number of times that the file was cleared.
 """
 
 from __future__ import annotations
@@ -23,8 +25,9 @@ from pathlib import Path
 
 from bridge.engine.findings.observations import LOST, Observation, Outcome, Tally, new_counter
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
+from bridge.locate.runs import KEPT_RUNS, run_digest
 from bridge.store.disk.free_space import has_spare_room
-from bridge.store.disk.private_files import make_folder, open_shared
+from bridge.store.disk.private_files import make_folder, open_shared, try_lock
 from bridge.store.home.accepted_rows import is_accepted
 from bridge.typing_override import override
 
@@ -49,11 +52,12 @@ _OUTCOME_BYTES = 16
 class Uses(Tally, Locking):
     """The counters of this process in a home; in a read-only home, or on a nearly full disk, they are not saved."""
 
-    def __init__(self, home: Path, *, of_keys: bool = False) -> None:
+    def __init__(self, home: Path, run: str = "", *, of_keys: bool = False) -> None:
         self._home = home
-        self._suffix = "-keys" if of_keys else ""
+        self._suffix = ("-keys" if of_keys else "") + _suffix_of(run)
         self._reserve = _FREE_FOR_KEYS if of_keys else _FREE_FOR_PLACES
-        self._keys: Uses | None = None if of_keys else Uses(home, of_keys=True)
+        self._keys: Uses | None = None if of_keys else Uses(home, run, of_keys=True)
+        self._runs: dict[str, Uses] = {}
         self._round = 0
         renew_locks_in_forks(self)
 
@@ -74,6 +78,25 @@ class Uses(Tally, Locking):
     @override
     def accepts(self, name: str) -> bool:
         return is_accepted(self._home, name)
+
+    @override
+    def of_run(self, run: str) -> Uses:
+        if not run:
+            return self
+
+        with self._lock:
+            uses = self._runs.pop(run, None) or Uses(self._home, run)
+            self._runs[run] = uses
+            if len(self._runs) > KEPT_RUNS:
+                self._runs.pop(next(iter(self._runs)))._release_files()
+            return uses
+
+    def _release_files(self) -> None:
+        """Free the files once nobody holds a counter. A later count takes files again."""
+        with self._lock:
+            self._drop_file()
+        if self._keys is not None:
+            self._keys._release_files()
 
     @override
     def round(self) -> int:
@@ -160,8 +183,12 @@ class Uses(Tally, Locking):
         with self._lock:
             self._drop_file()
             self._memory = mmap.mmap(-1, _SLOT)
-        if self._keys is not None:
-            self._keys.close()
+        for other in filter(None, (self._keys, *self._runs.values())):
+            other.close()
+
+
+def _suffix_of(run: str) -> str:
+    return f".{run_digest(run)}" if run else ""
 
 
 def _count(slot: bytes) -> int:
@@ -188,6 +215,7 @@ def _slot_key(observation: Observation) -> bytes:
 def _map_free_file(folder: Path, suffix: str) -> mmap.mmap:
     """Map the first file that no process has locked; the lock lasts as long as the mapping."""
     folder.mkdir(mode=0o700, exist_ok=True)
+    _remove_old_runs(folder)
     for number in itertools.count():
         descriptor = open_shared(folder / f"{number}{suffix}", os.O_CREAT)
         with open(descriptor, "r+b") as file, suppress(BlockingIOError):
@@ -195,6 +223,18 @@ def _map_free_file(folder: Path, suffix: str) -> mmap.mmap:
             _grow(folder, file.fileno())
             return mmap.mmap(file.fileno(), _SIZE)
     raise AssertionError("the numbers have no end")
+
+
+def _remove_old_runs(folder: Path) -> None:
+    """Remove the files of all but the latest named runs, unless a process counts in them."""
+    with suppress(FileNotFoundError):  # another process is removing them
+        files = sorted(folder.glob("[0-9]*.*"), key=os.path.getmtime, reverse=True)
+        old_runs = list(dict.fromkeys(path.suffix for path in files))[KEPT_RUNS:]
+        for path in files:
+            if path.suffix in old_runs:
+                with open(open_shared(path), "r+b") as file:
+                    if try_lock(file.fileno()):
+                        path.unlink()
 
 
 def _grow(folder: Path, descriptor: int) -> None:
@@ -216,23 +256,22 @@ def _grow(folder: Path, descriptor: int) -> None:
         raise
 
 
-def read_uses(home: Path) -> Counter[Observation]:
-    """Return the counts of all processes in a home.
+def read_uses(home: Path, run: str = "") -> Counter[Observation]:
+    """Return the counts of all processes in a home; for a named run, without those of other named runs.
 
     Raises:
         OSError: if one of their files cannot be read.
     """
     found = Counter[Observation]()
-    for path in _files(home):
-        with path.open("rb") as file:
-            content = file.read(_SIZE)
-        for _, use, count in _slots(content):
-            found[use] += count
+    for path in _files(home, run):
+        with suppress(FileNotFoundError), path.open("rb") as file:  # that of an old run may be gone by now
+            for _, use, count in _slots(file.read(_SIZE)):
+                found[use] += count
     return found
 
 
-def take_uses(home: Path) -> Counter[Observation]:
-    """Return the counts and set them to zero, in place, because processes keep counting there.
+def take_uses(home: Path, run: str = "") -> Counter[Observation]:
+    """Return the same counts and set them to zero, in place, because processes keep counting there.
 
     Each of these processes begins a new :meth:`Tally.round`.
 
@@ -240,8 +279,8 @@ def take_uses(home: Path) -> Counter[Observation]:
         OSError: if one of their files cannot be written.
     """
     found = Counter[Observation]()
-    for path in _files(home):
-        with open(open_shared(path), "r+b", buffering=0) as file:
+    for path in _files(home, run):
+        with suppress(FileNotFoundError), open(open_shared(path), "r+b", buffering=0) as file:
             content = file.read(_SIZE)
             # What follows an observation goes first, or a pair that is counted meanwhile would lose its second half.
             for at, use, count in sorted(_slots(content), key=lambda slot: slot[1].outcome in ("", Outcome.REFUSED)):
@@ -281,8 +320,8 @@ def clear_uses(home: Path) -> None:
     take_uses(home)
 
 
-def _files(home: Path) -> Iterator[Path]:
-    return (home / FOLDER).glob("[0-9]*")
+def _files(home: Path, run: str) -> list[Path]:
+    return [path for path in (home / FOLDER).glob("[0-9]*") if not run or path.suffix in ("", _suffix_of(run))]
 
 
 def _slots(content: bytes | mmap.mmap) -> Iterator[tuple[int, Observation, int]]:

@@ -24,6 +24,7 @@ from bridge.engine import Hsm, HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.model.passwords import PasswordHasher
 from bridge.engine.model.users import Actor, Role
 from bridge.engine.state.session import SessionState
+from bridge.locate.runs import named_run
 from bridge.store import HomePresence
 from bridge.text import absolute_path, json_value
 from bridge.typing_override import override
@@ -143,7 +144,7 @@ def _connect_to(hsm: Hsm, number: int, cluster: Cluster, logins: SharedLogin, ha
         return None
 
     # Client SDK 3 accepts a key that only one HSM has.
-    rules = SessionRules(min_hsms=1)
+    rules = SessionRules(min_hsms=1, run=named_run())
     state = _State(logins)
     session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
     replicating_session = hsm.open_session(rules, state)

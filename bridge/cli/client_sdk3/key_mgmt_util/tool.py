@@ -14,6 +14,7 @@ from bridge.engine import HsmError, ReturnCode, SessionRules
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
 from bridge.engine.state.membership import HANDLES_PER_HSM
+from bridge.locate.runs import named_run
 
 
 class Status(NamedTuple):
@@ -52,6 +53,7 @@ class KeyTool:
             max_secret_bytes=MAX_GENERIC_SECRET_BYTES_SDK3,
             as_aws=strictness_from_env(),
             exempt_from="key-on-one-hsm",
+            run=named_run(),
         )
         self.session = cluster.open_session(rules)
         self.failed = False

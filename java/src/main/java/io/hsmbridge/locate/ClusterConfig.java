@@ -73,6 +73,9 @@ public record ClusterConfig(
     if (Variables.AS_AWS.get() != null) {
       rules.put("as_aws", Variables.AS_AWS.get());
     }
+    if (!Variables.ofRun().isEmpty()) {
+      rules.put("run_variables", Variables.ofRun());
+    }
     return rules;
   }
 

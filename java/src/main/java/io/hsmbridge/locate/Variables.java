@@ -31,6 +31,18 @@ public enum Variables {
     return valueOf(variable.substring("HSMBRIDGE_".length())).get() != null;
   }
 
+  /** Returns the variables that name the program's run of tests, as docs/protocol.md has them. */
+  static String ofRun() {
+    StringBuilder lines = new StringBuilder();
+    for (String name : Rules.list("run.variables")) {
+      String value = System.getenv(name);
+      if (value != null) {
+        lines.append(name).append('=').append(value.replaceAll("[^ -~]", "?")).append('\n');
+      }
+    }
+    return lines.toString();
+  }
+
   boolean isProperty() {
     return !System.getProperty(property, "").isEmpty();
   }
