@@ -21,9 +21,9 @@ from bridge.pem import blocks, certificates
 from bridge.server.listeners import Address, parse_address
 from bridge.server.peer_identity import uid_of
 from bridge.store import default_home
-from bridge.store.disk.layout import CA, CERTIFICATES
+from bridge.store.disk.layout import CA, CERTIFICATES, CUSTOMER_CA, IDENTITY, clusters_in
 from bridge.store.disk.private_files import require_private
-from bridge.text import base64_bytes, file_bytes, path_setting, setting
+from bridge.text import MAX_FILE_BYTES, base64_bytes, file_bytes, path_setting, setting
 from bridge.typing_override import override
 
 UNIX = "unix:"
@@ -214,6 +214,26 @@ def ca_data() -> bytes | None:
     except (ssl.SSLError, ValueError):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{RULES['error.ca_data'] % CA_DATA}.") from None
     return data
+
+
+def trusts_home(home: Path) -> bool:
+    """Return whether the variables name the CA of a home, or of one of its clusters."""
+    try:
+        trusted = ca_data() or _der_of(path_setting(_CA_FILE))
+    except HsmError:
+        return False
+
+    files = [home / CERTIFICATES / CA, *(each / IDENTITY / CUSTOMER_CA for each in (home, *clusters_in(home).values()))]
+    return any(own in trusted for own in filter(None, map(_der_of, files)))
+
+
+def _der_of(file: Path | None) -> bytes:
+    """Return the certificates of a file in DER; nothing if it has none."""
+    try:
+        content = file_bytes(file, MAX_FILE_BYTES) if file else b""
+        return b"".join(block.content for block in blocks(certificates(content).encode())) or content
+    except (OSError, ValueError):
+        return b""
 
 
 def missing_certificate_error() -> HsmError:

@@ -266,15 +266,17 @@ def other_endpoint(command: str) -> str:
 
 
 def _is_own_endpoint(home: Path, endpoint: str) -> bool:
-    """Return whether an endpoint may be that of a home: its socket, its `serve --listen`, or its `hsmbridge aws`."""
-    from bridge.server.home_lock import is_served
+    """Return whether an endpoint is one of a home. All containers use the same port, so any CA decides."""
+    from bridge.server.endpoint import trusts_home
     from bridge.server.status import read_status
     from bridge.store.disk.errors import translate_errors
-    from bridge.store.disk.layout import SERVICE
 
     with translate_errors(home):
         if endpoint.startswith("unix:"):
             return Path(endpoint.removeprefix("unix:")).resolve().is_relative_to(home.resolve())
 
+        if setting("HSMBRIDGE_TLS_CA_DATA") or setting("HSMBRIDGE_TLS_CA"):
+            return trusts_home(home)
+
         ports = {str(address).rpartition(":")[2] for address in read_status(home).facts.get("listen") or ()}
-        return endpoint.rpartition(":")[2] in ports or is_served(home / SERVICE)
+        return endpoint.rpartition(":")[2] in ports

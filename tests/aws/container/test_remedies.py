@@ -9,6 +9,7 @@ import pytest
 
 from bridge.jvm import jar_path, jdk
 from bridge.server.status import read_status
+from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY
 from support.aws.container import Container
 from support.cli.command import clean_environment, process, run
 from support.server.daemon import short_home
@@ -192,3 +193,20 @@ def test_verb_of_other_servers_gets_the_command_that_works(tmp_path, command, re
 
     assert result.exit_code == 2
     assert remedy in result.stderr
+
+
+@pytest.mark.parametrize(("login", "code"), [("own", 3), ("other", 1)])
+@pytest.mark.parametrize("variable", ["HSMBRIDGE_TLS_CA", "HSMBRIDGE_TLS_CA_DATA"])
+def test_a_home_with_a_server_is_not_checked_in_the_place_of_another_container(two_containers, login, code, variable):
+    (authority,) = two_containers[login].home.glob(f"clusters/*/{IDENTITY}/{CUSTOMER_CA}")
+    value = authority.read_text() if variable.endswith("DATA") else str(authority)
+    variables = {"HSMBRIDGE_ENDPOINT": "localhost:2223", variable: value}
+    run(two_containers["own"].home, {}, "report", "--clear")
+    assert run(two_containers["own"].home, variables, "report", "--check").exit_code == code
+
+
+@pytest.fixture(scope="module")
+def two_containers(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("containers")
+    with Container(folder / "own") as own, Container(folder / "other") as other:
+        yield {"own": own, "other": other}
