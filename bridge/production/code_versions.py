@@ -7,7 +7,7 @@ import re
 import zipfile
 import zlib
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Set
 from contextlib import suppress
 from pathlib import Path
 
@@ -20,20 +20,21 @@ _FILE_OF_TESTS = re.compile(r"(test_.*|.*_test)\.py")
 
 
 class Code:
-    """The code as it is now. Each path is read once, and classes that are gone count as unchanged."""
+    """The code as it is now. Each path is read once, and counts as unchanged if all its classes are gone."""
 
     def __init__(self) -> None:
         self._digests: dict[str, Mapping[str, str]] = {}
 
     def versions(self, paths: Iterable[str], places: Iterable[str]) -> Versions:
         """Return the versions of these paths, with those of the classes that the places name."""
-        names = {WHOLE}.union(*map(_names_in, places))
         found = {path: self._read(path) for path in paths}
+        known = {name for digests in found.values() for name in digests}
+        names = {WHOLE}.union(*(_classes_of(place, known) for place in set(places)))
         return {path: {name: each[name] for name in names & each.keys()} for path, each in found.items() if each}
 
     def changed_path(self, earlier: Versions, place: str = "") -> str:
         """Return a path in which a class of the place has changed, or anything if it names none; else nothing."""
-        names = {name for name in _names_in(place) if any(name in digests for digests in earlier.values())} or {WHOLE}
+        names = _classes_of(place, {name for digests in earlier.values() for name in digests}) or {WHOLE}
         for path, digests in earlier.items():
             # A finding of pytest depends on its own file of tests, and on no other.
             if place and _FILE_OF_TESTS.fullmatch(Path(path).name):
@@ -41,7 +42,8 @@ class Code:
                     continue
                 if Path(path).parent.is_dir() and not self._read(path):
                     return path
-            if any(self._read(path).get(name, digests[name]) != digests[name] for name in names & digests.keys()):
+            now = self._read(path)
+            if now and any(now.get(name) != digests[name] for name in names & digests.keys()):
                 return path
         return ""
 
@@ -51,11 +53,19 @@ class Code:
             for file, checksum in sorted(_checksums(Path(path))):
                 files[WHOLE].append((file, checksum))
                 if file.endswith((".class", ".java")):
-                    files[Path(file).stem.partition("$")[0]].append((file, checksum))
+                    files[".".join(Path(file).with_suffix("").parts).partition("$")[0]].append((file, checksum))
             self._digests[path] = {
                 name: hashlib.sha256(ascii(each).encode()).hexdigest()[:16] for name, each in files.items()
             }
         return self._digests[path]
+
+
+def _classes_of(place: str, known: Set[str]) -> set[str]:
+    """Return the known classes that a place names: its own with its package, and its test's by the file alone."""
+    own, _, test = place.partition(" from ")
+    caller = own.partition("(")[0].rpartition(".")[0].partition("$")[0]
+    files = re.findall(r"(\w+)\.\w+:", test if caller in known else place)
+    return {name for name in known if name != WHOLE and (name == caller or name.rpartition(".")[2] in files)}
 
 
 def _names_in(place: str) -> set[str]:

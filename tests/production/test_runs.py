@@ -65,6 +65,25 @@ def test_a_finding_ends_only_with_the_contents_of_its_classes(file, classes, nam
     assert check(file) == code
 
 
+def test_a_finding_outlasts_a_change_of_a_class_with_its_name_in_another_package(file, classes):
+    other = classes.with_name("billing") / "Signer.class"
+    other.parent.mkdir()
+    other.write_text("first")
+    RunReport().publish([REFUSED])
+    other.write_text("second")
+    RunReport().publish([SIGNED])
+    assert check(file) == 3
+
+
+@pytest.mark.parametrize(("removed", "code"), [("Signer*", 0), ("*", 3)])
+def test_a_finding_ends_with_its_class_but_not_with_a_clean_build(file, classes, removed, code):
+    RunReport().publish([REFUSED])
+    for path in classes.glob(removed):
+        path.unlink()
+    RunReport().publish([SIGNED])
+    assert check(file) == code
+
+
 def test_the_classes_may_be_in_a_jar(file, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_CLASS_PATH", "shop.jar")
     codes = []
