@@ -177,11 +177,12 @@ def _conclusions(observations: Mapping[Observation, int]) -> Iterator[tuple[Obse
 
 def _repeats_for_each_operation(seen: Counter[str]) -> bool:
     repeats = seen[Outcome.REPEATED]
-    return repeats >= REPEATS and repeats - seen[Outcome.KEPT] >= min(REPEATS, repeats / 2)
+    is_timer = seen[Outcome.IDLE] >= repeats / 4
+    return repeats >= REPEATS and repeats - seen[Outcome.KEPT] >= min(REPEATS, repeats / 2) and not is_timer
 
 
 def _leaks_session_keys(seen: Counter[str]) -> bool:
-    left = seen[Outcome.MADE] - seen[Outcome.DESTROYED]
+    left = seen[Outcome.MADE] - seen[Outcome.DESTROYED] - seen[Outcome.REUSED]
     is_cache = seen[Outcome.REPLACED] > _REPLACED_PER_GROWTH * seen[Outcome.GREW]
     return min(seen[Outcome.PEAK], left) >= SESSION_KEYS and not is_cache
 

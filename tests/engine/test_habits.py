@@ -139,13 +139,14 @@ def test_a_periodic_refresh_of_many_keys_is_no_habit(cluster, used):
     assert SEARCHES not in habits(cluster)
 
 
-@pytest.mark.parametrize(("operations", "is_habit"), [(1, True), (3, False)])
-def test_a_search_in_another_thread_is_a_habit_unless_it_is_a_refresh(cluster, operations, is_habit):
+@pytest.mark.parametrize(("searches", "operations", "is_habit"), [(1, 1, True), (1, 3, False), (2, 1, False)])
+def test_a_search_in_another_thread_is_a_habit_unless_it_is_a_refresh(cluster, searches, operations, is_habit):
     session = client(cluster)
     key = new_aes(session)
     with ThreadPoolExecutor(1) as timer:
         for _ in range(2 * REPEATS):
-            timer.submit(session.note_request, Request.SEARCH, key, PATH, "here").result()
+            for _ in range(searches):
+                timer.submit(session.note_request, Request.SEARCH, key, PATH, "here").result()
             for _ in range(operations):
                 session.encrypt(key, MechanismType.AES_ECB, bytes(16))
     assert (SEARCHES in habits(cluster)) is is_habit
@@ -225,6 +226,21 @@ def test_a_bounded_cache_is_no_leak(cluster, destroyed, is_leak):
         keys += pile(session, 1)
         if destroyed(number) >= 0:
             session.destroy(keys[destroyed(number)])
+    assert (PILE in habits(cluster)) is is_leak
+
+
+@pytest.mark.parametrize(
+    ("used", "is_leak"),
+    [
+        pytest.param(lambda keys: keys * 3, False, id="a cache that is not full yet"),
+        pytest.param(lambda keys: keys * 2, True, id="a batch that encrypts and checks"),
+        pytest.param(lambda keys: keys[:1] * 300, True, id="a leak beside one key in use"),
+    ],
+)
+def test_keys_that_stay_in_use_are_no_leak(cluster, used, is_leak):
+    session = client(cluster)
+    for key in used(pile(session, SESSION_KEYS + FEW)):
+        session.encrypt(key, MechanismType.AES_ECB, bytes(16))
     assert (PILE in habits(cluster)) is is_leak
 
 

@@ -17,6 +17,7 @@ FEW = 10
 """The resolution of these observations: so few repeats, keys or operations are not told from none."""
 
 _HANDED_OVER = 2
+_REUSES = 3
 
 
 class _Path:
@@ -26,6 +27,7 @@ class _Path:
         self.counts = Counter[Outcome]()
         self.keys = 0
         self.evicts = False
+        self.hands_over = False  # the latest of its repeats that served an operation served another thread's
         self.is_waiting = False  # no operation has followed its latest repeats
         self._tally = tally
         self._observation = Observation(habit, secrets.token_hex(4), place)
@@ -83,9 +85,12 @@ class Repeats:
         key once, or to ask first for the length of an attribute and then for its value.
         """
         path = self._paths.keep((habit, number), self._paths.get((habit, number)) or _Path(self._tally, habit, place))
+        was_asked = (path, subject) in self._asked
         is_repeat = self._asked.get((path, subject), operations) < operations
         self._asked.keep((path, subject), operations)
         if not is_repeat:
+            if path.hands_over and was_asked:
+                path.count(Outcome.IDLE)
             return
 
         repeat = _Repeat(path)
@@ -102,6 +107,7 @@ class Repeats:
             # Its thread has handed the key over: to a worker for one request, or as a timer that refreshes a cache.
             is_handed_over = user[1] is None and not repeat.operations
             if is_handed_over and repeat.path.is_waiting:
+                repeat.path.hands_over = True
                 repeat.count()
             if repeat.with_key > (_HANDED_OVER if is_handed_over else FEW):
                 repeat.keep()
@@ -111,6 +117,7 @@ class Repeats:
 
         for repeat in list(self.threads.get(CALLER.thread, Recent()).values()):
             repeat.operations += 1
+            repeat.path.hands_over = False
             repeat.count()
             # A login, or a key that is used outside the HSM, serves any operation.
             if (repeat.with_key or repeat.operations) > FEW:
@@ -121,13 +128,31 @@ class Repeats:
             self.threads.pop(CALLER.thread, None)
 
 
+@dataclass(slots=True)
+class _Key:
+    """A session key, with the number of keys that its path had made, and its uses since it is old."""
+
+    path: _Path
+    made: int
+    reuses: int = 0
+
+    @property
+    def is_old(self) -> bool:
+        return self.path.counts[Outcome.MADE] - self.made > FEW
+
+
 class SessionKeys:
-    """The session keys of one program, by the path that made them."""
+    """The session keys of one program, by the path that made them.
+
+    Attributes:
+        unsettled: the keys that the program has neither destroyed nor reused, by handle.
+    """
 
     def __init__(self, tally: Tally) -> None:
         self._tally = tally
         self._paths = Recent[int, _Path]()
-        self._keys: dict[int, tuple[_Path, int]] = {}  # the path, and the number of keys that it had made
+        self._keys: dict[int, _Key] = {}
+        self.unsettled: dict[int, _Key] = {}
 
     def made(self, handle: int, number: int, place: str) -> None:
         """Observe a new key, unless it is known."""
@@ -138,7 +163,7 @@ class SessionKeys:
         self._paths.keep(number, path)
         path.keys += 1
         path.count(Outcome.MADE)
-        self._keys[handle] = path, path.counts[Outcome.MADE]
+        self._keys[handle] = self.unsettled[handle] = _Key(path, path.counts[Outcome.MADE])
 
         is_peak = path.keys > path.counts[Outcome.PEAK]
         if is_peak:
@@ -146,13 +171,24 @@ class SessionKeys:
         if path.evicts:
             path.count(Outcome.GREW if is_peak else Outcome.REPLACED)
 
+    def used(self, handle: int) -> None:
+        """Observe that the program keeps an old key in use, as a cache does."""
+        key = self.unsettled.get(handle)
+        if key is not None and key.is_old:
+            key.reuses += 1
+            if key.reuses == _REUSES:
+                key.path.count(Outcome.REUSED)
+                del self.unsettled[handle]
+
     def ended(self, handle: int, *, by_program: bool) -> None:
         """Observe the end of a key, if it is known."""
         if handle not in self._keys:
             return
 
-        path, made = self._keys.pop(handle)
-        path.keys -= 1
+        key = self._keys.pop(handle)
+        is_unsettled = self.unsettled.pop(handle, None) is not None
+        key.path.keys -= 1
+        if by_program and is_unsettled:
+            key.path.count(Outcome.DESTROYED)
         if by_program:
-            path.count(Outcome.DESTROYED)
-            path.evicts |= path.counts[Outcome.MADE] - made > FEW
+            key.path.evicts |= key.is_old

@@ -42,9 +42,11 @@ class Outcome(StrEnum):
     # Of a call path, which the detail names.
     REPEATED = "repeated"  # it has made a request again, and an operation has followed
     KEPT = "kept"  # such a request has served more than ten operations, or more than two of other threads alone
+    IDLE = "idle"  # it asks for other threads, and has asked again before any operation
     MADE = "made"  # it has made a session key
     PEAK = "peak"  # and so has more than ever
     DESTROYED = "destroyed"
+    REUSED = "reused"  # instead: it has come back to a key three times, after making more than ten others
     REPLACED = "replaced"  # it destroys old keys, and has made one without a new peak
     GREW = "grew"  # it destroys old keys, and has a new peak all the same
 

@@ -8,7 +8,7 @@ from typing import Self
 
 from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
-from bridge.engine.findings.habits import Repeats, SessionKeys
+from bridge.engine.findings.habits import FEW, Repeats, SessionKeys
 from bridge.engine.findings.observations import Tally
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.typing_override import override
@@ -69,6 +69,7 @@ class Program(Locking):
     def __exit__(self, *_: object) -> None:
         fallbacks = self.fallbacks
         self.is_watched = bool(fallbacks.threads or fallbacks.messages or self.repeats.threads or self.repeats.keys)
+        self.is_watched |= len(self.session_keys.unsettled) > FEW
         self._lock.release()
 
     def used(self, operation: str, key: int, data: bytes) -> None:
@@ -82,6 +83,10 @@ class Program(Locking):
         if thread in repeats.threads or (key, thread) in repeats.keys or (key, None) in repeats.keys:
             with self:
                 self.repeats.used(key)
+
+        if key in self.session_keys.unsettled:
+            with self:
+                self.session_keys.used(key)
 
 
 class Programs(Locking):

@@ -108,6 +108,7 @@ class Observer:
             with self.session.program as program:
                 program.operations += 1
                 program.repeats.used(obj.handle)
+                program.session_keys.used(obj.handle)
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
         """Return the counter of an operation with this key, and record the findings that the key needs."""
