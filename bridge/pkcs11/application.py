@@ -106,6 +106,8 @@ class Application(ObjectCalls, Operations):
         """
         if user_type == Cku.SO and self._session.logged_in:
             raise HsmError(ReturnCode.USER_ANOTHER_ALREADY_LOGGED_IN, "A crypto user is logged in already.")
+        if user_type == Cku.SO:
+            self._session.record_refusal("not-permitted", "CKU_SO", "", None)
         if user_type != Cku.USER:
             raise HsmError(ReturnCode.USER_TYPE_INVALID, "Crypto users log in here, with CKU_USER.")
 

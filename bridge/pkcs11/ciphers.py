@@ -116,17 +116,18 @@ class Ciphering:
 
     def compute(self, data: bytes) -> bytes:
         """Return the final result with the remaining data; CloudHSM's library accepts less at once than in parts."""
-        if self._limit and len(data) > self._limit:
-            self._use_large_data(data)
-
+        self.check_size(data)
         rest = self._buffer + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""
         return bytes(self._transform(self._key, self._mechanism, rest, self._parameter))
 
-    def _use_large_data(self, data: bytes) -> None:
+    def check_size(self, data: bytes) -> None:
         """Refuse or record more data in one call than AWS's library is known to accept."""
         length = len(data)
+        if not self._limit or length <= self._limit:
+            return
+
         work = Work("encrypt" if self.encrypts else "decrypt", self._key, fingerprint(data))
         if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
             self._session.record_refusal("too-much-data", self._range_code.name, "", work)
@@ -160,7 +161,8 @@ class Ciphering:
                 too much; and the engine's refusals.
         """
         if not self._block and len(self._buffer) + len(data) > MAX_DATA_BYTES:
-            raise HsmError(self._range_code, f"The mechanism accepts at most {MAX_DATA_BYTES} bytes in all.")
+            why = f"The mechanism accepts at most {MAX_DATA_BYTES} bytes in all."
+            raise HsmError(self._range_code, why, finding="too-much-data")
 
         blocks = (self._buffer + data)[: self.ready_bytes(len(data))]
         if not blocks:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
@@ -116,8 +116,10 @@ class Operations(Calls):
         try:
             with map_codes(_DATA_CODES):
                 yield operations[name]
-        except HsmError:
+        except HsmError as error:
             del operations[name]
+            if error.finding:
+                self._session.record_refusal(error.finding, error.code.name, "", None)
             raise
 
     def _begin_parts(self, session: int, name: str) -> None:
@@ -138,6 +140,14 @@ class Operations(Calls):
     def cancel(self, session: int, name: str) -> None:
         """End an operation after an error in the native module."""
         self._state(session).operations.pop(name, None)
+
+    @operation(quick=True, name="tooLong")
+    def record_long_data(self, session: int, name: str, beginning: bytes) -> None:
+        """Record what AWS does with data that the module is about to refuse, because they fit into no message."""
+        running = self._state(session).operations.get(name)
+        if isinstance(running, Ciphering):
+            with suppress(HsmError):
+                running.check_size(beginning)
 
     @operation(quick=True, name="ahead")
     def add_leading_data(self, session: int, name: str, data: bytes) -> None:

@@ -14,7 +14,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, MechanismType
-from bridge.engine.mechanisms.parameters import Oaep
+from bridge.engine.mechanisms.parameters import Gcm, Iv, Oaep
 from bridge.engine.model.profiles import Mode
 from bridge.jvm import find_jdk, jar_path
 from bridge.pkcs11 import build
@@ -36,6 +36,7 @@ pytestmark = pytest.mark.programs
 A = Attribute
 M = MechanismType
 P384 = bytes.fromhex("06052b81040022")
+GCM = Gcm(b"", b"", 128)
 RSA = {A.PUBLIC_EXPONENT: b"\1\0\1", A.WRAP: True}
 
 # A step that begins with ! is refused.
@@ -43,7 +44,8 @@ STORIES = [
     ("sign p384 SHA384 a, wrap OAEP one, secret new 32", ""),
     ("!sign p384 SHA256 a", "refused ecdsa-weak-hash"),
     ("!sign p384 SHA256 a, sign p384 SHA384 a", "handled ecdsa-weak-hash"),
-    ("!sign p384 SHA256 a, wrap OAEP one, sign p384 SHA384 a", "refused ecdsa-weak-hash"),
+    ("!wrap PKCS1 one, sign p384 SHA384 a, wrap OAEP one", "refused fips-pkcs1-encryption"),
+    ("!wrap PKCS1 one, secret new 32, wrap OAEP one", "handled fips-pkcs1-encryption"),
     ("!sign no-sign SHA384 a, sign p384 SHA384 b", "refused key-usage"),
     ("!wrap PKCS1 one, wrap OAEP one", "handled fips-pkcs1-encryption"),
     ("!wrap PKCS1 one, wrap OAEP two", "refused fips-pkcs1-encryption"),
@@ -70,6 +72,11 @@ ONLY_IN_JAVA = [
     ("!curve brainpoolP256r1, curve secp256r1", "handled unsupported-key"),
     ("!gcm 96, gcm 128, encrypt 1, iv", "handled unsupported-algorithm"),
     ("gcm 128, !encrypt 20000, encrypt 16000, iv, encrypt 4000, iv", "handled too-much-data"),
+    ("gcm 128, !encrypt 20000, secret new 32, wrap OAEP one, cbc 20000", "handled too-much-data"),
+    ("gcm 128, !encrypt 20000, encrypt 16000, iv, sign p384 SHA384 a, encrypt 4000, iv", "handled too-much-data"),
+    ("!curve brainpoolP256r1, secret new 32, curve secp256r1", "refused unsupported-key"),
+    ("seal, !open 96, open 128", "refused unsupported-algorithm"),
+    ("!unwrap-public", "refused unsupported-algorithm"),
     ("gcm 128, !encrypt 20000, encrypt 100, iv", "refused too-much-data"),
     ("gcm 128, encrypt 1, encrypt 1, iv, iv", "habits gcm-iv-not-read"),
     ("gcm 128, !short-buffer, encrypt 1, iv", ""),
@@ -146,21 +153,26 @@ def run_in_c(program, step):
 
 
 @pytest.fixture(scope="module")
-def c(daemon, tmp_path_factory):
+def c(c_program):
     def succeeds(step):
         try:
-            run_in_c(program, step)
+            run_in_c(c_program, step)
         except HsmError:
             return False
         return True
 
+    return succeeds
+
+
+@pytest.fixture(scope="module")
+def c_program(daemon, tmp_path_factory):
     module = Module(build.build(), daemon)
     with pytest.MonkeyPatch.context() as environment:
         for name, value in module.environment.items():
             environment.setenv(name, value)
         program = Program(module.path, tmp_path_factory.mktemp("module"))
         program.login(PIN)
-        yield succeeds
+        yield program
         program.close()
 
 
@@ -234,9 +246,10 @@ def test_what_the_engine_observes_gets_its_line_in_java(daemon, java, story):
     assert "(Stories.java:" in place
 
 
-def test_a_signature_from_before_the_clearing_counts_again(daemon, java):
-    observe(daemon, java, "keep-p1363, sign-with-kept")
-    assert [each["row"] for each in findings_in(observe(daemon, java, "sign-with-kept"))] == ["ecdsa-p1363"]
+@pytest.mark.parametrize("finding", ["ecdsa-p1363", "software-key-in-init", "oaep-two-hashes", "rsa-without-exponent"])
+def test_an_object_from_before_the_clearing_counts_again(daemon, java, finding):
+    observe(daemon, java, f"keep {finding}, use-kept")
+    assert [each["row"] for each in findings_in(observe(daemon, java, "use-kept"))] == [finding]
 
 
 def test_a_curve_that_the_command_lacks_is_recorded_in_the_home_that_it_names(daemon, tmp_path):
@@ -262,9 +275,10 @@ def test_a_finding_belongs_to_the_run_of_its_program(daemon, tmp_path, monkeypat
         module = Module(build.build(), daemon)
         for name, value in (module.environment | variables).items():
             monkeypatch.setenv(name, value)
-        with closing(Program(module.path, tmp_path)) as program, pytest.raises(HsmError):
+        with closing(Program(module.path, tmp_path)) as program:
             program.login(PIN)
-            run_in_c(program, step)
+            with pytest.raises(HsmError):
+                run_in_c(program, step)
     else:
         endpoint = {"HSMBRIDGE_ENDPOINT": f"unix:{daemon.home}/engine.sock"} if client.startswith("remote") else {}
         run(daemon.home, ALICE | variables | endpoint, *command_of(step).split())
@@ -272,3 +286,18 @@ def test_a_finding_belongs_to_the_run_of_its_program(daemon, tmp_path, monkeypat
     assert answer(run(daemon.home, {"HSMBRIDGE_RUN": "another"}, "report", "--json"))["refused"] == []
     (finding,) = answer(run(daemon.home, variables, "report", "--json"))["refused"]
     assert finding["row"] == "fips-pkcs1-encryption"
+
+
+@pytest.mark.parametrize(
+    ("call", "finding"),
+    [
+        pytest.param(lambda c, key: c.encrypt(key, M.CLOUDHSM_AES_GCM, bytes(2**21), GCM), "too-much-data", id="GCM"),
+        pytest.param(lambda c, key: c.encrypt(key, M.AES_CBC, bytes(2**21), Iv(bytes(16))), "standard-size", id="CBC"),
+        pytest.param(lambda c, key: c.sign(key, M.AES_CMAC, bytes(2**21)), "too-much-data", id="MAC"),
+    ],
+)
+def test_data_that_fit_into_no_message_are_a_finding_in_c(daemon, c_program, call, finding):
+    collect(daemon.home, take=True)
+    with pytest.raises(HsmError):
+        call(c_program, c_program.find({A.LABEL: b"one"})[0])
+    assert [each["row"] for each in findings_in(collect(daemon.home))] == [finding]

@@ -123,8 +123,7 @@ def test_a_program_passes_that_takes_another_way_after_a_refusal_of_the_mode(tmp
         session = users.log_in(cluster, "alice")
         with pytest.raises(HsmError):
             NEEDS["fips-ed25519"](session)
-        session.destroy(session.import_key({A.PRIVATE_KEY_INFO: private_info(software_rsa())}))
-        assert "fips-ed25519" in rows(home)
+        assert report_of(collect(home))["verdict"] == "fails"
         _, private = new_pair(session)
 
         for _ in range(2):

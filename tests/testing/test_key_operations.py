@@ -70,3 +70,13 @@ def test_a_pass_says_what_it_covers(hsm):
     report = hsm.report()
     assert report["tested"] == [{"hsm-type": "hsm2m.medium", "mode": "FIPS"}]
     assert "  Tested on hsm2m.medium in FIPS mode, with 2 of the twin's 3 keys." in lines(report)
+
+
+def test_a_signature_that_fails_is_not_counted(hsm):
+    public = {Attribute.MODULUS_BITS: 2048, Attribute.PUBLIC_EXPONENT: b"\1\0\1"}
+    _, key = hsm.session.generate_key_pair(
+        MechanismType.RSA_PKCS_KEY_PAIR_GEN, public, {Attribute.LABEL: "rsa", Attribute.SIGN: True}
+    )
+    with refused(ReturnCode.DATA_LEN_RANGE):
+        hsm.session.sign(key, MechanismType.RSA_PKCS, bytes(300))
+    assert hsm.operations("rsa") == {"generate": 1}

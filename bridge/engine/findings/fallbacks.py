@@ -19,9 +19,16 @@ GENERATE_PAIR = "generate_pair"
 IMPORT = "import"
 """The data of the first two is the new key's label, and that of an import is the key's value."""
 
+_MAKING_KEYS = (GENERATE, GENERATE_PAIR)
+_PREPARING = (*_MAKING_KEYS, IMPORT, "wrap", "unwrap", "derive")
+"""Another way to treat some data may need another key first."""
+
+_READING = ("decrypt", "verify", "unwrap")
+"""Their data dictate the mechanism, so another mechanism is likely to be for other data."""
+
 _MAX_OPEN = 256
 _CRC_BITS = 32
-_SENT_BY_JAVA = 1 << 19  # of longer data, the engine sees only this beginning
+_SENT_BY_CLIENTS = 1 << 19  # of longer data, the engine sees only this beginning
 
 
 class Work(NamedTuple):
@@ -38,10 +45,10 @@ class Work(NamedTuple):
     data: int = 0
 
     def is_same(self, other: Work) -> bool:
-        """Compare the operations and their data, or without data their keys."""
+        """Compare the operations and their data, or without data the keys with which they write."""
         if self.data and other.data:
             return (self.operation, self.data) == (other.operation, other.data)
-        return (self.operation, self.key) == (other.operation, other.key)
+        return (self.operation, self.key) == (other.operation, other.key) and self.operation not in _READING
 
 
 def fingerprint(data: bytes | memoryview, before: int = 1 << _CRC_BITS) -> int:
@@ -50,14 +57,23 @@ def fingerprint(data: bytes | memoryview, before: int = 1 << _CRC_BITS) -> int:
     return (length + len(data)) << _CRC_BITS | zlib.crc32(data, crc)
 
 
+_NO_DATA = fingerprint(b"")
+
+
 @dataclass
 class _Refused:
     """A thread's refused work, the ways that were refused, and the fingerprint of the pieces that it has done since."""
 
     work: Work
     refusals: list[Observation] = field(default_factory=list)
-    pieces: int = fingerprint(b"")
+    pieces: int = _NO_DATA
     has_message: bool = False
+
+    def may_come_after(self, operation: str) -> bool:
+        """Return whether an operation of another kind can be a step of another way."""
+        if operation == self.work.operation or not self.work.data or self.work.operation in _MAKING_KEYS:
+            return False
+        return operation in _PREPARING or self.pieces != _NO_DATA
 
 
 class Fallbacks:
@@ -124,14 +140,12 @@ class Fallbacks:
             data = b""  # it is only the digest
         work = self._with_message(work)
         refused = self.threads.get(CALLER.thread)
-        if refused is None:
+        if refused is None or refused.may_come_after(work.operation):
             return
 
-        if work.operation != refused.work.operation and work.operation in (GENERATE, GENERATE_PAIR, IMPORT):
-            return  # another way may need another key
         if data and work.operation == refused.work.operation:
-            if refused.work.data >> _CRC_BITS == _SENT_BY_JAVA + 1:
-                data = data[: _SENT_BY_JAVA + 1 - (refused.pieces >> _CRC_BITS)]
+            if refused.work.data >> _CRC_BITS == _SENT_BY_CLIENTS + 1:
+                data = data[: _SENT_BY_CLIENTS + 1 - (refused.pieces >> _CRC_BITS)]
             refused.pieces = fingerprint(data, refused.pieces)
             if refused.pieces >> _CRC_BITS < refused.work.data >> _CRC_BITS:
                 return

@@ -231,6 +231,7 @@ class Crypto(Part):
                     ReturnCode.DATA_LEN_RANGE,
                     f"One operation takes at most {MAX_DATA_BYTES} bytes, not {length}: "
                     "give it in pieces, or a hash of it, if the mechanism allows.",
+                    finding="too-much-data",
                 )
 
             program = self._context.session.program
@@ -251,7 +252,7 @@ class Crypto(Part):
             else:
                 result = function(obj.key, parameter, data)
         except HsmError as error:
-            if counter is not None and not finding_of(error):
+            if counter is not None and operation in ("verify", "decrypt") and not finding_of(error):
                 counter[0] += 1  # the HSM has worked, and found the data wrong
             # The digests of two hashes do not show whether they are of the same message.
             is_comparable = not check_only and error.finding != "ecdsa-weak-hash"

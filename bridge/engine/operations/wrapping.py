@@ -93,13 +93,13 @@ class Wrapping(Part):
 
             wrap = check_usage(self._context, by, Attribute.WRAP, number, parameter)
             _require_wrappable(obj, user, by)
-            self._context.count("wrap", by)
 
             approvals = [(obj, approval), (by, wrapping_approval)]
             with _translate_codes(_WRAP):
                 wrapped: bytes = with_approvals(
                     self._context, Service.KEY_MANAGEMENT, approvals, lambda _: wrap(by.key, parameter, obj.material)
                 )
+            self._context.count("wrap", by)
             if number == MechanismType.CLOUDHSM_AES_GCM:
                 self._context.count_iv()
             return wrapped

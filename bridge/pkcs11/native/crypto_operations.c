@@ -3,6 +3,11 @@
 
 #include <string.h>
 
+enum {
+    MAX_DATA = MAX_MESSAGE - 64, /* the rest of such a message is shorter */
+    REPORTED_BEGINNING = 1 << 19,
+};
+
 /* Begins an operation; a digest has no key. An IV from the HSM is copied into the caller's parameter. */
 static CK_RV begin_operation(CK_SESSION_HANDLE session, const char *operation, CK_MECHANISM_PTR mechanism,
                              CK_OBJECT_HANDLE key) {
@@ -69,6 +74,15 @@ static CK_RV transform(CK_SESSION_HANDLE session, const char *method, const char
         mark_finished(&call, operation);
     }
     return end_operation_call(&call, operation);
+}
+
+/* Encrypts or decrypts at once. Of data that fit into no message, the daemon gets the beginning, for the report. */
+static CK_RV transform_whole(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE *data, CK_ULONG length,
+                             CK_BYTE_PTR target, CK_ULONG_PTR room) {
+    if (data && room && length > MAX_DATA) {
+        (void)send_data(session, "tooLong", operation, data, REPORTED_BEGINNING);
+    }
+    return transform(session, "whole", operation, data, length, target, room);
 }
 
 /* Runs a whole operation that hashes its data, and so accepts any length. */
@@ -158,12 +172,12 @@ static CK_RV add_part(CK_SESSION_HANDLE session, const char *operation, const CK
     }
 
 BEGINS(C_EncryptInit, "encrypt")
-TRANSFORMS(C_Encrypt, transform, "whole", "encrypt")
+TRANSFORMS(C_Encrypt, transform_whole, "encrypt")
 TRANSFORMS(C_EncryptUpdate, transform_part, "encrypt")
 ENDS(C_EncryptFinal, "encrypt")
 
 BEGINS(C_DecryptInit, "decrypt")
-TRANSFORMS(C_Decrypt, transform, "whole", "decrypt")
+TRANSFORMS(C_Decrypt, transform_whole, "decrypt")
 TRANSFORMS(C_DecryptUpdate, transform_part, "decrypt")
 ENDS(C_DecryptFinal, "decrypt")
 

@@ -1,17 +1,24 @@
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMapBuilder;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.Signature;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.MGF1ParameterSpec;
 import java.util.Scanner;
+import java.util.concurrent.Callable;
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
+import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.OAEPParameterSpec;
+import javax.crypto.spec.PSource.PSpecified;
+import javax.crypto.spec.SecretKeySpec;
 
 /** Does a step of test_stories.py for each line, swallows its exception, and answers with a line. */
 public final class Stories {
@@ -19,7 +26,9 @@ public final class Stories {
   private static Provider hsm;
   private static KeyStore keys;
   private static Cipher gcm;
-  private static Signature kept;
+  private static byte[] sealed;
+  private static byte[] iv;
+  private static Callable<?> kept;
 
   public static void main(String[] arguments) throws Exception {
     hsm = new CloudHsmProvider();
@@ -80,7 +89,7 @@ public final class Stories {
   private static void runOnlyInJava(String[] step) throws Exception {
     switch (step[0]) {
       case "cipher" -> Cipher.getInstance(step[1], hsm);
-      case "any-provider" -> javax.crypto.Mac.getInstance(step[1]).init(keys.getKey("one", null));
+      case "any-provider" -> Mac.getInstance(step[1]).init(keys.getKey("one", null));
       case "curve" -> {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", hsm);
         generator.initialize(new ECGenParameterSpec(step[1]));
@@ -94,12 +103,55 @@ public final class Stories {
       case "short-buffer" -> gcm.doFinal(new byte[1], 0);
       case "iv" -> gcm.getIV();
       case "delete-entry" -> keys.deleteEntry("one");
-      case "keep-p1363" -> {
-        kept = Signature.getInstance("SHA384withECDSAinP1363Format", hsm);
-        kept.initSign((PrivateKey) keys.getKey("p384", null));
+      case "cbc" -> {
+        Cipher cbc = Cipher.getInstance("AES/CBC/PKCS5Padding", hsm);
+        cbc.init(Cipher.ENCRYPT_MODE, keys.getKey("two", null));
+        cbc.doFinal(new byte[Integer.parseInt(step[1])]);
       }
-      case "sign-with-kept" -> kept.sign();
+      case "seal" -> {
+        gcm.init(Cipher.ENCRYPT_MODE, keys.getKey("one", null));
+        sealed = gcm.doFinal(new byte[1]);
+        iv = gcm.getIV();
+      }
+      case "open" -> {
+        GCMParameterSpec tag = new GCMParameterSpec(Integer.parseInt(step[1]), iv);
+        gcm.init(Cipher.DECRYPT_MODE, keys.getKey("one", null), tag);
+        gcm.doFinal(sealed);
+      }
+      case "unwrap-public" -> {
+        Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", hsm);
+        cipher.init(Cipher.UNWRAP_MODE, keys.getKey("one", null));
+        cipher.unwrap(new byte[40], "RSA", Cipher.PUBLIC_KEY);
+      }
+      case "keep" -> kept = initialised(step[1]);
+      case "use-kept" -> kept.call();
       default -> throw new AssertionError(step[0]);
+    }
+  }
+
+  /** Initialises an object in a way that is a finding, and returns a use of it. */
+  private static Callable<?> initialised(String finding) throws Exception {
+    switch (finding) {
+      case "ecdsa-p1363":
+        Signature signature = Signature.getInstance("SHA384withECDSAinP1363Format", hsm);
+        signature.initSign((PrivateKey) keys.getKey("p384", null));
+        return signature::sign;
+      case "software-key-in-init":
+        Mac mac = Mac.getInstance("HmacSHA256", hsm);
+        mac.init(new SecretKeySpec(new byte[32], "HmacSHA256"));
+        return mac::doFinal;
+      case "oaep-two-hashes":
+        Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding", hsm);
+        cipher.init(
+            Cipher.WRAP_MODE,
+            keys.getKey("rsa", null),
+            new OAEPParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA1, PSpecified.DEFAULT));
+        return () -> cipher.wrap(keys.getKey("one", null));
+      default:
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", hsm);
+        var size = new KeyAttributesMapBuilder().put(KeyAttribute.MODULUS_BITS, 2048).build();
+        generator.initialize(new KeyPairAttributesMapBuilder().withPublic(size).build());
+        return generator::generateKeyPair;
     }
   }
 }

@@ -184,6 +184,7 @@ abstract class HsmCipher extends DataCipher {
   private void init(int opmode, Key newKey, AlgorithmParameterSpec spec)
       throws InvalidKeyException, InvalidAlgorithmParameterException {
     restart();
+    uses.initialises();
     input = null;
     key = KeyInUse.release(key);
 
@@ -220,11 +221,11 @@ abstract class HsmCipher extends DataCipher {
 
     uses.onUse.run();
     if (spec instanceof UnwrapParameterSpec && !isKnownToAws(spec)) {
-      connection.recordFinding("unwrap-spec", transformation.name());
+      uses.recordFinding("unwrap-spec", transformation.name());
     }
   }
 
-  /** Records that {@code init} is refused for something that the JDK's cipher takes. */
+  /** Records that a call is refused for something that the JDK's cipher takes. */
   final void refuse(String what) {
     String operation = Transformation.verb(mode).split(" ")[0];
     Work work = new Work(operation, callersKey instanceof HsmKey own ? own.handle() : 0);
@@ -300,6 +301,9 @@ abstract class HsmCipher extends DataCipher {
   protected final Key engineUnwrap(byte[] wrapped, String algorithm, int kind)
       throws InvalidKeyException, NoSuchAlgorithmException {
     uses.finishes();
+    if (kind == Cipher.PUBLIC_KEY) {
+      refuse("to unwrap a public key");
+    }
     Map<String, Object> template =
         AttributeTemplates.forUnwrapping(unwrapTemplate, algorithm, kind);
     if (wrapped == null) {

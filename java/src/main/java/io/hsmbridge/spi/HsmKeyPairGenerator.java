@@ -25,6 +25,12 @@ import java.util.function.Function;
 abstract class HsmKeyPairGenerator extends KeyPairGenerator {
 
   final Connection connection;
+
+  /**
+   * Reports a finding about the templates. It runs for each pair, since this may outlive a test.
+   */
+  Runnable onUse = () -> {};
+
   private long mechanism;
   private Map<String, Object> publicTemplate;
   private Map<String, Object> privateTemplate;
@@ -88,6 +94,7 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
 
   @Override
   public final KeyPair generateKeyPair() {
+    onUse.run();
     try {
       long[] handles =
           connection.engine().generateKeyPair(mechanism, publicTemplate, privateTemplate);

@@ -1,9 +1,11 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.SoftwareKeys;
 import java.nio.ByteBuffer;
 import java.security.AlgorithmParameters;
@@ -145,6 +147,7 @@ class HsmSignature extends SignatureSpi {
       connection.observer().beginsSignature(message);
       return encode(key.sign(mechanism, parameter(), data));
     } catch (HsmException e) {
+      reportIfTooLong(data, "sign");
       connection.observer().failedSignature(message);
       throw ExceptionMapping.signature(e);
     } catch (IllegalStateException e) {
@@ -170,9 +173,17 @@ class HsmSignature extends SignatureSpi {
       if (e.code() == ReturnCodes.SIGNATURE_INVALID) {
         return false;
       }
+      reportIfTooLong(data, "verify");
       throw ExceptionMapping.signature(e);
     } catch (IllegalStateException e) {
       throw new SignatureException(e.getMessage(), e);
+    }
+  }
+
+  /** Records the refusal of data that fit into no request, and so have not reached the engine. */
+  private void reportIfTooLong(byte[] data, String operation) {
+    if (data.length > Engine.MAX_DATA) {
+      connection.observer().refused("too-much-data", "DATA_LEN_RANGE", new Work(operation, 0));
     }
   }
 

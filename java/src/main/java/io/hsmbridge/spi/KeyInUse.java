@@ -6,6 +6,7 @@ import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Janitor;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.SoftwareKeys;
 import java.lang.ref.Cleaner;
@@ -49,6 +50,9 @@ final class KeyInUse {
 
   private final long handle;
 
+  /** The engine records the import of such a key, but a JCA object may outlive a test. */
+  private final boolean isSoftwareSecret;
+
   /** Destroys an imported key; null for one of the HSM's own. */
   private final Cleaner.Cleanable cleanup;
 
@@ -73,10 +77,12 @@ final class KeyInUse {
       own = hsmKey;
       handle = hsmKey.handle();
       cleanup = null;
+      isSoftwareSecret = false;
       return;
     }
 
     own = null;
+    isSoftwareSecret = !(key instanceof PublicKey);
     Engine engine = connection.engine();
     try {
       long session = SoftwareKeys.importForUse(engine, key, attributes);
@@ -116,6 +122,11 @@ final class KeyInUse {
     if (own != null && own.isDestroyed()) {
       throw new IllegalStateException(
           "The " + own + " was destroyed after the operation was initialised.");
+    }
+    if (isSoftwareSecret) {
+      connection
+          .observer()
+          .found("software-key-in-init", "", "", Work.NONE, ExceptionMapping::unchecked);
     }
     try {
       return operation.apply(handle);

@@ -50,11 +50,11 @@ final class RsaCipher extends HsmCipher {
         throw e;
       }
       if (oaep.hash() != oaep.mgfHash()) {
-        connection.recordFinding(
+        uses.recordFinding(
             "oaep-two-hashes", oaep.hash().standardName + ", " + oaep.mgfHash().standardName);
       }
       if (oaep.label().getValue().length > 0) {
-        connection.recordFinding("oaep-label", transformation.name());
+        uses.recordFinding("oaep-label", transformation.name());
       }
     } else if (spec != null && spec.getClass().getSimpleName().equals(TLS_SECRET)) {
       throw new UnsupportedOperationException(

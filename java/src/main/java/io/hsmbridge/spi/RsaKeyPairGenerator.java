@@ -44,9 +44,11 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
     if (!ofPublic.containsKey(Attributes.MODULUS_BITS)) {
       throw missingAttribute("RSA", "MODULUS_BITS, the length of the modulus in bits");
     }
+    onUse = () -> {};
     if (ofPublic.putIfAbsent(Attributes.PUBLIC_EXPONENT, RSAKeyGenParameterSpec.F4.toByteArray())
         == null) {
-      connection.recordFinding("rsa-without-exponent", "");
+      onUse = () -> connection.recordFinding("rsa-without-exponent", "");
+      onUse.run();
     }
   }
 
@@ -58,5 +60,6 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
             Attributes.PUBLIC_EXPONENT,
             publicExponent.toByteArray());
     setTemplates(ofPublic, Map.of());
+    onUse = () -> {};
   }
 }

@@ -1,6 +1,9 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Reports the uses of one JCA object, and notices that several threads use it. One that prepares
@@ -13,6 +16,7 @@ final class Uses {
 
   private final Connection connection;
   private final String type;
+  private List<Map.Entry<String, String>> findingsOfInit = List.of();
 
   /**
    * The hash of the thread, not the thread, which would stay in memory; 0 before the first
@@ -26,9 +30,23 @@ final class Uses {
     this.type = type;
   }
 
+  /** Records a finding about the way in which the object is initialised, now and at each use. */
+  void recordFinding(String name, String detail) {
+    connection.recordFinding(name, detail);
+    findingsOfInit =
+        Stream.concat(findingsOfInit.stream(), Stream.of(Map.entry(name, detail))).toList();
+  }
+
+  /** Forgets those findings, because the object is initialised anew. */
+  void initialises() {
+    findingsOfInit = List.of();
+  }
+
   /** Notes that the current thread ends an operation of the object. */
   void finishes() {
     onUse.run();
+    findingsOfInit.forEach(each -> connection.recordFinding(each.getKey(), each.getValue()));
+
     int current = System.identityHashCode(Thread.currentThread());
     int before = last;
     last = current;
