@@ -76,6 +76,7 @@ ONLY_IN_JAVA = [
     ("gcm 128, !encrypt 20000, encrypt 16000, iv, sign p384 SHA384 a, encrypt 4000, iv", "handled too-much-data"),
     ("!curve brainpoolP256r1, secret new 32, curve secp256r1", "refused unsupported-key"),
     ("seal, !open 96, open 128", "refused unsupported-algorithm"),
+    ("!long-mac", "refused too-much-data"),
     ("!unwrap-public", "refused unsupported-algorithm"),
     ("gcm 128, !encrypt 20000, encrypt 100, iv", "refused too-much-data"),
     ("gcm 128, encrypt 1, encrypt 1, iv, iv", "habits gcm-iv-not-read"),

@@ -108,6 +108,11 @@ public final class Stories {
         cbc.init(Cipher.ENCRYPT_MODE, keys.getKey("two", null));
         cbc.doFinal(new byte[Integer.parseInt(step[1])]);
       }
+      case "long-mac" -> {
+        Mac mac = Mac.getInstance("AESCMAC", hsm);
+        mac.init(keys.getKey("one", null));
+        mac.doFinal(new byte[1 << 21]);
+      }
       case "seal" -> {
         gcm.init(Cipher.ENCRYPT_MODE, keys.getKey("one", null));
         sealed = gcm.doFinal(new byte[1]);

@@ -8,6 +8,7 @@ import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.engine.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.SoftwareKeys;
 import java.io.ByteArrayOutputStream;
@@ -78,6 +79,7 @@ final class HsmMac extends MacSpi {
     if (count > room) {
       // The engine refuses the buffered data if the algorithm has a lower limit.
       engineDoFinal();
+      connection.observer().refused("too-much-data", "DATA_LEN_RANGE", Work.NONE);
       throw new ProviderException(
           "The HSM authenticates at most " + Engine.MAX_DATA + " bytes in one piece.", null);
     }
