@@ -19,6 +19,9 @@ REPEATS = 20
 SESSION_KEYS = 50
 """It is a habit if one path has so many session keys at once, and leaves as many behind, unless they are a cache."""
 
+CACHED_KEYS = 500
+"""So many session keys may stay in use. More look like a cache without a bound, which fills the HSM."""
+
 _REPLACED_PER_GROWTH = 10
 """A bounded cache replaces many more keys than it adds. It adds a few if threads fill it at the same time."""
 
@@ -182,7 +185,7 @@ def _repeats_for_each_operation(seen: Counter[str]) -> bool:
 
 
 def _leaks_session_keys(seen: Counter[str]) -> bool:
-    left = seen[Outcome.MADE] - seen[Outcome.DESTROYED] - seen[Outcome.REUSED]
+    left = seen[Outcome.MADE] - seen[Outcome.DESTROYED] - min(seen[Outcome.REUSED], CACHED_KEYS)
     is_cache = seen[Outcome.REPLACED] > _REPLACED_PER_GROWTH * seen[Outcome.GREW]
     return min(seen[Outcome.PEAK], left) >= SESSION_KEYS and not is_cache
 

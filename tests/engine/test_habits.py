@@ -13,7 +13,7 @@ from bridge.engine.findings.habits import FEW, Repeats
 from bridge.engine.findings.observations import NO_TALLY, Observation, PendingTally
 from bridge.engine.findings.programs import Request
 from bridge.production.collection import collect
-from bridge.production.judge import REPEATS, SESSION_KEYS, judge
+from bridge.production.judge import CACHED_KEYS, REPEATS, SESSION_KEYS, judge
 from bridge.store.home.use_counts import clear_uses, read_uses
 from support.engine.samples import ZERO_PAD, new_aes, refused
 from support.users import log_in
@@ -139,7 +139,9 @@ def test_a_periodic_refresh_of_many_keys_is_no_habit(cluster, used):
     assert SEARCHES not in habits(cluster)
 
 
-@pytest.mark.parametrize(("searches", "operations", "is_habit"), [(1, 1, True), (1, 3, False), (2, 1, False)])
+@pytest.mark.parametrize(
+    ("searches", "operations", "is_habit"), [(1, 1, True), (2, 2, True), (1, 3, False), (2, 1, False)]
+)
 def test_a_search_in_another_thread_is_a_habit_unless_it_is_a_refresh(cluster, searches, operations, is_habit):
     session = client(cluster)
     key = new_aes(session)
@@ -242,6 +244,13 @@ def test_keys_that_stay_in_use_are_no_leak(cluster, used, is_leak):
     for key in used(pile(session, SESSION_KEYS + FEW)):
         session.encrypt(key, MechanismType.AES_ECB, bytes(16))
     assert (PILE in habits(cluster)) is is_leak
+
+
+def test_a_cache_without_a_bound_is_a_leak(cluster):
+    session = client(cluster)
+    for key in pile(session, CACHED_KEYS + SESSION_KEYS) * 3:
+        session.encrypt(key, MechanismType.AES_ECB, bytes(16))
+    assert PILE in habits(cluster)
 
 
 def test_token_keys_are_no_pile(cluster):

@@ -28,6 +28,7 @@ class _Path:
         self.keys = 0
         self.evicts = False
         self.hands_over = False  # the latest of its repeats that served an operation served another thread's
+        self.backlog = 0  # requests for other threads that no operation has followed yet, as in a queue
         self.is_waiting = False  # no operation has followed its latest repeats
         self._tally = tally
         self._observation = Observation(habit, secrets.token_hex(4), place)
@@ -90,7 +91,9 @@ class Repeats:
         self._asked.keep((path, subject), operations)
         if not is_repeat:
             if path.hands_over and was_asked:
-                path.count(Outcome.IDLE)
+                path.backlog += 1
+                if path.backlog > FEW:
+                    path.count(Outcome.IDLE)
             return
 
         repeat = _Repeat(path)
@@ -109,6 +112,8 @@ class Repeats:
             if is_handed_over and repeat.path.is_waiting:
                 repeat.path.hands_over = True
                 repeat.count()
+            elif is_handed_over and repeat.path.backlog:
+                repeat.path.backlog -= 1
             if repeat.with_key > (_HANDED_OVER if is_handed_over else FEW):
                 repeat.keep()
                 del self.keys[user][repeat.path]

@@ -42,7 +42,7 @@ class Outcome(StrEnum):
     # Of a call path, which the detail names.
     REPEATED = "repeated"  # it has made a request again, and an operation has followed
     KEPT = "kept"  # such a request has served more than ten operations, or more than two of other threads alone
-    IDLE = "idle"  # it asks for other threads, and has asked again before any operation
+    IDLE = "idle"  # it asks for other threads, and is more than ten requests ahead of their operations
     MADE = "made"  # it has made a session key
     PEAK = "peak"  # and so has more than ever
     DESTROYED = "destroyed"
