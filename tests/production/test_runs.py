@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import zipfile
 from contextlib import closing
 
@@ -10,6 +11,8 @@ import pytest
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
+from bridge.production.collection import record_twin
+from bridge.store.home.retired_uses import retire_uses
 from bridge.store.home.use_counts import Uses, add_uses
 from bridge.testing.run_report import RunReport
 from support.cli.command import answer, refusal, run
@@ -169,6 +172,18 @@ def test_a_named_run_neither_sees_nor_clears_the_findings_of_another(home):
 
     verdict(home, "", "--clear")
     assert verdict(home, "a") == "empty"
+
+
+def test_a_finding_keeps_its_run_when_its_cluster_is_deleted(home):
+    cluster = home / "clusters/cluster-gone"
+    cluster.mkdir(parents=True)
+    observe(cluster, "a", "ecdsa-p1363")
+    record_twin(cluster)
+    retire_uses(cluster)
+    shutil.rmtree(cluster)
+    assert verdict(home, "b") == "empty"
+    verdict(home, "b", "--clear")
+    assert verdict(home, "a") == "fails"
 
 
 def test_a_named_run_says_that_it_leaves_out_another(home):

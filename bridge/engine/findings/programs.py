@@ -93,7 +93,7 @@ class Programs(Locking):
     """The programs that use a cluster; thread-safe."""
 
     def __init__(self) -> None:
-        self._programs = Recent[str, Program]()
+        self._programs = Recent[tuple[str, Tally], Program]()
         renew_locks_in_forks(self)
 
     @override
@@ -105,4 +105,4 @@ class Programs(Locking):
         if name is None:
             return Program(tally)
         with self._lock:
-            return self._programs.keep(name, self._programs.get(name) or Program(tally))
+            return self._programs.keep((name, tally), self._programs.get((name, tally)) or Program(tally))

@@ -10,7 +10,7 @@ import shutil
 from pathlib import Path
 
 from bridge.store.disk.layout import CLUSTERS, SERVICE
-from bridge.store.home.use_counts import add_uses, clear_uses, read_uses
+from bridge.store.home.use_counts import add_uses, clear_uses, uses_by_suffix
 
 KEPT_APART = 16
 """The number of clusters whose counts ``report --cluster-id`` still finds."""
@@ -48,11 +48,12 @@ def retired_folders(home: Path) -> list[Path]:
 
 
 def _move_uses(source: Path, target: Path) -> None:
-    counts = read_uses(source)
-    if not counts:
+    runs = uses_by_suffix(source)
+    if not runs:
         return
 
-    add_uses(target, counts)
+    for suffix, counts in runs.items():
+        add_uses(target, counts, suffix)
     os.utime(target)
 
     # If the process is killed before the source is deleted, the next attempt must not count them again.

@@ -18,8 +18,8 @@ import os
 import sys
 import threading
 from collections import Counter
-from collections.abc import Iterator, Mapping
-from contextlib import closing, suppress
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import ExitStack, closing, suppress
 from functools import lru_cache
 from pathlib import Path
 
@@ -52,11 +52,11 @@ _OUTCOME_BYTES = 16
 class Uses(Tally, Locking):
     """The counters of this process in a home; in a read-only home, or on a nearly full disk, they are not saved."""
 
-    def __init__(self, home: Path, run: str = "", *, of_keys: bool = False) -> None:
+    def __init__(self, home: Path, suffix: str = "", *, of_keys: bool = False) -> None:
         self._home = home
-        self._suffix = ("-keys" if of_keys else "") + _suffix_of(run)
+        self._suffix = ("-keys" if of_keys else "") + suffix
         self._reserve = _FREE_FOR_KEYS if of_keys else _FREE_FOR_PLACES
-        self._keys: Uses | None = None if of_keys else Uses(home, run, of_keys=True)
+        self._keys: Uses | None = None if of_keys else Uses(home, suffix, of_keys=True)
         self._runs: dict[str, Uses] = {}
         self._round = 0
         renew_locks_in_forks(self)
@@ -85,7 +85,7 @@ class Uses(Tally, Locking):
             return self
 
         with self._lock:
-            uses = self._runs.pop(run, None) or Uses(self._home, run)
+            uses = self._runs.pop(run, None) or Uses(self._home, _suffix_of(run))
             self._runs[run] = uses
             if len(self._runs) > KEPT_RUNS:
                 self._runs.pop(next(iter(self._runs)))._release_files()
@@ -220,6 +220,8 @@ def _map_free_file(folder: Path, suffix: str) -> mmap.mmap:
         descriptor = open_shared(folder / f"{number}{suffix}", os.O_CREAT)
         with open(descriptor, "r+b") as file, suppress(BlockingIOError):
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            if not os.fstat(descriptor).st_nlink:
+                continue  # another process has just removed it as an old run's
             _grow(folder, file.fileno())
             return mmap.mmap(file.fileno(), _SIZE)
     raise AssertionError("the numbers have no end")
@@ -229,11 +231,12 @@ def _remove_old_runs(folder: Path) -> None:
     """Remove the files of all but the latest named runs, unless a process counts in them."""
     with suppress(FileNotFoundError):  # another process is removing them
         files = sorted(folder.glob("[0-9]*.*"), key=os.path.getmtime, reverse=True)
-        old_runs = list(dict.fromkeys(path.suffix for path in files))[KEPT_RUNS:]
-        for path in files:
-            if path.suffix in old_runs:
-                with open(open_shared(path), "r+b") as file:
-                    if try_lock(file.fileno()):
+        for suffix in list(dict.fromkeys(path.suffix for path in files))[KEPT_RUNS:]:
+            of_run = [path for path in files if path.suffix == suffix]
+            with ExitStack() as stack:
+                opened = [stack.enter_context(open(open_shared(path), "r+b")) for path in of_run]
+                if all(try_lock(file.fileno()) for file in opened):
+                    for path in of_run:
                         path.unlink()
 
 
@@ -262,8 +265,24 @@ def read_uses(home: Path, run: str = "") -> Counter[Observation]:
     Raises:
         OSError: if one of their files cannot be read.
     """
+    return _read(_files(home, run))
+
+
+def uses_by_suffix(home: Path) -> dict[str, Counter[Observation]]:
+    """Return the counts of each run that has any, by the suffix of its files, for :func:`add_uses`.
+
+    Raises:
+        OSError: as :func:`read_uses`.
+    """
+    files = _files(home, "")
+    suffixes = {path.suffix for path in files}
+    found = {suffix: _read(path for path in files if path.suffix == suffix) for suffix in suffixes}
+    return {suffix: counts for suffix, counts in found.items() if counts}
+
+
+def _read(files: Iterable[Path]) -> Counter[Observation]:
     found = Counter[Observation]()
-    for path in _files(home, run):
+    for path in files:
         with suppress(FileNotFoundError), path.open("rb") as file:  # that of an old run may be gone by now
             for _, use, count in _slots(file.read(_SIZE)):
                 found[use] += count
@@ -293,14 +312,14 @@ def take_uses(home: Path, run: str = "") -> Counter[Observation]:
     return found
 
 
-def add_uses(folder: Path, counts: Mapping[Observation, int]) -> None:
+def add_uses(folder: Path, counts: Mapping[Observation, int], suffix: str = "") -> None:
     """Add counts to those of a folder, without the keys of operations.
 
     Raises:
         OSError: if the folder cannot be made.
     """
     make_folder(folder)
-    with closing(Uses(folder)) as uses:
+    with closing(Uses(folder, suffix)) as uses:
         for observation, count in counts.items():
             uses.add(observation.without_key(), count)
 
