@@ -393,7 +393,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   /**
    * {@inheritDoc}
    *
-   * @throws IllegalStateException {@inheritDoc}
+   * @throws IllegalStateException if the container does not run, or has used too many labels
    */
   @Override
   public Map<String, Long> operations(String label) {
