@@ -117,6 +117,18 @@ def test_use_that_the_type_or_mode_refuses_fails(tmp_path, row):
     assert rows(home) == {row, "hsm1"}
 
 
+def test_an_import_does_not_handle_a_refused_generation_and_ends_the_wait_for_another(tmp_path):
+    home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
+    with closing(Cluster(home)) as cluster:
+        session = users.log_in(cluster, "alice")
+        with pytest.raises(HsmError):
+            NEEDS["fips-ed25519"](session)
+        session.destroy(session.import_key({A.PRIVATE_KEY_INFO: private_info(software_rsa())}))
+        assert "fips-ed25519" in rows(home)
+        new_pair(session)
+    assert report_of(collect(home))["verdict"] == "fails"
+
+
 def test_a_program_passes_that_takes_another_way_after_a_refusal_of_the_mode(tmp_path):
     home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
     with closing(Cluster(home)) as cluster:
