@@ -147,17 +147,16 @@ class _Key:
 
 
 class SessionKeys:
-    """The session keys of one program, by the path that made them.
-
-    Attributes:
-        unsettled: the keys that the program has neither destroyed nor reused, by handle.
-    """
+    """The session keys of one program, by the path that made them."""
 
     def __init__(self, tally: Tally) -> None:
         self._tally = tally
         self._paths = Recent[int, _Path]()
         self._keys: dict[int, _Key] = {}
-        self.unsettled: dict[int, _Key] = {}
+
+    def has_many(self) -> bool:
+        """Return whether the program has enough keys for a cache or a leak."""
+        return len(self._keys) > FEW
 
     def made(self, handle: int, number: int, place: str) -> None:
         """Observe a new key, unless it is known."""
@@ -168,7 +167,7 @@ class SessionKeys:
         self._paths.keep(number, path)
         path.keys += 1
         path.count(Outcome.MADE)
-        self._keys[handle] = self.unsettled[handle] = _Key(path, path.counts[Outcome.MADE])
+        self._keys[handle] = _Key(path, path.counts[Outcome.MADE])
 
         is_peak = path.keys > path.counts[Outcome.PEAK]
         if is_peak:
@@ -176,14 +175,20 @@ class SessionKeys:
         if path.evicts:
             path.count(Outcome.GREW if is_peak else Outcome.REPLACED)
 
+    def awaits_reuse(self, handle: int) -> bool:
+        """Return whether :meth:`used` has anything to do for a key. This needs no lock."""
+        key = self._keys.get(handle)
+        return key is not None and key.reuses < _REUSES and key.is_old
+
     def used(self, handle: int) -> None:
         """Observe that the program keeps an old key in use, as a cache does."""
-        key = self.unsettled.get(handle)
-        if key is not None and key.is_old:
-            key.reuses += 1
-            if key.reuses == _REUSES:
-                key.path.count(Outcome.REUSED)
-                del self.unsettled[handle]
+        if not self.awaits_reuse(handle):
+            return
+
+        key = self._keys[handle]
+        key.reuses += 1
+        if key.reuses == _REUSES:
+            key.path.count(Outcome.REUSED)
 
     def ended(self, handle: int, *, by_program: bool) -> None:
         """Observe the end of a key, if it is known."""
@@ -191,9 +196,8 @@ class SessionKeys:
             return
 
         key = self._keys.pop(handle)
-        is_unsettled = self.unsettled.pop(handle, None) is not None
         key.path.keys -= 1
-        if by_program and is_unsettled:
-            key.path.count(Outcome.DESTROYED)
         if by_program:
             key.path.evicts |= key.is_old
+            if key.reuses < _REUSES:
+                key.path.count(Outcome.DESTROYED)

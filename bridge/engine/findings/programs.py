@@ -8,7 +8,7 @@ from typing import Self
 
 from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
-from bridge.engine.findings.habits import FEW, Repeats, SessionKeys
+from bridge.engine.findings.habits import Repeats, SessionKeys
 from bridge.engine.findings.observations import Tally
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.typing_override import override
@@ -69,7 +69,7 @@ class Program(Locking):
     def __exit__(self, *_: object) -> None:
         fallbacks = self.fallbacks
         self.is_watched = bool(fallbacks.threads or fallbacks.messages or self.repeats.threads or self.repeats.keys)
-        self.is_watched |= len(self.session_keys.unsettled) > FEW
+        self.is_watched |= self.session_keys.has_many()
         self._lock.release()
 
     def used(self, operation: str, key: int, data: bytes) -> None:
@@ -84,7 +84,7 @@ class Program(Locking):
             with self:
                 self.repeats.used(key)
 
-        if key in self.session_keys.unsettled:
+        if self.session_keys.awaits_reuse(key):
             with self:
                 self.session_keys.used(key)
 
