@@ -189,7 +189,7 @@ def test_a_finding_keeps_its_run_when_its_cluster_is_deleted(home):
 def test_a_named_run_says_that_it_leaves_out_another(home):
     observe(home, "b", "sign")
     assert run(home, {"HSMBRIDGE_RUN": "b"}, "report").stderr == ""
-    observe(home, "a", "ecdsa-p1363")
+    observe(home, "a", "sign")
     assert "leaves out what other named runs" in run(home, {"HSMBRIDGE_RUN": "b"}, "report").stderr
 
 

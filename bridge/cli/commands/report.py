@@ -30,6 +30,7 @@ from bridge.store import default_home, require_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in, has_hsm
 from bridge.store.home.retired_uses import retired_clusters
+from bridge.store.home.use_counts import has_other_runs
 from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3
@@ -202,11 +203,12 @@ def _home_uses(*, clear: bool, check: bool) -> Counter[Observation]:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{doubt} To check this home, add `--home {for_shell(home)}`.")
         click.echo(f"hsmbridge: {doubt}", err=True)
 
+    run = named_run()
     with translate_errors(home):
         record_older_daemons(folders_of(home))
+        leaves_out_runs = any(has_other_runs(folder, run) for folder in folders_of(home))
 
-    run = named_run()
-    if run and (check or not clear) and collect(home).keys() - collect(home, run).keys():
+    if leaves_out_runs and (check or not clear):
         click.echo(
             f"hsmbridge: This is the report of {printable(run)}. It leaves out what other named runs have done here.",
             err=True,

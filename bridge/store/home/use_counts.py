@@ -280,6 +280,15 @@ def uses_by_suffix(home: Path) -> dict[str, Counter[Observation]]:
     return {suffix: counts for suffix, counts in found.items() if counts}
 
 
+def has_other_runs(home: Path, run: str) -> bool:
+    """Return whether :func:`read_uses` leaves out counts for a run.
+
+    Raises:
+        OSError: as :func:`read_uses`.
+    """
+    return bool(_read(set(_files(home, "")) - set(_files(home, run))))
+
+
 def _read(files: Iterable[Path]) -> Counter[Observation]:
     found = Counter[Observation]()
     for path in files:
