@@ -207,9 +207,7 @@ def ca_data() -> bytes | None:
             data = value.encode()
         else:
             data = base64_bytes(value)
-        pem_blocks = blocks(certificates(data).encode())
-        if der := b"".join(block.content for block in pem_blocks):
-            data = der
+        data = _certificates_in_der(data)
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=data)
     except (ssl.SSLError, ValueError):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{RULES['error.ca_data'] % CA_DATA}.") from None
@@ -219,21 +217,25 @@ def ca_data() -> bytes | None:
 def trusts_home(home: Path) -> bool:
     """Return whether the variables name the CA of a home, or of one of its clusters."""
     try:
-        trusted = ca_data() or _der_of(path_setting(_CA_FILE))
+        trusted = ca_data() or _read_certificates(path_setting(_CA_FILE))
     except HsmError:
         return False
 
     files = [home / CERTIFICATES / CA, *(each / IDENTITY / CUSTOMER_CA for each in (home, *clusters_in(home).values()))]
-    return any(own in trusted for own in filter(None, map(_der_of, files)))
+    return any(own in trusted for own in filter(None, map(_read_certificates, files)))
 
 
-def _der_of(file: Path | None) -> bytes:
+def _read_certificates(file: Path | None) -> bytes:
     """Return the certificates of a file in DER; nothing if it has none."""
     try:
-        content = file_bytes(file, MAX_FILE_BYTES) if file else b""
-        return b"".join(block.content for block in blocks(certificates(content).encode())) or content
+        return _certificates_in_der(file_bytes(file, MAX_FILE_BYTES)) if file else b""
     except (OSError, ValueError):
         return b""
+
+
+def _certificates_in_der(data: bytes) -> bytes:
+    """Convert certificates from PEM, and return other data as they are."""
+    return b"".join(block.content for block in blocks(certificates(data).encode())) or data
 
 
 def missing_certificate_error() -> HsmError:

@@ -266,7 +266,7 @@ def other_endpoint(command: str) -> str:
 
 
 def _is_own_endpoint(home: Path, endpoint: str) -> bool:
-    """Return whether an endpoint is one of a home. All containers use the same port, so any CA decides."""
+    """Return whether an endpoint is one of a home. Containers share a port, so a named CA decides instead."""
     from bridge.server.endpoint import trusts_home
     from bridge.server.status import read_status
     from bridge.store.disk.errors import translate_errors
