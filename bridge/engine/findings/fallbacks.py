@@ -69,8 +69,8 @@ class _Refused:
     pieces: int = _NO_DATA
     has_message: bool = False
 
-    def may_come_after(self, operation: str) -> bool:
-        """Return whether an operation of another kind can be a step of another way."""
+    def keeps_waiting_after(self, operation: str) -> bool:
+        """Return whether an operation may be a step of a fallback: making its key, or work between two pieces."""
         if operation == self.work.operation or not self.work.data or self.work.operation in _MAKING_KEYS:
             return False
         return operation in _PREPARING or self.pieces != _NO_DATA
@@ -140,7 +140,7 @@ class Fallbacks:
             data = b""  # it is only the digest
         work = self._with_message(work)
         refused = self.threads.get(CALLER.thread)
-        if refused is None or refused.may_come_after(work.operation):
+        if refused is None or refused.keeps_waiting_after(work.operation):
             return
 
         if data and work.operation == refused.work.operation:

@@ -4,8 +4,8 @@
 #include <string.h>
 
 enum {
-    MAX_DATA = MAX_MESSAGE - 64, /* the rest of such a message is shorter */
-    REPORTED_BEGINNING = 1 << 19,
+    MAX_DATA = MAX_MESSAGE - 64,  /* leaves room for the method and the other arguments */
+    REPORTED_BEGINNING = 1 << 19, /* as much as bridge/engine/findings/fallbacks.py compares */
 };
 
 /* Begins an operation; a digest has no key. An IV from the HSM is copied into the caller's parameter. */

@@ -184,7 +184,7 @@ abstract class HsmCipher extends DataCipher {
   private void init(int opmode, Key newKey, AlgorithmParameterSpec spec)
       throws InvalidKeyException, InvalidAlgorithmParameterException {
     restart();
-    uses.initialises();
+    uses.forgetFindings();
     input = null;
     key = KeyInUse.release(key);
 

@@ -38,7 +38,7 @@ final class Uses {
   }
 
   /** Forgets those findings, because the object is initialised anew. */
-  void initialises() {
+  void forgetFindings() {
     findingsOfInit = List.of();
   }
 
