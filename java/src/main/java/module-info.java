@@ -12,7 +12,7 @@
  * @provides java.security.Provider the provider {@code CloudHSM}, for {@code keytool -addprovider}
  *     and {@code java.security}
  */
-// The modules that may use io.hsmbridge.fixture are compiled after this one.
+// The modules that may use the internal packages are compiled after this one.
 @SuppressWarnings("module")
 open module com.amazonaws.cloudhsm.jce {
   requires java.logging;
@@ -26,6 +26,9 @@ open module com.amazonaws.cloudhsm.jce {
   exports io.hsmbridge.quorum;
   exports io.hsmbridge.testing;
   exports io.hsmbridge.fixture to
+      io.hsmbridge.junit,
+      io.hsmbridge.testcontainers;
+  exports io.hsmbridge.run to
       io.hsmbridge.junit,
       io.hsmbridge.testcontainers;
 

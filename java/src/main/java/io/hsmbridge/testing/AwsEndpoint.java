@@ -1,7 +1,7 @@
 package io.hsmbridge.testing;
 
-import io.hsmbridge.fixture.CommandPipe;
 import io.hsmbridge.fixture.ProviderJar;
+import io.hsmbridge.run.CommandPipe;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;

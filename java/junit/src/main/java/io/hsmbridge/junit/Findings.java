@@ -1,6 +1,6 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.fixture.HsmControl;
+import io.hsmbridge.run.HsmControl;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;

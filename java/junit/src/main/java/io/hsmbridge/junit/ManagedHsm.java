@@ -1,8 +1,8 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.fixture.HsmControl;
 import io.hsmbridge.fixture.JvmState;
 import io.hsmbridge.fixture.LocalHsm;
+import io.hsmbridge.run.HsmControl;
 import io.hsmbridge.testing.TemporaryHsm;
 import java.util.ArrayDeque;
 import java.util.Deque;

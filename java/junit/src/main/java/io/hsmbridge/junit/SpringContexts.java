@@ -3,7 +3,7 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotatedMethods;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 
-import io.hsmbridge.fixture.HsmControl;
+import io.hsmbridge.run.HsmControl;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.fixture.CommandPipe;
+import io.hsmbridge.run.CommandPipe;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,7 +1,7 @@
 package io.hsmbridge.testcontainers;
 
 import com.github.dockerjava.api.DockerClient;
-import io.hsmbridge.fixture.HsmControl;
+import io.hsmbridge.run.HsmControl;
 import java.io.IOException;
 
 /**

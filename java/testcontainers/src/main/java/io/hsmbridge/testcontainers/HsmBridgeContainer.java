@@ -1,9 +1,9 @@
 package io.hsmbridge.testcontainers;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
-import io.hsmbridge.fixture.HsmControl;
 import io.hsmbridge.fixture.ProviderJar;
-import io.hsmbridge.fixture.TwinLog;
+import io.hsmbridge.run.HsmControl;
+import io.hsmbridge.run.TwinLog;
 import io.hsmbridge.testing.Drill;
 import io.hsmbridge.testing.Outcome;
 import io.hsmbridge.testing.TestHsm;
