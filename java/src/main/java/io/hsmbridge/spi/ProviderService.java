@@ -103,6 +103,9 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
     observe(spi, finding != null && isNeeded());
+    if (spi instanceof HsmKeyPairGenerator generator && FailoverPairGenerator.isWanted()) {
+      return new FailoverPairGenerator(generator);
+    }
     return spi;
   }
 
