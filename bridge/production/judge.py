@@ -219,6 +219,11 @@ def _is_work(observation: Observation) -> bool:
 def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
     """Describe a finding, with its details and places."""
     rule = FINDINGS[name]
+    refusals = sum(count for each, count in conclusions.items() if each.outcome != Outcome.DONE)
+    remedy = rule.remedy
+    if rule.unless_refused and not refusals:
+        remedy += f". {rule.unless_refused}"
+
     return {
         "row": name,
         "evidence": rule.evidence.value,
@@ -226,8 +231,8 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
         "see": rule.source,
         "use": rule.use,
         "at-aws": rule.at_aws,
-        "remedy": rule.remedy,
+        "remedy": remedy,
         "details": sorted({each.detail for each in conclusions} - {""}),
         "places": sorted({each.place for each in conclusions} - {""}),
-        "refusals": sum(count for each, count in conclusions.items() if each.outcome != Outcome.DONE),
+        "refusals": refusals,
     }

@@ -35,6 +35,7 @@ class FindingRule(NamedTuple):
         source: the address of the page that says or shows what AWS does; empty if there is none.
         fact: the program in tests/facts that tries it on a real cluster; empty if there is none.
         text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
+        unless_refused: advice that is added to the remedy only if the program has not met the refusal.
     """
 
     name: str
@@ -47,3 +48,4 @@ class FindingRule(NamedTuple):
     fact: str = ""
     text: str = ""
     code: ReturnCode = ReturnCode.FUNCTION_NOT_SUPPORTED
+    unless_refused: str = ""
