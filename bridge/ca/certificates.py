@@ -27,11 +27,11 @@ class Issuer:
     key: ec.EllipticCurvePrivateKey
 
     @classmethod
-    def new(cls, now: datetime) -> Issuer:
-        """Create a CA that is valid for ten years."""
+    def new(cls, now: datetime, title: str = "hsmbridge CA") -> Issuer:
+        """Create a CA that is valid for ten years; its name begins with the title."""
         key = new_key()
         # Clients could mistake two CAs of one name for each other.
-        name = f"hsmbridge CA {secrets.token_hex(4)}"
+        name = f"{title} {secrets.token_hex(4)}"
         builder = _certificate(name, key.public_key(), now, now + _CA_LIFE, ca=True)
         certificate = builder.issuer_name(_common_name(name)).sign(key, SHA256())
         return cls(certificate, key)

@@ -62,12 +62,14 @@ class Installation:
         folder: where its files are written.
         prefix: where programs see it; another path than ``folder`` if it is to be mounted or unpacked there.
         is_shared: whether every user may change its configuration.
+        links_runtime: whether it only links to the runtime, and so works only on this machine.
     """
 
     folder: Path
     prefix: Path
     sdk_version: str = SDK_VERSION
     is_shared: bool = False
+    links_runtime: bool = False
 
     def run(self) -> None:
         """Write the programs, and those files of etc/ that are missing. Running programs keep their old files.
@@ -137,6 +139,9 @@ class Installation:
         source = runtime_folder()
         target = self.folder / _RUNTIME
         if source and (target / MARKER).exists() and (target / MARKER).read_bytes() == (source / MARKER).read_bytes():
+            return
+        if source and self.links_runtime:
+            self._link(_RUNTIME, str(source))
             return
 
         draft = self.folder / f".{_RUNTIME}-unfinished"

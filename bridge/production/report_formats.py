@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from bridge.engine.findings.observations import (
     SET_UP,
@@ -29,13 +29,16 @@ _MAX_SHOWN = 3
 _MAX_KINDS = 4
 
 
-def lines(report: Report, *, verbose: bool = False, how_to_ask: str = "--verbose") -> Iterator[str]:
+def lines(
+    report: Report, *, verbose: bool = False, how_to_ask: str = "--verbose", explained: Collection[str] = ()
+) -> Iterator[str]:
     """Return the report as lines of text: at most six if it has no finding about the program, unless ``verbose``.
 
     Args:
         how_to_ask: what the reader types for the verbose form.
+        explained: the findings whose remedy the reader has seen in a failed test.
     """
-    return map(printable, _lines(report, verbose, how_to_ask))
+    return map(printable, _lines(report, verbose, how_to_ask, explained))
 
 
 def shown_findings(report: Report, *, verbose: bool) -> dict[str, list[Finding]]:
@@ -88,7 +91,7 @@ def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
             yield f"  There are {len(places) - _MAX_SHOWN} more places."
 
 
-def _lines(report: Report, verbose: bool, how_to_ask: str) -> Iterator[str]:
+def _lines(report: Report, verbose: bool, how_to_ask: str, explained: Collection[str]) -> Iterator[str]:
     yield f"hsmbridge: {VERDICTS[report['verdict']]}"
 
     if report["verdict"] == "passes":
@@ -96,7 +99,7 @@ def _lines(report: Report, verbose: bool, how_to_ask: str) -> Iterator[str]:
 
     shown = shown_findings(report, verbose=verbose)
     if verbose or any(report[section] for section in ("deprecated", *SETTLED_SECTIONS)) or any(shown.values()):
-        yield from _findings(report, shown)
+        yield from _findings(report, shown, explained)
         yield from _operations(report)
         yield ""
     elif report["verdict"] not in ("empty", "unfinished"):
@@ -161,14 +164,18 @@ def needed_cluster(report: Report) -> str:
     return f"{text}, and {advised} HSMs to keep running while AWS replaces one"
 
 
-def _findings(report: Report, shown: dict[str, list[Finding]]) -> Iterator[str]:
+def _findings(report: Report, shown: dict[str, list[Finding]], explained: Collection[str]) -> Iterator[str]:
     for section, title in SECTIONS.items():
         if shown[section] or section == "needs":
             yield from ("", title)
         if section == "needs":
             yield f"  {needed_cluster(report)}"
         for finding in shown[section]:
-            yield from _finding_lines(finding)
+            if finding["row"] in explained:
+                yield f"  {finding['row']}: the failed test has the remedy."
+                yield from _place_lines(finding["places"])
+            else:
+                yield from _finding_lines(finding)
 
     for section, title in SETTLED_SECTIONS.items():
         if report[section]:

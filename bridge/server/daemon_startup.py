@@ -49,6 +49,7 @@ class Service:
     """The options of a daemon."""
 
     listen: Sequence[Address] = ()  # for TLS
+    identity: str = IDENTITY  # the home's folder with the cluster's own certificate
     idle_seconds: float | None = None  # exit after this long without a connection
     is_needed: Callable[[], bool] = lambda: False  # whether it must stay although it is idle
     on_demand: bool = False  # a program started it, not a user
@@ -132,7 +133,8 @@ class _Daemon:
             clusters = Clusters(cluster, clusters_from_environment(), _without_prompt(cached))
             listeners = [*systemd_listeners(), *map(tcp_listener, service.listen)]
             # This home's certificates authenticate all clients, whichever cluster they ask for.
-            tls = _tls_context(home, lambda: cluster.settings.trust_anchors, needed=bool(_tls_addresses(listeners)))
+            needs_tls = bool(_tls_addresses(listeners))
+            tls = _tls_context(home, service.identity, lambda: cluster.settings.trust_anchors, needed=needs_tls)
 
             # Keep a socket that systemd created: connecting to it restarts the daemon.
             owns_socket = len(_tls_addresses(listeners)) == len(listeners)
@@ -237,9 +239,9 @@ def _tls_addresses(listeners: Sequence[socket.socket]) -> Sequence[str]:
     return [str(Address(*each.getsockname()[:2])) for each in listeners if each.family != socket.AF_UNIX]
 
 
-def _tls_context(home: Path, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None:
-    if (home / IDENTITY).is_dir():
-        return cluster_context(home / IDENTITY, anchors)
+def _tls_context(home: Path, identity: str, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None:
+    if (home / identity).is_dir():
+        return cluster_context(home / identity, anchors)
     if not needed:
         return None
     return server_context(home / CERTIFICATES, anchors)

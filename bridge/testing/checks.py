@@ -38,6 +38,15 @@ class Failure:
     refusals: Sequence[str]
     places: Sequence[str]
 
+    def as_answer(self) -> dict[str, str]:
+        """Return the failure for a test in another language, with a line for each item of a list."""
+        return {
+            "text": self.text,
+            "names": "\n".join(self.names),
+            "refusals": "\n".join(self.refusals),
+            "places": "\n".join(self.places),
+        }
+
 
 class Checks:
     """Checks the tests that use a home, one after another. Not thread-safe.
@@ -76,11 +85,15 @@ class Checks:
         Raises:
             HsmError: if the home cannot be read.
         """
+        return failure_of(judge(self.take(test)).failing(fail_on), test)
+
+    def take(self, test: str) -> Counter[Observation]:
+        """Return the uses since the previous check, for a caller that judges them; otherwise as :meth:`check`."""
         self._take_uses()
         uses = self._unchecked
         self._unchecked = Counter()
         self._checked.update(of_test(test, uses))
-        return failure_of(judge(uses).failing(fail_on), test)
+        return uses
 
     def rows(self) -> Rows:
         """Return all uses so far, for the report of the run."""
@@ -96,6 +109,17 @@ class Checks:
     def _take_uses(self) -> None:
         taken = collect(self._home, take=True)
         self._unchecked.update(self.declarations.applied_to(taken))
+
+
+def parse_fail_on(text: str) -> FailOn:
+    """Parse the level of a request.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` for an unknown one.
+    """
+    if text not in list(FailOn):
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A check fails on {', '.join(FailOn)}; not on {text!r}.")
+    return FailOn(text)
 
 
 def require_passable(reasons: Reasons, strictness: Strictness) -> None:

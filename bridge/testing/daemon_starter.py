@@ -18,11 +18,10 @@ from pathlib import Path
 from typing import BinaryIO
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.pkcs11 import INTERFACE
 from bridge.server.background import run_in_background
-from bridge.server.daemon_startup import Service, serve_detached
-from bridge.server.timeouts import IDLE_SECONDS
+from bridge.server.daemon_startup import serve_detached
 from bridge.testing.folder_cleanup import is_in_use, remove_hsm
+from bridge.testing.network_access import prepare_daemon
 
 _START = "start"
 _KILL = "kill"
@@ -153,11 +152,5 @@ class _Starter:
 
     def _serve(self, home: Path, ready: Callable[[], None], pipe: BinaryIO) -> None:
         os.close(self._channel.detach())
-        service = Service(
-            # For the case that the starter is killed together with its parent.
-            idle_seconds=IDLE_SECONDS,
-            is_needed=partial(is_in_use, self._folder),
-            on_demand=True,
-            interfaces={"pkcs11": INTERFACE},
-        )
+        service = prepare_daemon(home, partial(is_in_use, self._folder))
         serve_detached(home, service, ready, pipe)

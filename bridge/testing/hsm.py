@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import os
 import secrets
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, closing
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Unpack
+from typing import TYPE_CHECKING, Any, Unpack
 
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
+from bridge.engine.model.users import FIRST_ADMIN
 from bridge.production.report_file import Rows
 from bridge.store.disk.throwaway import PREFIX, mark_as_throwaway
 from bridge.testing.checkpoints import Checkpoints
@@ -24,22 +25,34 @@ from bridge.testing.run_report import build_report, usage_rows
 from bridge.testing.templates import fill_home
 from bridge.typing_override import override
 
+if TYPE_CHECKING:
+    from bridge.testing.network_access import Endpoint  # it needs a daemon, which Windows lacks
+
 
 class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     """A new HSM in the temporary folder ``home``; it is removed at the end of the ``with`` block.
 
-    ``user`` and ``password`` are those of a crypto user, and ``admin_password`` is that of the user ``admin``.
+    ``user`` and ``password`` are those of a crypto user, and ``admin_password`` is that of ``admin_user``.
     ``checkpoints`` go back to other states than the first. ``twin_summary`` has the lines that say what was understood
     of a twin's files.
     """
 
-    def __init__(self, folder: Path | None = None, **shape: Unpack[Shape]) -> None:
+    admin_user = FIRST_ADMIN
+
+    def __init__(
+        self, folder: Path | None = None, users: Mapping[str, str] | None = None, /, **shape: Unpack[Shape]
+    ) -> None:
         """Create the HSM inside ``folder``, by default in the system's temporary folder.
 
+        Args:
+            users: crypto users with their test passwords; the first one becomes ``user``.
+
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value; and as :func:`fill_home`.
         """
-        self.password = secrets.token_hex(12)
+        users = users or {}
+        password = secrets.token_hex(12)
+        self.password = next(iter(users.values()), password)
         self.admin_password = secrets.token_hex(12)
         # Not pytest's tmp_path: its name may be too long for a socket.
         self.home = new_folder(PREFIX, folder)
@@ -50,7 +63,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         try:
             self._lock = lock_folder(self.home)
             mark_as_throwaway(self.home)
-            filled = fill_home(self.home, shape, self.admin_password, self.password)
+            filled = fill_home(self.home, shape, self.admin_password, password, users)
             self.user = filled.user
             self.twin_summary = filled.twin_summary
             self.checkpoints = filled.checkpoints
@@ -67,6 +80,34 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, self.user, self.password.encode())
         return session
+
+    @property
+    def host(self) -> str:
+        """The address at which clients reach this HSM with TLS."""
+        return self._endpoint.host
+
+    @property
+    def port(self) -> int:
+        """The port on :attr:`host`."""
+        return self._endpoint.port
+
+    @property
+    def ca_file(self) -> Path:
+        """The CA with which clients verify this HSM, in PEM."""
+        return self._endpoint.ca_file
+
+    @cached_property
+    def _endpoint(self) -> Endpoint:
+        from bridge.testing.network_access import open_endpoint
+
+        return open_endpoint(self.home)
+
+    @property
+    def pkcs11_library(self) -> Path:
+        """A PKCS#11 library that reaches this HSM, whatever the variables say."""
+        from bridge.testing.network_access import install_library
+
+        return install_library(self.home)
 
     def reset(self) -> None:
         """Make the HSM as it was when it was new. Sessions stay logged in; see :class:`Checkpoints` for details."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
@@ -9,12 +10,12 @@ from typing import Any
 
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import order
-from bridge.engine import HsmError, ReturnCode
-from bridge.production.declarations import parse_reasons
+from bridge.engine.findings.observations import Observation
+from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.judge import FailOn
 from bridge.production.report_file import Rows
 from bridge.testing.checkpoints import Checkpoints
-from bridge.testing.checks import Checks
+from bridge.testing.checks import Checks, parse_fail_on
 from bridge.testing.fault_drills import drill
 from bridge.testing.key_operations import KeyOperations
 from bridge.testing.run_report import build_report, report_lines
@@ -34,7 +35,7 @@ class HsmRequests:
         self, home: Path, checkpoints: Checkpoints, parse_faults: Parser, call_program: Callable[[], None]
     ) -> None:
         """``call_program`` has the client call a drill's program once, and raises its error or DrillStopped."""
-        self._home = home
+        self.home = home
         self._checkpoints = checkpoints
         self._checks = Checks(home)
         self._operations = KeyOperations(home)
@@ -55,7 +56,7 @@ class HsmRequests:
             case ["drill", name]:
                 return self._drill(name.lower().replace("_", "-"))
             case ["check", fail_on, test]:
-                return self._check(fail_on, test)
+                return self._check(parse_fail_on(fail_on), test)
             case ["accept", *reasons]:
                 self._checks.declare(self._checks.declarations._replace(accepted=parse_reasons(reasons)))
             case ["expect", *reasons]:
@@ -77,30 +78,31 @@ class HsmRequests:
         """Return the uses so far, for the report of the run."""
         return self._checks.rows()
 
+    @property
+    def declarations(self) -> Declarations:
+        """The accepted and the expected findings."""
+        return self._checks.declarations
+
+    def take_uses(self, test: str) -> Counter[Observation]:
+        """End a test, and return its uses; see :meth:`Checks.take`."""
+        uses = self._checks.take(test)
+        self._operations = KeyOperations(self.home)
+        return uses
+
     def _drill(self, name: str) -> Answer:
         try:
-            with closing(Cluster(self._home)) as cluster:
+            with closing(Cluster(self.home)) as cluster:
                 outcome = drill(cluster, name, self._call_program)
         except DrillStopped:
             return {}
         return vars(outcome) | {"errors": list(map(str, outcome.errors)), "sentence": str(outcome)}
 
-    def _check(self, fail_on: str, test: str) -> Answer:
-        if fail_on not in list(FailOn):
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A check fails on {', '.join(FailOn)}; not on {fail_on!r}.")
-
-        failure = self._checks.check(test, FailOn(fail_on))
-        self._operations = KeyOperations(self._home)
-        if failure is None:
-            return {}
-        return {
-            "text": failure.text,
-            "names": "\n".join(failure.names),
-            "refusals": "\n".join(failure.refusals),
-            "places": "\n".join(failure.places),
-        }
+    def _check(self, fail_on: FailOn, test: str) -> Answer:
+        failure = self._checks.check(test, fail_on)
+        self._operations = KeyOperations(self.home)
+        return failure.as_answer() if failure else {}
 
     def _inject(self, options: Sequence[str]) -> None:
         faults = self._parse_faults(options)
-        with closing(Cluster(self._home)) as cluster:
+        with closing(Cluster(self.home)) as cluster:
             order(cluster, **faults)

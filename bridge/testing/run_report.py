@@ -6,7 +6,7 @@ import os
 import secrets
 import time
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -31,9 +31,9 @@ _MAX_RATE_DIGITS = 19
 _COMPILED = ("target/classes", "target/test-classes", "build/classes/*/main", "build/classes/*/test")
 
 
-def usage_rows(home: Path) -> Rows:
-    """Return the observations of a home, as :func:`of_test` does."""
-    return rows_of(of_test("", collect(home)))
+def usage_rows(home: Path, *, take: bool = False) -> Rows:
+    """Return the observations of a home, as :func:`of_test` does; with ``take``, count anew from here."""
+    return rows_of(of_test("", collect(home, take=take)))
 
 
 def of_test(test: str, uses: Mapping[Observation, int]) -> Counter[Observation]:
@@ -53,10 +53,10 @@ def build_report(rows: Rows, rate: int | None = None) -> dict[str, Any]:
     return {**report_of(uses, rate), "uses": rows_of(uses)}
 
 
-def report_lines(report: dict[str, Any]) -> list[str]:
-    """Return a report as text, in the form that the environment asks for."""
+def report_lines(report: dict[str, Any], explained: Collection[str] = ()) -> list[str]:
+    """Return a report as text, in the form that the environment asks for; see :func:`lines` for ``explained``."""
     verbose = setting(VERBOSE).strip().lower() in TRUE_WORDS
-    return list(lines(report, verbose=verbose, how_to_ask=f"{VERBOSE}=true"))
+    return list(lines(report, verbose=verbose, how_to_ask=f"{VERBOSE}=true", explained=explained))
 
 
 class RunReport:
@@ -87,11 +87,11 @@ class RunReport:
         """Add the observations of an HSM that is removed."""
         self._uses.update(uses_of(rows))
 
-    def publish(self, open_rows: Rows, *, is_finished: bool = True) -> str:
+    def publish(self, open_rows: Rows, *, is_finished: bool = True, explained: Collection[str] = ()) -> str:
         """Return the report as text, and add it to the file. ``open_rows`` are those of the HSMs that remain."""
         uses = self._uses + uses_of(open_rows)
         rate = _parse_rate(self._rate)
-        text = report_lines(report_of(uses, rate)) if uses else []
+        text = report_lines(report_of(uses, rate), explained) if uses else []
         if self._rate and rate is None:
             text.append(f"The rate {self._rate!r} is left out: give the requests per second as a whole number above 0.")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 import secrets
 import shutil
-from collections.abc import Hashable
+from collections.abc import Hashable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
@@ -14,7 +14,8 @@ from bridge.cluster.identifiers import new_identifier, with_identifier
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.findings.strict_mode import Strictness, strictness_from_env, strictness_of
 from bridge.engine.limits import MIN_KEY_COPIES
-from bridge.engine.model.passwords import hash_password
+from bridge.engine.model.passwords import PasswordHash, hash_password
+from bridge.engine.model.users import Actor, User, new_user
 from bridge.engine.state.membership import Membership
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.image import HomeImage
@@ -71,36 +72,48 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
     return plan, strictness
 
 
-def fill_home(home: Path, shape: Shape, admin_password: str, password: str) -> FilledHome:
+def fill_home(home: Path, shape: Shape, admin_password: str, password: str, users: Mapping[str, str]) -> FilledHome:
     """Write a cluster of a shape into a folder.
 
-    The passwords must be random, because they get a fast hash.
+    The passwords get a fast hash, so each must be random, or no secret.
+
+    Args:
+        password: of the crypto users that ``users`` does not name.
+        users: crypto users with their passwords. The first one becomes the default user.
 
     Raises:
-        HsmError: as :func:`parse_shape` and :meth:`HomeImage.write`.
+        HsmError: as :func:`parse_shape`, :func:`new_user` and :meth:`HomeImage.write`.
     """
-    template = _template_of(shape, home / "template")
-    passwords = {
+    named = [new_user(Role.CRYPTO_USER, name, users[name].encode(), random=True) for name in users]
+    by_name = {user.name: user.password for user in named}
+    by_role = {
         Role.ADMIN: hash_password(admin_password.encode(), random=True),
         Role.CRYPTO_USER: hash_password(password.encode(), random=True),
     }
-    hsms = template.image.write(home, passwords, _with_new_identifier)
+
+    def password_of(user: User) -> PasswordHash | None:
+        if user.role is Role.CRYPTO_USER and user.name in by_name:
+            return by_name[user.name]
+        return by_role.get(user.role)
+
+    template = _template_of(shape, tuple(by_name), home / "template")
+    hsms = template.image.write(home, password_of, _with_new_identifier)
 
     first = first_checkpoint(home, hsms)
     checkpoints = Checkpoints(home, first=first)
     return FilledHome(template.user, template.twin_summary, checkpoints)
 
 
-def _template_of(shape: Shape, scratch: Path) -> _Template:
+def _template_of(shape: Shape, users: tuple[str, ...], scratch: Path) -> _Template:
     key = key_of(shape)
-    template = _templates.pop(key, None)
+    template = _templates.pop((key, users), None)
     if template is None:
-        template = _new_template(shape, scratch)
+        template = _new_template(shape, users, scratch)
         # A file may have changed while it was read.
         if key is None or key != key_of(shape):
             return template
 
-    _templates[key] = template
+    _templates[key, users] = template
     _drop_oldest_templates()
     return template
 
@@ -116,8 +129,12 @@ def _drop_oldest_templates() -> None:
         _templates.pop(oldest, None)
 
 
-def _new_template(shape: Shape, scratch: Path) -> _Template:
+def _new_template(shape: Shape, users: tuple[str, ...], scratch: Path) -> _Template:
     plan, strictness = parse_shape(shape)
+    if users:
+        actors = dict.fromkeys([*plan.users, *(Actor(Role.CRYPTO_USER, name) for name in users)])
+        plan = replace(plan, user=users[0], users=tuple(actors))
+
     user = plan.user or "alice"
     unused = secrets.token_hex(12).encode()
     create(scratch, plan, admin_password=unused, user=user, password=unused, random_passwords=True)

@@ -24,11 +24,12 @@ from bridge.aws.http.server_files import aws_folder
 from bridge.aws.iam.identities import FIRST_REGION
 from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
 from bridge.aws.server import Interfaces, Options
+from bridge.cluster.identifiers import devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.process_privacy import forget_secrets
 from bridge.server.listeners import Address, tcp_listener
-from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, set_strictness
+from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, clusters_in, set_strictness
 from bridge.testing.fixture_options import Shape
 from bridge.testing.folder_cleanup import lock_folder, new_folder
 from bridge.testing.run_report import RunReport, usage_rows
@@ -120,6 +121,11 @@ class _Server:
             return {"url": url, "variables": endpoint_variables(url) | _LOGIN | region}
         if request == "home":
             return {"home": str(self._home)}
+        if request == "addresses":
+            hsms = (hsm for home in clusters_in(self._home).values() for hsm in devices(home))
+            return {"addresses": " ".join(hsm.membership.address for hsm in hsms)}
+        if request == "uses":
+            return self._take_uses()
         if request not in ("reset", "cluster"):
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
 
@@ -135,7 +141,7 @@ class _Server:
         return answer
 
     def _reset(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
-        uses = usage_rows(self._home)
+        uses = self._take_uses()
 
         if strictness is not self._strictness:
             # Skip the prepared home, which has the old strictness.
@@ -143,9 +149,11 @@ class _Server:
         self._switch_home(strictness)
 
         add_twin_keys(self._clusters, time.time(), plan.kms_keys)
-        if not uses:
-            return {}
-        return {"uses": json.dumps(uses)}
+        return uses
+
+    def _take_uses(self) -> Mapping[str, object]:
+        uses = usage_rows(self._home, take=True)
+        return {"uses": json.dumps(uses)} if uses else {}
 
     def _switch_home(self, strictness: Strictness) -> None:
         """Serve the prepared home, prepare another with this strictness, and remove the old one."""

@@ -6,22 +6,25 @@ import json
 import os
 import select
 import time
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import NamedTuple, TextIO
+from typing import Any, NamedTuple, TextIO
 
 from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
 from bridge.process_privacy import forget_secrets
 from bridge.production.report_file import Rows
+from bridge.testing.checks import parse_fail_on
 from bridge.testing.daemon_starter import DaemonStarter
 from bridge.testing.fixture_options import Shape
 from bridge.testing.folder_cleanup import lock_folder, new_folder
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol
+from bridge.testing.network_access import install_library, open_endpoint
+from bridge.testing.run_checks import RunChecks
 from bridge.testing.run_report import RunReport
 from bridge.testing.templates import key_of
 from bridge.text import setting, words
@@ -79,6 +82,7 @@ class _Server:
     hsms: dict[str, TemporaryHsm] = field(default_factory=dict)
     controls: dict[str, HsmRequests] = field(default_factory=dict)
     report: RunReport = field(default_factory=RunReport)
+    checks: RunChecks = field(default_factory=RunChecks)
     spare: _Spare | None = None
     has_just_reported: bool = False
     last_key: Hashable = None
@@ -88,30 +92,56 @@ class _Server:
         self.protocol = LineProtocol(self.requests, self.responses, self._handle, self._make_spare)
 
     def open_rows(self) -> Rows:
-        """Return the uses of the HSMs that are not removed yet."""
-        return [row for each in self.controls.values() for row in each.rows()]
+        """Return the uses of AWS's API, and of the HSMs that are not removed yet."""
+        return [*self.checks.rows(), *(row for each in self.controls.values() for row in each.rows())]
 
     def _handle(self, line: str) -> Answer:
         name, more, rest = line.partition(" ")
         self.has_just_reported = name == "report"
 
         if name == "report":
-            return {"text": self.report.publish(self.open_rows())}
+            return {"text": self.report.publish(self.open_rows(), explained=self.checks.explained)}
         if name == "used":
-            self.report.add(json.loads(rest))
+            self.checks.add(json.loads(rest))
             return {}
+        if name == "check":
+            return self._check(words(rest))
         if not name or name.startswith("-"):
             return self._add_hsm(self.parse_options(words(line)))
 
-        if name not in self.hsms:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no HSM {name!r}; the name is that of its folder.")
+        control = self._control(name)
         if more:
-            return self.controls[name].answer(words(rest))
+            return self._answer(control, words(rest))
         self._remove_hsm(name)
         return {}
 
-    def _add_hsm(self, shape: Shape) -> Answer:
-        hsm = self._take_hsm(shape)
+    def _control(self, name: str) -> HsmRequests:
+        if name not in self.controls:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no HSM {name!r}; the name is that of its folder.")
+        return self.controls[name]
+
+    def _answer(self, control: HsmRequests, request: Sequence[str]) -> Answer:
+        match request:
+            case ["watch"]:
+                self.checks.watch(control)
+                return {}
+            case ["endpoint"]:
+                endpoint = open_endpoint(control.home)
+                return {"host": endpoint.host, "port": endpoint.port, "ca": str(endpoint.ca_file)}
+            case ["pkcs11"]:
+                return {"library": str(install_library(control.home))}
+        return control.answer(request)
+
+    def _check(self, arguments: Sequence[str]) -> Answer:
+        match arguments:
+            case [fail_on, test, own, *others]:
+                allowed = [self._control(name) for name in others]
+                return self.checks.check(test, parse_fail_on(fail_on), self._control(own), allowed)
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, "Write `check LEVEL TEST NAME`, with the name of the test's HSM.")
+
+    def _add_hsm(self, options: Any) -> Answer:
+        users = dict(login.partition("=")[::2] for login in options.pop("user", ()))
+        hsm = self._new_hsm(options, users) if users else self._take_hsm(options)
         name = hsm.home.name
         self.hsms[name] = hsm
         self.controls[name] = HsmRequests(hsm.home, hsm.checkpoints, self.parse_faults, self.protocol.call_program)
@@ -122,6 +152,7 @@ class _Server:
         self.daemons.kill(self.hsms[name].home)
         with self.hsms.pop(name):
             control = self.controls.pop(name)
+            self.checks.forget(control)
             self.report.add(control.rows())
 
     def _take_hsm(self, shape: Shape) -> TemporaryHsm:
@@ -149,7 +180,7 @@ class _Server:
                 hsm = self._new_hsm(shape)
                 self.spare = _Spare(self.last_key, hsm)
 
-    def _new_hsm(self, shape: Shape) -> TemporaryHsm:
-        hsm = TemporaryHsm(self.folder, **shape)
+    def _new_hsm(self, shape: Shape, users: Mapping[str, str] | None = None) -> TemporaryHsm:
+        hsm = TemporaryHsm(self.folder, users, **shape)
         self.daemons.start(hsm.home)
         return hsm

@@ -40,7 +40,7 @@ def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login:
     Raises:
         HsmError: ``DEVICE_MEMORY`` if the users do not fit into an HSM; see also :func:`create_home`.
     """
-    if not plan.is_twin and (plan.hsms or 1) == 1:
+    if not plan.is_twin and not plan.users and (plan.hsms or 1) == 1:
         create_home(home, mode=plan.mode, hsm_type=plan.hsm_type, **login)
         return
 

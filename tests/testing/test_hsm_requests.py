@@ -1,6 +1,8 @@
 """The requests about one HSM, as a test framework in another language sends them to ``hsmbridge temporary``."""
 
 import json
+import socket
+import ssl
 import subprocess
 from contextlib import closing
 from pathlib import Path
@@ -9,6 +11,7 @@ import pytest
 
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
+from bridge.server.client import connect
 
 pytestmark = pytest.mark.programs
 
@@ -18,18 +21,18 @@ class Client:
 
     def __init__(self, process):
         self._process = process
-        self._hsm = self._send("")
-        self._home = Path(self._hsm["home"])
+        self._hsm = self.send("")
+        self.home = Path(self._hsm["home"])
 
-    def _send(self, line):
+    def send(self, line):
         print(line, file=self._process.stdin)
         return json.loads(self._process.stdout.readline())
 
     def request(self, words):
-        return self._send(f"{self._home.name} {words}")
+        return self.send(f"{self.home.name} {words}")
 
     def can_log_in(self):
-        with closing(Cluster(self._home)) as cluster:
+        with closing(Cluster(self.home)) as cluster:
             try:
                 cluster.open_session().login(Role.CRYPTO_USER, self._hsm["user"], self._hsm["password"].encode())
             except HsmError:
@@ -70,3 +73,37 @@ def test_a_check_without_findings_has_an_empty_answer(client):
 )
 def test_a_wrong_request_is_refused(client, request_words, error):
     assert error in client.request(request_words)["error"]
+
+
+def test_nobody_connects_before_the_test_has_asked_for_the_address(client):
+    (address,) = json.loads((client.home / "serve.json").read_text())["listen"]
+    host, port = address.split(":")
+    anybody = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    anybody.check_hostname = False
+    anybody.verify_mode = ssl.CERT_NONE
+    with socket.create_connection((host, port)) as connection, pytest.raises(ssl.SSLError):
+        anybody.wrap_socket(connection)
+
+    endpoint = client.request("endpoint")
+
+    assert (endpoint["host"], endpoint["port"]) == ("127.0.0.1", int(port))
+    connect(address, ca=Path(endpoint["ca"])).close()
+
+
+def test_a_request_gives_users_their_passwords(client):
+    answer = client.send("--user 'Orders=a = b, or not' --user batch=test-password")
+
+    assert (answer["user"], answer["password"]) == ("orders", "a = b, or not")
+
+
+def test_the_command_line_takes_no_password(machine):
+    command = ["hsmbridge", "temporary", "--user", "orders=test-password"]
+
+    assert subprocess.run(command, env=machine.environment, input=b"", capture_output=True).returncode == 2
+
+
+@pytest.mark.parametrize(
+    ("line", "error"), [("check never test", "with the name of the test's HSM"), ("check never test x", "no HSM 'x'")]
+)
+def test_a_wrong_check_of_the_run_is_refused(client, line, error):
+    assert error in client.send(line)["error"]

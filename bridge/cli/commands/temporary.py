@@ -10,7 +10,7 @@ from typing import Any
 import click
 
 from bridge.cli.terminal.help import environment
-from bridge.cli.terminal.options import file_option, options
+from bridge.cli.terminal.options import Decorator, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals
 from bridge.text import lines
 
@@ -44,7 +44,8 @@ def temporary(aws: bool, **values: Any) -> None:
     This is for test frameworks; `io.hsmbridge.testing.TemporaryHsm` in the provider's jar uses it. Each line on
     standard input, in UTF-8 and quoted as for a shell, is answered with a line of JSON. An empty line, or one with the
     options below, makes an HSM with a crypto user and a daemon; the answer has its "home", "user", "password" and
-    "admin_password". NAME is the last part of its home. The end of the input acts as `report`, and removes all.
+    "admin_password". NAME is the last part of its home. Such a line can also give crypto users their passwords, with
+    --user USER=PASSWORD for each. The end of the input acts as `report`, and removes all.
 
     Requests:
       NAME            remove the HSM
@@ -63,20 +64,27 @@ def temporary(aws: bool, **values: Any) -> None:
                       judge the uses since the last check; if they fail,
                       the answer has "text", and lines of "names" and "places"
       NAME report     the "text" of its report
-      used USES       add the "uses" from an answer of "reset" to the report
+      NAME endpoint   its "host", its "port", and the file of its "ca"
+      NAME pkcs11     the path of a PKCS#11 "library" that reaches it
+      NAME watch      include it in each `check` below
+      check may-fail|fails|never TEST NAME [NAME...]
+                      check the first HSM, the watched ones and the USES;
+                      work on an HSM that is not named gives "strayed"
+      used USES       add the "uses" from an answer of --aws
       report          the report of all HSMs so far; writes $HSMBRIDGE_REPORT
 
     With --aws there is an empty AWS. The line "url" asks for its address and the variables for its clients, and
-    "home" for its folder. "reset" empties it again, and "cluster" makes an active cluster with a crypto user; these two
-    take the options below.
+    "home" for its folder. "addresses" lists those of its HSMs, and "uses" takes what has happened since the last time.
+    "reset" empties it again, and "cluster" makes an active cluster with a crypto user; these two take the options
+    below.
 
     Example:
       echo --mode fips | hsmbridge temporary
     """
     from bridge.testing.templates import parse_shape
 
-    parse_options = partial(_parse_shape, _shape(**values))
-    parse_shape(parse_options([]))  # refuses wrong options before the first request
+    defaults: Any = _shape(**values)
+    parse_shape(defaults)  # refuses wrong options before the first request
 
     with exit_on_signals():
         if aws:
@@ -85,15 +93,15 @@ def temporary(aws: bool, **values: Any) -> None:
             require_extra()
             from bridge.testing.temporary_aws_server import serve
 
-            serve(lines(sys.stdin.buffer), sys.stdout, parse_options)
+            serve(lines(sys.stdin.buffer), sys.stdout, partial(_parse_shape, _REQUEST, defaults))
         else:
             from bridge.cli.commands.fault import parse_fault_options
             from bridge.testing.temporary_hsm_server import serve_hsms
 
-            serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_options)
+            parse_hsm = partial(_parse_shape, _HSM_REQUEST, defaults)
+            serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_hsm)
 
 
-@_shape_options
 def _shape(aws_limits: bool | None, **values: Any) -> dict[str, Any]:
     shape = {name: value for name, value in values.items() if value not in (None, ())}
     if aws_limits:
@@ -101,17 +109,26 @@ def _shape(aws_limits: bool | None, **values: Any) -> dict[str, Any]:
     return shape
 
 
-_REQUEST = click.command(add_help_option=False)(_shape)
+def _request(*more: Decorator) -> click.Command:
+    """Return the parser of a request that has the options of a shape."""
+    command = click.Command("request", add_help_option=False)
+    options(_shape_options, *more)(command)
+    return command
 
 
-def _parse_shape(defaults: dict[str, Any], words: Sequence[str]) -> Any:
+_REQUEST = _request()
+# Only in requests, because a password does not belong in a command line.
+_HSM_REQUEST = _request(click.option("--user", multiple=True))
+
+
+def _parse_shape(command: click.Command, defaults: dict[str, Any], words: Sequence[str]) -> Any:
     """Parse the options of a request.
 
     Raises:
         ValueError: for wrong usage.
     """
     try:
-        request = _REQUEST.make_context("request", list(words))
+        request = command.make_context("request", list(words))
         return defaults | _shape(**request.params)
     except click.UsageError as error:
         raise ValueError(error.format_message()) from None

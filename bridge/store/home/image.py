@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine.model.passwords import PasswordHash
-from bridge.engine.model.users import Role, User
+from bridge.engine.model.users import User
 from bridge.engine.state.membership import Membership
 from bridge.engine.state.storage import Encoded, Masker
 from bridge.store.database.database import Database
@@ -36,6 +36,9 @@ from bridge.store.home.snapshots import Snapshot
 
 Renaming = Callable[[Membership, bytes], Membership]
 """Returns a membership with a new identifier, given the HSM's new serial number."""
+
+Passwords = Callable[[User], PasswordHash | None]
+"""Returns the new password of a user; None keeps the old one."""
 
 
 class _HsmImage(NamedTuple):
@@ -72,8 +75,8 @@ class HomeImage:
         database = (folder / DATABASE).read_bytes()
         return _HsmImage(database, content.generation, rows, users, content.membership)
 
-    def write(self, home: Path, passwords: Mapping[Role, PasswordHash], rename: Renaming) -> dict[Path, Snapshot]:
-        """Write a copy into an existing folder, with one password for all users of each role; return its HSMs.
+    def write(self, home: Path, passwords: Passwords, rename: Renaming) -> dict[Path, Snapshot]:
+        """Write a copy into an existing folder, and return its HSMs.
 
         Raises:
             HsmError: as :func:`require_local` and :func:`translate_errors`; the caller then removes the folder.
@@ -117,13 +120,11 @@ class HomeImage:
         return rows
 
 
-def _own_records(
-    hsm: _HsmImage, serial: bytes, masking: Masker, passwords: Mapping[Role, PasswordHash]
-) -> Iterator[Encoded]:
+def _own_records(hsm: _HsmImage, serial: bytes, masking: Masker, passwords: Passwords) -> Iterator[Encoded]:
     yield SERIAL_NAME, serial, b""
     yield CLUSTER_NAME, masking.lineage, masking.key
     if hsm.membership is not None:
         yield encode(hsm.membership)
     for user in hsm.users:
-        if user.role in passwords:
-            yield encode(replace(user, password=passwords[user.role]))
+        if password := passwords(user):
+            yield encode(replace(user, password=password))
