@@ -25,10 +25,11 @@ TWIN_SIZES = (300, 3000)
 def compile_loops(folder: Path) -> str:
     """Return the class path of the loops, without the provider's jar."""
     jars = libraries(TESTS / "junit/libraries/compiled", os.environ)
-    extension = (ROOT / "java" / "junit" / "src" / "main").rglob("*.java")
+    sources = ROOT / "java" / "junit" / "src" / "main"
+    extension = [file for file in sources.rglob("*.java") if not file.name.startswith("Spock")]
     loops = [HERE / "programs" / "FurtherJUnitTests.java", HERE / "programs" / "FurtherTests.java"]
     compile_java([*extension, *loops], folder, "--release", "17", libraries=jars)
-    return os.pathsep.join(map(str, [folder, *jars]))
+    return os.pathsep.join(map(str, [folder, sources / "resources", *jars]))
 
 
 def main() -> None:

@@ -6,29 +6,74 @@ import sys
 
 import pytest
 
-from support.docs.pages import Block, block
+from support.docs.pages import block
 from support.docs.steps import steps
 from support.examples.builds import Project
-from support.examples.projects import EXAMPLES, output_of
+from support.examples.projects import output_of
 from support.examples.publishing import published
 from support.needs import needs
 from support.paths import ROOT
 
 CLONE = "/path/to/hsmbridge"
-SOURCE = "src/test/java/SigningTest.java"
+
+SIGNER = """\
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import java.security.*;
+import javax.security.auth.callback.PasswordCallback;
+
+class Signer {
+  static void sign() throws Exception {
+    var hsm = new CloudHsmProvider();
+    hsm.login(null, asked -> ((PasswordCallback) asked[0]).setPassword("orders:test-password".toCharArray()));
+    try {
+      Signature.getInstance("SHA256withECDSAinP1363Format", hsm);
+    } catch (NoSuchAlgorithmException e) {
+      System.out.println("An error is logged");
+    }
+  }
+}
+"""
+TEST = "public class SignerTest { @%s public void signs() throws Exception { Signer.sign(); } }"
+
+JUNIT_4 = "junit:junit:4.13.2"
+VINTAGE = "org.junit.vintage:junit-vintage-engine:5.14.5"
+BUILDS = {"pom.xml": "first-pom", "build.gradle": "first-gradle-build"}
 
 
-def new_project(build_file: str, shown: Block, factory: pytest.TempPathFactory) -> Project:
+def new_project(build_file: str, factory: pytest.TempPathFactory, annotation: str) -> Project:
+    """Return an application with its own login, the page's build and the page's file."""
     project = Project(factory.mktemp("own") / "orders")
-    (project.folder / SOURCE).parent.mkdir(parents=True)
-
-    project.append(build_file, shown.text)
+    project.write(build_file, block(BUILDS[build_file]).text)
     project.edit(build_file, f"{CLONE}/dist/maven", str(published(factory)))
-    project.append(SOURCE, block("first-test-source").text)
+    project.write("src/test/resources/hsmbridge.properties", block("first-file").text)
+    project.write("src/test/java/Signer.java", SIGNER)
+    project.write("src/test/java/SignerTest.java", TEST % annotation)
     return project
 
 
-def assert_fails_as_shown(project: Project, log: str) -> None:
+def add_dependency(project: Project, coordinates: str) -> None:
+    if (project.folder / "build.gradle").exists():
+        project.append("build.gradle", f"dependencies {{ testImplementation '{coordinates}' }}")
+    else:
+        dependency = "<groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version>".format(
+            *coordinates.split(":")
+        )
+        project.edit("pom.xml", "</dependencies>", f"<dependency>{dependency}</dependency></dependencies>")
+
+
+def failed_build(project: Project) -> str:
+    if (project.folder / "build.gradle").exists():
+        return output_of(project.gradle("test"), exit_code=1)
+    return output_of(project.build_as(block("first-test-run")), exit_code=1)
+
+
+@needs("mvn")
+@pytest.mark.parametrize("build_file", BUILDS)
+def test_the_build_fails_as_the_page_shows(build_file, tmp_path_factory):
+    project = new_project(build_file, tmp_path_factory, "org.junit.jupiter.api.Test")
+
+    log = failed_build(project)
+
     shown = block("first-test-failure")
     (case,) = project.cases()
     shown.assert_part_of(case.trace)
@@ -36,27 +81,32 @@ def assert_fails_as_shown(project: Project, log: str) -> None:
 
 
 @needs("mvn")
-def test_maven_fails_as_the_page_shows(tmp_path_factory):
-    project = new_project("pom.xml", block("first-pom"), tmp_path_factory)
+@pytest.mark.parametrize("build_file", BUILDS)
+def test_a_finding_in_a_test_of_junit_4_fails_the_build_at_its_end(build_file, tmp_path_factory):
+    project = new_project(build_file, tmp_path_factory, "org.junit.Test")
+    add_dependency(project, JUNIT_4)
+    add_dependency(project, VINTAGE)
 
-    log = output_of(project.build_as(block("first-test-run")), exit_code=1)
+    log = failed_build(project)
 
-    assert_fails_as_shown(project, log)
+    assert "SignerTest.signs: This would fail in production." in log
 
 
 @needs("mvn")
-def test_gradle_fails_as_the_page_shows(tmp_path_factory):
-    project = new_project("build.gradle", block("first-gradle-build"), tmp_path_factory)
+def test_a_surefire_that_would_skip_the_tests_of_junit_4_fails(tmp_path_factory):
+    project = new_project("pom.xml", tmp_path_factory, "org.junit.Test")
+    add_dependency(project, JUNIT_4)
+    project.edit("pom.xml", "3.6.1", "3.5.3")
 
-    log = output_of(project.gradle("test"), exit_code=1)
-
-    assert_fails_as_shown(project, log)
+    assert "The JUnit 4 tests of SignerTest do not run" in failed_build(project)
 
 
-def test_the_remedy_gives_the_example_that_passes():
-    mended = block("first-test-source").text.replace("inP1363Format", "")
+@needs("mvn")
+def test_a_surefire_whose_launcher_cannot_fail_the_run_is_refused(tmp_path_factory):
+    project = new_project("pom.xml", tmp_path_factory, "org.junit.jupiter.api.Test")
+    project.edit("pom.xml", "3.6.1", "2.22.2")
 
-    assert mended == (EXAMPLES / "first-test" / SOURCE).read_text()
+    assert "Use version 3 of maven-surefire-plugin." in failed_build(project)
 
 
 @pytest.mark.soak

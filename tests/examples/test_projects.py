@@ -30,6 +30,8 @@ def test_every_folder_is_listed():
         "examples/first-test/pom.xml",
         "examples/gradle/build.gradle",
         "examples/maven/pom.xml",
+        "examples/micronaut/pom.xml",
+        "examples/quarkus/pom.xml",
         "examples/spring-boot/pom.xml",
         "examples/testcontainers-spring/pom.xml",
         "examples/testcontainers/pom.xml",

@@ -19,6 +19,8 @@ pytestmark = needs("mvn")
 MAVEN_LINE = "<maven.test.dependency.excludes>com.amazonaws:cloudhsm</maven.test.dependency.excludes>"
 GRADLE_LINE = "configurations.testRuntimeClasspath { exclude group: 'com.amazonaws', module: 'cloudhsm' }"
 JAR = "cloudhsm-5.18.0-stand-in.jar"
+FILE = "src/test/resources/hsmbridge.properties"
+SPRING_TEST = "src/test/java/com/example/orders/OrderSignerTest.java"
 COORDINATES = '"com.amazonaws:cloudhsm:$cloudhsmVersion"'
 
 FAILSAFE = """
@@ -49,12 +51,6 @@ def maven_without_line(example: str, factory: pytest.TempPathFactory) -> Project
     project = project_of(example, factory)
     project.edit("pom.xml", MAVEN_LINE, "")
     return project
-
-
-def put_aws_first(project: Project) -> None:
-    ours, aws, *_ = re.findall(r"(?s)<dependency>.*?</dependency>", (project.folder / "pom.xml").read_text())
-    project.edit("pom.xml", aws, "")
-    project.edit("pom.xml", ours, aws + ours)
 
 
 def gradle_without_line(factory: pytest.TempPathFactory) -> Project:
@@ -97,7 +93,7 @@ def test_the_manual_installs_the_jar_that_the_recipes_name(tmp_path, tmp_path_fa
 
 def test_the_line_of_the_refusal_mends_surefire_and_failsafe(tmp_path_factory):
     project = maven_without_line("maven", tmp_path_factory)
-    put_aws_first(project)
+    project.put_aws_first()
     project.edit("pom.xml", "</plugins>", f"{FAILSAFE}</plugins>")
     assert project.maven("verify").returncode == 1
 
@@ -112,12 +108,26 @@ def test_the_line_of_the_refusal_mends_surefire_and_failsafe(tmp_path_factory):
 
 def test_spring_is_refused_before_a_bean_creates_the_provider(tmp_path_factory):
     project = maven_without_line("spring-boot", tmp_path_factory)
-    put_aws_first(project)
+    project.put_aws_first()
+    (project.folder / FILE).unlink()
+    project.edit(SPRING_TEST, "\nclass ", "\n@io.hsmbridge.junit.CloudHsmTest\nclass ")
 
     assert project.maven("test").returncode == 1
 
     assert advised_line(project, "pom.xml") == MAVEN_LINE
     block("other-jar-first").assert_part_of(project.cases()[0].trace)
+
+
+@pytest.mark.parametrize("example", ["spring-boot", "quarkus"])
+def test_the_file_refuses_the_run_before_a_framework_starts(example, tmp_path_factory):
+    project = maven_without_line(example, tmp_path_factory)
+    project.put_aws_first()
+
+    log = output_of(project.maven("test"), exit_code=1)
+
+    assert project.cases() == []
+    assert MAVEN_LINE in log
+    assert ALARM not in log
 
 
 def test_without_the_line_the_order_of_the_pom_gives_our_provider(tmp_path_factory):
@@ -144,8 +154,8 @@ def test_a_class_that_only_we_have_does_not_compile(tmp_path_factory):
 def test_the_stand_in_shows_that_it_was_reached(tmp_path_factory):
     """Without this, the other tests could miss it."""
     project = maven_without_line("spring-boot", tmp_path_factory)
-    put_aws_first(project)
-    project.edit("src/test/java/com/example/orders/OrderSignerTest.java", "@CloudHsmTest", "")
+    project.put_aws_first()
+    (project.folder / FILE).unlink()
 
     ran = project.maven("test")
 

@@ -69,13 +69,7 @@ def test_the_options_reach_the_hsm(passing):
 
 
 def test_only_the_tests_that_cause_a_finding_fail(failing):
-    marks = {
-        name.removeprefix("Failing$Strict."): "".join("F" if trace else "." for trace in traces)
-        for name, traces in failing.traces.items()
-        if name.startswith("Failing$Strict")
-    }
-
-    assert marks == {
+    assert failing.marks("Failing$Strict.") == {
         "accepts": ".",
         "isRefused": "FF",
         "isInnocent": ".",

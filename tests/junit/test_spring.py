@@ -91,3 +91,12 @@ def test_the_report_has_the_findings_of_a_beans_end(in_order):
 @pytest.mark.parametrize("name", DIRTY)
 def test_a_class_that_dirties_a_cached_context_keeps_the_keys_of_its_set_up(in_order, name):
     assert in_order.traces[f"Spring${name}.keepsItsKey"] == ["", ""]
+
+
+def test_with_the_file_beans_start_the_application_and_have_the_hsm_of_their_tests(junit):
+    names = ("First", "OtherContext", "OtherCluster", "WithoutAnnotation", "InTheOtherOrder", "WithoutEquals")
+
+    run = junit.run(*(f"SpringApplications${name}" for name in names), spring=True, file="user.orders = test-password")
+
+    assert run.failures() == {}
+    assert (run.count(), run.end) == (16, "")

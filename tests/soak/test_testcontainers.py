@@ -59,7 +59,7 @@ def test_the_same_tests_pass_with_each_kind_of_hsm(host, image, tmp_path, kind):
         find_jdk() / "bin/java", "-cp", f"{classes}:{jars}", *properties, *junit, HSMBRIDGE_COMMAND=command
     )
 
-    assert " 14 tests successful " in printed
+    assert " 16 tests successful " in printed
 
 
 def test_the_jvm_ends_while_the_container_runs(host, image, tmp_path):

@@ -77,6 +77,7 @@ class WithoutTheExtensionTest {
       KeyStore keys = KeyStore.getInstance("CloudHSM", hsm.provider());
       keys.load(null, null);
       assertEquals(0, keys.size());
+      hsm.assertNoFindings();
     }
   }
 

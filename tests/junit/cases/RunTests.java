@@ -20,7 +20,11 @@ public final class RunTests implements TestExecutionListener {
   public static void main(String[] classes) {
     var selectors = Stream.of(classes).map(name -> selectClass(name)).toList();
     var request = LauncherDiscoveryRequestBuilder.request().selectors(selectors).build();
-    LauncherFactory.create().execute(request, new RunTests());
+    try {
+      LauncherFactory.create().execute(request, new RunTests());
+    } catch (IllegalStateException e) {
+      System.out.println("END " + encode(e.getMessage()));
+    }
 
     System.out.println("LEFT " + Security.getProvider("CloudHSM") + " " + System.getProperty("HSM_USER"));
   }
@@ -31,9 +35,12 @@ public final class RunTests implements TestExecutionListener {
     result.getThrowable().ifPresent(thrown -> thrown.printStackTrace(new PrintWriter(trace)));
 
     if (test.isTest() || result.getThrowable().isPresent()) {
-      String encoded = Base64.getEncoder().encodeToString(trace.toString().getBytes(StandardCharsets.UTF_8));
-      System.out.println("RESULT " + nameOf(test) + " " + encoded);
+      System.out.println("RESULT " + nameOf(test).replace(' ', '_') + " " + encode(trace.toString()));
     }
+  }
+
+  private static String encode(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
   private static String nameOf(TestIdentifier test) {

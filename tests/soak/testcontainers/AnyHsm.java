@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmCluster;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProviderConfig;
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmServer;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMapBuilder;
 import io.hsmbridge.testcontainers.HsmBridgeContainer;
@@ -198,6 +201,30 @@ abstract class AnyHsm<T extends TestHsm & AutoCloseable> {
     hsm.reset();
 
     assertTrue(hsm.report().contains("encrypt"), hsm.report());
+  }
+
+  @Test
+  void addressAndCaLeadToIt() throws Exception {
+    newKey("remote");
+    var server = CloudHsmServer.builder().withHostIP(hsm.host()).withPort(hsm.port()).build();
+    var cluster = CloudHsmCluster.builder().withHsmCAFilePath(hsm.caFile().toString()).withServer(server).build();
+
+    var provider = new CloudHsmProvider(CloudHsmProviderConfig.builder().withCluster(cluster).build());
+
+    KeyStore keys = KeyStore.getInstance("CloudHSM", provider);
+    keys.load(null, null);
+    assertNotNull(keys.getKey("remote", null));
+    assertEquals(24, hsm.adminPassword().length());
+  }
+
+  @Test
+  void findingFailsTheAssertion() throws Exception {
+    KeyGenerator generator = KeyGenerator.getInstance("AES", hsm.provider());
+    assertThrows(Exception.class, () -> generator.init(100));
+
+    Error failure = assertThrows(AssertionError.class, hsm::assertNoFindings);
+
+    assertTrue(failure.getMessage().contains("unsupported-key"), failure.getMessage());
   }
 
   private SecretKey newKey(String label) throws Exception {

@@ -2,6 +2,7 @@
 
 import io
 import os
+import re
 import sys
 import zipfile
 from dataclasses import dataclass
@@ -54,6 +55,19 @@ class Project:
     def append(self, name: str, line: str) -> None:
         with (self.folder / name).open("a") as file:
             file.write(f"{line}\n")
+
+    def write(self, name: str, text: str) -> None:
+        """Create or replace a file, with its folders."""
+        file = self.folder / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+
+    def put_aws_first(self) -> None:
+        """Swap the first two dependencies of an example's POM, which are hsmbridge and AWS's jar."""
+        pom = (self.folder / "pom.xml").read_text().rpartition("</dependencyManagement>")[2]
+        ours, aws, *_ = re.findall(r"(?s)<dependency>.*?</dependency>", pom)
+        self.edit("pom.xml", aws, "")
+        self.edit("pom.xml", ours, aws + ours)
 
     def maven(self, *arguments: str) -> CompletedProcess[str]:
         return run_maven(self.folder, self._environment(), f"-DargLine={' '.join(QUICK_START)}", *arguments)

@@ -25,6 +25,8 @@ open module com.amazonaws.cloudhsm.jce {
   exports com.amazonaws.cloudhsm.jce.provider.spec;
   exports io.hsmbridge.quorum;
   exports io.hsmbridge.testing;
+  exports io.hsmbridge.context to
+      io.hsmbridge.junit;
   exports io.hsmbridge.fixture to
       io.hsmbridge.junit,
       io.hsmbridge.testcontainers;

@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.context.RunningTests;
 import java.lang.StackWalker.Option;
 import java.lang.StackWalker.StackFrame;
 import java.lang.annotation.Annotation;
@@ -25,15 +26,6 @@ final class CallSite {
 
   private static final List<String> OWN_CALLERS =
       List.of("io.hsmbridge.fixture.", "io.hsmbridge.launcher.");
-
-  private static final List<String> TEST_RUNNERS =
-      List.of(
-          "org.junit.",
-          "junit.framework.",
-          "org.testng.",
-          "org.spockframework.",
-          "io.kotest.",
-          "io.cucumber.");
 
   private final List<StackFrame> frames;
 
@@ -80,6 +72,16 @@ final class CallSite {
         .flatMap(method -> Arrays.stream(method.getAnnotations()));
   }
 
+  /** Returns the program's nearest frame alone; empty if there is none. */
+  String line() {
+    return programFrames().stream().findFirst().map(Object::toString).orElse("");
+  }
+
+  /** Returns all of the program's frames, up to the framework that calls it. */
+  String calls() {
+    return programFrames().toString();
+  }
+
   /** Returns the program's nearest frame, and the test that called it from another file. */
   String place() {
     List<StackFrame> program = programFrames();
@@ -117,7 +119,7 @@ final class CallSite {
     StackFrame called = null;
 
     for (StackFrame frame : frames) {
-      if (startsWithAny(frame.getClassName(), TEST_RUNNERS)) {
+      if (RunningTests.isRunner(frame.getClassName())) {
         isUnderRunner = true;
         isInSingleTest = isInSingleTest || called != null && isSingleTest(called);
         called = null;
@@ -129,7 +131,7 @@ final class CallSite {
       }
     }
 
-    boolean mayBeOfOtherTests = isUnderRunner && !isInSingleTest && !Connections.knowsTests();
+    boolean mayBeOfOtherTests = isUnderRunner && !isInSingleTest && !RunningTests.areChecked();
     return mayBeOfOtherTests ? 0 : hash >>> 1 | 1;
   }
 
@@ -146,7 +148,7 @@ final class CallSite {
    */
   boolean isOutsideTests() {
     return frames.stream().anyMatch(CallSite::isOfProgram)
-        && frames.stream().noneMatch(frame -> startsWithAny(frame.getClassName(), TEST_RUNNERS));
+        && frames.stream().noneMatch(frame -> RunningTests.isRunner(frame.getClassName()));
   }
 
   /**

@@ -2,6 +2,9 @@ package io.hsmbridge.connection;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.context.LoginAdvice;
+import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
@@ -10,10 +13,12 @@ import io.hsmbridge.engine.Work;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
+import io.hsmbridge.run.TestLocator;
 import io.hsmbridge.socket.RefusedLogin;
 import io.hsmbridge.socket.StoredLogin;
 import java.io.IOException;
 import java.lang.ref.Reference;
+import java.nio.file.Path;
 import java.security.Provider;
 import java.util.Locale;
 import java.util.Map;
@@ -43,26 +48,41 @@ public final class Connection {
   private final JvmEnvironment environment;
   private final boolean hasLimits;
 
-  /** Whether this is the default HSM, whose providers can share a session. */
-  private final boolean isDefaultHsm;
+  /** The program's configuration; null for the default HSM, whose providers can share a session. */
+  private final ClusterConfig cluster;
 
   private volatile SharedSession session;
   private String systemUser;
-  private boolean explicitLogin;
+  private ExplicitLogin explicitLogin;
   private volatile boolean ownLogin;
   private volatile boolean justLoggedIn;
 
-  private Connection(Locator.Result found, boolean isDefaultHsm) {
+  /** A call of {@code login}, with the program's line that has made it. */
+  private record ExplicitLogin(String user, String line) {}
+
+  private Connection(Locator.Result found, ClusterConfig cluster) {
     this.session = new SharedSession(found);
-    this.isDefaultHsm = isDefaultHsm;
+    this.cluster = cluster;
     this.environment = new JvmEnvironment(found.finding());
     this.hasLimits = appliesLimits(found.engine());
     Connections.add(this);
   }
 
-  /** Opens a session with the default HSM, see {@link Locator}. */
+  /** Opens a session with the default HSM, see {@link TestLocator}. */
   public static Connection open() throws IOException, ProviderInitializationException {
-    return new Connection(Locator.find(null, null), true);
+    return new Connection(TestLocator.find(null, null), null);
+  }
+
+  /** Opens a session with a test's HSM, and logs in for the next provider. */
+  public static Connection forFixture(Path home, String user, String password)
+      throws IOException, ProviderInitializationException, LoginException {
+    Connection connection =
+        new Connection(Locator.findInTestHome(home, ClusterConfig.NONE, null), null);
+    connection.useOwnLogin();
+    try (Credentials credentials = new Credentials(user, password.toCharArray())) {
+      connection.loginOnce(credentials, "");
+    }
+    return connection;
   }
 
   /**
@@ -71,7 +91,8 @@ public final class Connection {
    */
   public static Connection forCluster(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException, LoginException {
-    Connection connection = new Connection(Locator.find(cluster, logging), false);
+    RunningTests.prepare();
+    Connection connection = new Connection(TestLocator.find(cluster, logging), cluster);
     connection.useSystemLogin();
     return connection;
   }
@@ -95,6 +116,10 @@ public final class Connection {
    */
   public static Connection forNewProvider(boolean byProgram)
       throws IOException, ProviderInitializationException, LoginException {
+    if (byProgram) {
+      RunningTests.prepare();
+    }
+
     Connection lent = byProgram ? LENT.getAndSet(null) : null;
     if (lent != null && (lent.ownLogin || lent.justLoggedIn)) {
       lent.justLoggedIn = false;
@@ -126,7 +151,7 @@ public final class Connection {
   }
 
   private synchronized boolean loginAsSameUser(Connection other) throws LoginException {
-    if (systemUser == null && !explicitLogin) {
+    if (systemUser == null && explicitLogin == null) {
       loginWithSystemCredentials();
     }
     return Objects.equals(systemUser, other.systemUser);
@@ -284,25 +309,54 @@ public final class Connection {
   /** Refuses an explicit login or logout while system credentials are in use. */
   public synchronized void requireExplicitLogin() {
     if (systemUser != null) {
-      throw new IllegalStateException("Explict login unavailable using system credentials.");
+      throw new IllegalStateException(
+          "Explict login unavailable using system credentials." + LoginAdvice.forSystemLogin());
     }
   }
 
   public synchronized void login(Credentials credentials) throws LoginException {
+    String line = RunFile.exists() ? CallSite.current().line() : "";
+    boolean isRestart = Restarts.isRepeated("login " + line);
     try {
-      credentials.passTo(engine()::login);
-      explicitLogin = true;
-      join(credentials.user());
-    } catch (HsmException e) {
-      throw ExceptionMapping.login(e);
+      if (isRestart && new ExplicitLogin(credentials.user(), line).equals(explicitLogin)) {
+        verify(credentials);
+      } else {
+        loginOnce(credentials, line);
+      }
     } finally {
       // Also a login that the program repeats while it is logged in.
       observer.loggedIn(credentials.user());
     }
   }
 
+  private void loginOnce(Credentials credentials, String line) throws LoginException {
+    try {
+      credentials.passTo(engine()::login);
+      explicitLogin = new ExplicitLogin(credentials.user(), line);
+      join(credentials.user());
+    } catch (HsmException e) {
+      throw ExceptionMapping.login(e);
+    }
+  }
+
+  /** Tries a login in another session, because beans of an earlier start may still use this one. */
+  private void verify(Credentials credentials) throws LoginException {
+    try {
+      Engine other = TestLocator.find(cluster, null).engine();
+      try {
+        credentials.passTo(other::login);
+      } finally {
+        other.close();
+      }
+    } catch (IOException | ProviderInitializationException e) {
+      throw new LoginException(e.getMessage());
+    } catch (HsmException e) {
+      throw ExceptionMapping.login(e);
+    }
+  }
+
   private void join(String user) {
-    if (isDefaultHsm) {
+    if (cluster == null) {
       session = session.join(user.toLowerCase(Locale.ROOT));
     }
   }
@@ -311,7 +365,7 @@ public final class Connection {
   public synchronized void logout() throws LoginException {
     try {
       if (session.leave()) {
-        session = new SharedSession(Locator.find(null, null));
+        session = new SharedSession(TestLocator.find(null, null));
       } else {
         engine().logout();
       }
@@ -321,6 +375,6 @@ public final class Connection {
       throw ExceptionMapping.login(e);
     }
     systemUser = null;
-    explicitLogin = false;
+    explicitLogin = null;
   }
 }

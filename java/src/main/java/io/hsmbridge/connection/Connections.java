@@ -7,12 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 
-/** All connections of this JVM, for the fixtures: a provider may outlive a test, or its HSM. */
+/** All connections of this JVM, for the fixtures: a provider may outlive its HSM. */
 public final class Connections {
 
   private static final Set<Connection> ALL = Collections.newSetFromMap(new WeakHashMap<>());
-
-  private static volatile boolean knowsTests;
 
   private Connections() {}
 
@@ -27,21 +25,6 @@ public final class Connections {
         connection.engine().close(message);
       }
     }
-  }
-
-  /** Tells the connections that a test begins. */
-  public static void beginTest() {
-    all().forEach(connection -> connection.observer().beginTest());
-    DefaultProviders.forget();
-  }
-
-  /** Sets whether a fixture calls {@link #beginTest}, and tells the engine where each test ends. */
-  public static void setKnowsTests(boolean value) {
-    knowsTests = value;
-  }
-
-  static boolean knowsTests() {
-    return knowsTests;
   }
 
   private static synchronized List<Connection> all() {

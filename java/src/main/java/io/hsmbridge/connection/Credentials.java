@@ -1,8 +1,10 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.context.RunFile;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.run.TestLocator;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
@@ -14,6 +16,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.BiConsumer;
@@ -46,9 +49,21 @@ public final class Credentials implements AutoCloseable {
    */
   static Optional<Credentials> ofSystem() {
     return of(System::getProperty)
-        .or(() -> of(System::getenv).map(Credentials::orFromRawEnvironment))
+        .or(Credentials::ofEnvironment)
         .or(() -> ofFile(Credentials.class.getClassLoader()))
         .or(() -> ofFile(Thread.currentThread().getContextClassLoader()));
+  }
+
+  /** In a test, the environment is that of production, and not that of the developer's terminal. */
+  private static Optional<Credentials> ofEnvironment() {
+    Optional<RunFile> file = TestLocator.fileInForce();
+    if (file.isEmpty()) {
+      return of(System::getenv).map(Credentials::orFromRawEnvironment);
+    }
+    Map<String, String> passwords = file.get().users();
+    return file.get()
+        .environmentLogin()
+        .map(user -> new Credentials(user, passwords.get(user).toCharArray()));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.hsmbridge.connection;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.hsmbridge.context.RunningTests;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Notices that a program creates a second provider without a configuration; AWS's client connects
@@ -8,7 +9,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class DefaultProviders {
 
-  private static final AtomicBoolean PROGRAM_HAS_ONE = new AtomicBoolean();
+  private static final long NEVER = -1;
+
+  /**
+   * The number of checks when the program last created one. Each test may, as a new program would.
+   */
+  private static final AtomicLong CREATED = new AtomicLong(NEVER);
 
   private DefaultProviders() {}
 
@@ -16,21 +22,17 @@ public final class DefaultProviders {
    * Notes a new provider. Tests that share a JVM may each create one, and hsmbridge creates one for
    * each new HSM.
    */
-  public static void created(Connection connection) {
+  public static void created(Connection connection, boolean isRestart) {
     CallSite site = CallSite.current();
     if (site.isOwnCall()) {
-      forget();
+      CREATED.set(NEVER);
       return;
     }
 
-    boolean isOfOneProgram = site.isOutsideTests() || Connections.knowsTests();
-    if (isOfOneProgram && PROGRAM_HAS_ONE.getAndSet(true)) {
+    boolean isOfOneProgram = site.isOutsideTests() || RunningTests.areChecked();
+    long now = RunningTests.checks();
+    if (isOfOneProgram && CREATED.getAndSet(now) == now && !isRestart) {
       connection.recordFinding("second-provider", "");
     }
-  }
-
-  /** Lets the next test create a provider, as a new program would. */
-  static void forget() {
-    PROGRAM_HAS_ONE.set(false);
   }
 }

@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
@@ -33,6 +34,7 @@ public final class Observer {
   private final Connection connection;
   private final AtomicLong ivs = new AtomicLong();
   private volatile long ivsSince = System.nanoTime();
+  private volatile long testOfIvs;
 
   /** The families with a request for what AWS lacks. The engine needs no word of other uses. */
   private final Set<Long> askedFamilies = ConcurrentHashMap.newKeySet();
@@ -158,8 +160,10 @@ public final class Observer {
    */
   public Runnable madeIv(boolean hasOtherIv) {
     long now = System.nanoTime();
-    if (now - ivsSince > TimeUnit.SECONDS.toNanos(1)) {
+    long test = RunningTests.checks();
+    if (now - ivsSince > TimeUnit.SECONDS.toNanos(1) || test != testOfIvs) {
       ivsSince = now;
+      testOfIvs = test;
       ivs.set(0);
     }
     if (ivs.getAndIncrement() >= IVS_WITH_PLACE) {
@@ -170,10 +174,6 @@ public final class Observer {
     long subject = hasOtherIv ? 0 : 1;
     tellOrDoubt(engine -> engine.noteRequest("new-iv", subject, 0, place));
     return () -> tell(engine -> engine.noteRequest("iv", subject, 0, place));
-  }
-
-  void beginTest() {
-    ivs.set(0);
   }
 
   private void note(String request, long subject) {

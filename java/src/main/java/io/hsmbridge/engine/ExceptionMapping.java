@@ -9,6 +9,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
+import io.hsmbridge.context.LoginAdvice;
 import java.io.IOException;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
@@ -33,7 +34,8 @@ public final class ExceptionMapping {
     if (e.code() == ReturnCodes.PIN_INCORRECT) {
       return new FailedLoginException(
           "Incorrect credentials are passed for this operation: Incorrect authentication credentials. "
-              + e.getMessage(),
+              + e.getMessage()
+              + LoginAdvice.forWrongPassword(),
           e);
     }
     if (e.code() == ReturnCodes.PIN_LOCKED) {
@@ -154,7 +156,8 @@ public final class ExceptionMapping {
 
     if (code == ReturnCodes.USER_NOT_LOGGED_IN) {
       return new AuthenticationException(
-          "Log in first: set HSM_USER and HSM_PASSWORD, or call login() on the provider.",
+          "Log in first: set HSM_USER and HSM_PASSWORD, or call login() on the provider."
+              + LoginAdvice.forMissingLogin(),
           AuthenticationExceptionCause.UNAUTHENTICATED,
           e);
     }

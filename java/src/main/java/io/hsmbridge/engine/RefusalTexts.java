@@ -30,7 +30,14 @@ public final class RefusalTexts {
    *
    * @param finding a row of docs/findings.md
    */
-  public static boolean isByStrictMode(HsmException refusal, String finding) {
-    return refusal.getMessage().contains("(" + finding);
+  public static boolean isByStrictMode(Throwable refusal, String finding) {
+    return String.valueOf(refusal.getMessage()).contains("(" + finding);
+  }
+
+  /** Returns a text without the strict mode's explanation and remedy at the end of its lines. */
+  public static String withoutStrictMode(String text) {
+    return text.replaceAll(
+        "(?:Like AWS, t|T)he strict mode refuses a program that .*",
+        "The strict mode refuses this.");
   }
 }

@@ -13,7 +13,8 @@ import java.util.Map;
  * @param availabilityCheck whether a token key must be on two HSMs
  * @param clearExtraction false to get no keys in clear, even if the HSM allows it
  * @param retry whether to retry operations that were throttled or lost their connection
- * @param switches the protocol's names of the switches that are on; they apply in a tree only
+ * @param switches the protocol's names of the switches that are on; they apply in a tree, and with
+ *     a test's HSM
  */
 public record ClusterConfig(
     String identifier,
@@ -26,7 +27,7 @@ public record ClusterConfig(
     Boolean retry,
     List<String> switches) {
 
-  static final ClusterConfig NONE =
+  public static final ClusterConfig NONE =
       new ClusterConfig(null, null, null, null, List.of(), null, null, null, List.of());
 
   public ClusterConfig {
@@ -36,6 +37,26 @@ public record ClusterConfig(
 
   static ClusterConfig of(Server server) {
     return new ClusterConfig(null, null, null, null, List.of(server), null, null, null, List.of());
+  }
+
+  /** Returns this cluster with only some of its servers. */
+  public ClusterConfig withServers(List<Server> kept) {
+    return new ClusterConfig(
+        identifier,
+        hsmCa,
+        clientCertificate,
+        clientKey,
+        kept,
+        availabilityCheck,
+        clearExtraction,
+        retry,
+        switches);
+  }
+
+  /** Returns only the rules of the sessions, for whichever HSM is the default one. */
+  public ClusterConfig withoutAddress() {
+    return new ClusterConfig(
+        null, null, null, null, List.of(), availabilityCheck, clearExtraction, retry, switches);
   }
 
   /** Fills the gaps of a program's configuration, which has no client certificate, from another. */
@@ -76,6 +97,14 @@ public record ClusterConfig(
     if (!Variables.ofRun().isEmpty()) {
       rules.put("run_variables", Variables.ofRun());
     }
+    return rules;
+  }
+
+  /** Returns the rules of a client that has its own switches, as AWS's client has. */
+  Map<String, Object> rulesWithSwitches() {
+    Map<String, Object> rules = rules();
+    rules.put("component", Tree.COMPONENT);
+    switches.forEach(name -> rules.put(name, true));
     return rules;
   }
 

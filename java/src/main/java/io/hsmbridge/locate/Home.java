@@ -1,5 +1,7 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.socket.UnixEndpoint;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
@@ -93,18 +95,35 @@ record Home(Path folder) {
     if (!isEmpty()) {
       return "Run " + command("serve") + ": no daemon serves the HSM in " + folder + ".";
     }
-    return Files.isDirectory(file("clusters"))
-        ? "Run "
-            + command("configure --cluster-id CLUSTER")
-            + ": the HSMs in "
-            + folder
-            + " belong to clusters."
-        : "Run "
-            + command("init")
-            + ": there is no HSM in "
-            + folder
-            + " yet. "
-            + Rules.error("no_login");
+    if (Files.isDirectory(file("clusters"))) {
+      return "Run "
+          + command("configure --cluster-id CLUSTER")
+          + ": the HSMs in "
+          + folder
+          + " belong to clusters.";
+    }
+    if (RunningTests.includeCaller()) {
+      return remedyInTest();
+    }
+    return "Run "
+        + command("init")
+        + ": there is no HSM in "
+        + folder
+        + " yet. "
+        + Rules.error("no_login");
+  }
+
+  /** A lasting HSM is no remedy for a test, because nobody would judge it. */
+  private String remedyInTest() {
+    if (Variables.HOME.isProperty()) {
+      return Variables.HOME
+          + " names "
+          + folder
+          + ", which has no HSM. Correct that property, or remove it.";
+    }
+    return "This test has no HSM. Create the file src/test/resources/"
+        + RunFile.NAME
+        + ", which may be empty, or annotate the test with @CloudHsmTest; see docs/testing.md.";
   }
 
   private String command(String verb) {

@@ -8,6 +8,7 @@ import io.hsmbridge.hosted.InProcess;
 import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.SocketEngine;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +21,8 @@ import java.util.logging.Level;
  * there. The jar of a tree has {@link TreeLocator} instead.
  */
 public final class Locator {
+
+  private static final String LOG = "cloudhsm-jce.log";
 
   /** The home that the host of this JVM uses; the host sets it. */
   public static volatile String hostHome = "";
@@ -64,7 +67,7 @@ public final class Locator {
 
     LogConfig log = logging != null || file == null ? logging : file.logging();
     if (log != null) {
-      LogSetup.configure(log, home.folder().resolve("cloudhsm-jce.log"));
+      LogSetup.configure(log, home.folder().resolve(LOG));
     }
 
     ClusterConfig entry = null;
@@ -91,16 +94,56 @@ public final class Locator {
     }
 
     ClientOptions options = new ClientOptions(config.retries(), identifier, config.rules());
+    boolean configured = server == null && !config.servers().isEmpty();
+    Result result = open(route, options, configured ? null : "no-configuration");
+    if (log != null) {
+      Log.LOGGER.log(Level.INFO, "Connected to {0}.", route.endpoint());
+    }
+    return result;
+  }
+
+  /**
+   * Opens a session with a test's HSM, as a client that production's {@code configure-jce} has
+   * configured. No variable takes part, and the cluster must have no servers; otherwise as {@link
+   * #find}.
+   */
+  public static Result findInTestHome(Path folder, ClusterConfig wanted, LogConfig logging)
+      throws IOException, ProviderInitializationException {
+    Home home = new Home(folder);
+    ConfigFile file = ConfigFile.read(configurationIn(folder), "");
+    if (logging != null) {
+      startTestLog(logging, folder.resolve(LOG));
+    }
+
+    ClusterConfig config =
+        wanted.orElse(Objects.requireNonNullElse(file.cluster(null), ClusterConfig.NONE));
+    HsmChoice choice = HsmChoice.of(home, wanted.identifier(), null);
+    Route route = Route.toSocket(choice.home(), file, wanted.identifier());
+    return open(
+        route,
+        new ClientOptions(config.retries(), choice.identifier(), config.rulesWithSwitches()),
+        null);
+  }
+
+  /** Starts the log; in the test's home if the program names a folder that only production has. */
+  private static void startTestLog(LogConfig log, Path inHome) throws IOException {
+    try {
+      LogSetup.configure(log, inHome);
+    } catch (IOException e) {
+      LogSetup.configure(new LogConfig(log.type(), null, log.level(), log.interval()), inHome);
+    }
+  }
+
+  /** Returns the configuration file of Java programs in a home. */
+  public static Path configurationIn(Path home) {
+    return new Home(home).file("java_config");
+  }
+
+  private static Result open(Route route, ClientOptions options, String finding)
+      throws ProviderInitializationException {
     try {
       Engine engine = SocketEngine.open(route.endpoint(), options);
-      if (log != null) {
-        Log.LOGGER.log(Level.INFO, "Connected to {0}.", route.endpoint());
-      }
-      boolean configured = server == null && !config.servers().isEmpty();
-      return new Result(
-          engine,
-          List.of(route.endpoint().toString(), options),
-          configured ? null : "no-configuration");
+      return new Result(engine, List.of(route.endpoint().toString(), options), finding);
     } catch (HsmException e) {
       String message =
           e.getCause() instanceof IOException failure ? route.explain(failure) : e.getMessage();

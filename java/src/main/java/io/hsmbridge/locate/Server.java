@@ -2,6 +2,8 @@ package io.hsmbridge.locate;
 
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,20 +18,30 @@ public record Server(String host, int port) {
    * Returns the server of {@code HSMBRIDGE_ENDPOINT}; null if that is not set, or does not apply.
    */
   static Server ofSettings() throws IOException {
+    boolean applies =
+        !Variables.HOME.overrides(Variables.ENDPOINT)
+            && Variables.isSet(Rules.get("java_endpoint.requires"))
+            && !Variables.isSet(Rules.get("java_endpoint.unless"));
+    return applies ? ofEndpoint().orElse(null) : null;
+  }
+
+  /** Returns the server of {@code HSMBRIDGE_ENDPOINT}, whether or not that applies. */
+  static Optional<Server> ofEndpoint() throws IOException {
     String address = Variables.ENDPOINT.get();
-    if (address == null
-        || address.startsWith("unix:")
-        || Variables.HOME.overrides(Variables.ENDPOINT)
-        || !Variables.isSet(Rules.get("java_endpoint.requires"))
-        || Variables.isSet(Rules.get("java_endpoint.unless"))) {
-      return null;
+    if (address == null || address.startsWith("unix:")) {
+      return Optional.empty();
     }
     Matcher parts = Pattern.compile(Rules.get("server.address").formatted(HOST)).matcher(address);
     if (!parts.matches() || !isPort(Integer.parseInt(parts.group(2)))) {
       throw new IOException(Rules.error("address", Variables.ENDPOINT, Quoting.printable(address)));
     }
-    return new Server(
-        parts.group(1) == null ? "127.0.0.1" : parts.group(1), Integer.parseInt(parts.group(2)));
+    String host = parts.group(1) == null ? "127.0.0.1" : parts.group(1);
+    return Optional.of(new Server(host, Integer.parseInt(parts.group(2))));
+  }
+
+  /** Returns a text that is equal for the usual spellings of a server; it looks up no name. */
+  public String canonical() {
+    return toString().toLowerCase(Locale.ROOT).replaceFirst("^localhost:", "127.0.0.1:");
   }
 
   static boolean isPort(long number) {

@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.logging.Level;
 import javax.net.ssl.SSLContext;
@@ -136,11 +135,8 @@ final class TreeLocator {
             .toList();
     Endpoint endpoint = new Failover(servers, failure -> remedy(failure, ca, byProgram));
 
-    Map<String, Object> rules = config.rules();
-    rules.put("component", Tree.COMPONENT);
-    config.switches().forEach(name -> rules.put(name, true));
     // The daemon gets no identifier: only the addresses decide.
-    ClientOptions options = new ClientOptions(config.retries(), null, rules);
+    ClientOptions options = new ClientOptions(config.retries(), null, config.rulesWithSwitches());
     try {
       Engine engine = SocketEngine.open(endpoint, options);
       Log.LOGGER.log(Level.INFO, "Connected to {0}.", endpoint);

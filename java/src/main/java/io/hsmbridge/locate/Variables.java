@@ -43,7 +43,8 @@ public enum Variables {
     return lines.toString();
   }
 
-  boolean isProperty() {
+  /** Returns whether the program itself has set this, or the command line of its JVM. */
+  public boolean isProperty() {
     return !System.getProperty(property, "").isEmpty();
   }
 
@@ -55,7 +56,8 @@ public enum Variables {
     return isProperty() && !other.isProperty();
   }
 
-  String get() {
+  /** Returns the value; null if it is not set. */
+  public String get() {
     String value = isProperty() ? System.getProperty(property) : System.getenv(variable);
     value = value == null ? "" : Text.clean(value);
     return value.isEmpty() ? null : value;

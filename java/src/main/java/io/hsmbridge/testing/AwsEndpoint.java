@@ -2,6 +2,7 @@ package io.hsmbridge.testing;
 
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.run.CommandPipe;
+import io.hsmbridge.run.HsmCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -30,7 +31,7 @@ public final class AwsEndpoint implements AutoCloseable {
   AwsEndpoint() throws IOException {
     url = URI.create(pipe.send("url").get("url"));
     pipe.send("reset " + CommandPipe.quoteOptions());
-    CommandPipe.ENDPOINTS.add(this);
+    HsmCommand.ENDPOINTS.put(this, request -> pipe.send(request, UncheckedIOException::new));
   }
 
   /**
@@ -59,11 +60,7 @@ public final class AwsEndpoint implements AutoCloseable {
    * @throws UncheckedIOException if the endpoint's process fails to delete them, or does not answer
    */
   public void reset() {
-    String uses =
-        pipe.send("reset " + CommandPipe.quoteOptions(), UncheckedIOException::new).get("uses");
-    if (uses != null) {
-      CommandPipe.HSMS.send("used " + uses, UncheckedIOException::new);
-    }
+    HsmCommand.addUses(pipe.send("reset " + CommandPipe.quoteOptions(), UncheckedIOException::new));
   }
 
   /**
@@ -101,7 +98,7 @@ public final class AwsEndpoint implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (CommandPipe.ENDPOINTS.remove(this)) {
+    if (HsmCommand.ENDPOINTS.remove(this) != null) {
       reset();
     }
     try {

@@ -1,10 +1,14 @@
 package io.hsmbridge.testing;
 
 import io.hsmbridge.fixture.LocalHsm;
+import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.RunChecks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Provider;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A new, empty HSM for a test, whose provider is registered and logged in until the HSM is closed.
@@ -47,7 +51,11 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    * @throws IllegalStateException for a wrong option, and as {@link #TemporaryHsm()} does
    */
   public TemporaryHsm(String... options) {
-    hsm = new LocalHsm(caller(), options);
+    this(LocalHsm.temporary(caller(), options));
+  }
+
+  TemporaryHsm(LocalHsm hsm) {
+    this.hsm = hsm;
   }
 
   private static String caller() {
@@ -86,17 +94,61 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    * @return an absolute path; set {@code HSMBRIDGE_HOME} to it for programs that the test starts
    */
   public Path home() {
-    return hsm.home();
+    return hsm.created().home();
   }
 
   @Override
   public String user() {
-    return hsm.user();
+    return hsm.created().user();
   }
 
   @Override
   public String password() {
-    return hsm.password();
+    return hsm.created().password();
+  }
+
+  @Override
+  public String adminPassword() {
+    return hsm.created().adminPassword();
+  }
+
+  @Override
+  public String host() {
+    return hsm.created().control().endpoint().host();
+  }
+
+  @Override
+  public int port() {
+    return hsm.created().control().endpoint().port();
+  }
+
+  @Override
+  public Path caFile() {
+    return hsm.created().control().endpoint().caFile();
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * @throws IllegalStateException if the HSM is closed, or hsmbridge was installed without a C
+   *     compiler
+   */
+  @Override
+  public Path pkcs11Library() {
+    return hsm.created().control().pkcs11Library();
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * @throws AssertionError {@inheritDoc}
+   */
+  @Override
+  public void assertNoFindings() {
+    Optional<Failure> failure = RunChecks.check(caller(), "may-fail", hsm.created(), List.of());
+    if (failure.isPresent()) {
+      throw hsm.errorFor(failure.get());
+    }
   }
 
   /**
@@ -106,7 +158,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void reset() {
-    hsm.control().reset();
+    hsm.created().control().reset();
   }
 
   /**
@@ -116,7 +168,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public Map<String, Long> operations(String label) {
-    return hsm.control().operations(label);
+    return hsm.created().control().operations(label);
   }
 
   /**
@@ -126,7 +178,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void fault(String... options) {
-    hsm.control().fault(options);
+    hsm.created().control().fault(options);
   }
 
   /**
@@ -136,7 +188,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public Outcome drill(Drill drill, Drill.Program program) {
-    return hsm.control().drill(drill, program::call, Outcome::new);
+    return hsm.created().control().drill(drill, program::call, Outcome::new);
   }
 
   /**
@@ -146,7 +198,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public String report() {
-    return hsm.control().report();
+    return hsm.created().control().report();
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.hsmbridge.testing;
 
+import io.hsmbridge.fixture.LocalHsm;
+import java.nio.file.Path;
 import java.security.Provider;
 import java.util.Map;
 
@@ -10,7 +12,21 @@ import java.util.Map;
 public interface TestHsm {
 
   /**
-   * Returns the provider {@code CloudHSM}, which is registered and logged in.
+   * Returns the HSM that new providers get: that of an open {@link TemporaryHsm}, of {@code
+   * CloudHsmTest}, or of the file {@code hsmbridge.properties}. It works with every test framework.
+   *
+   * @return a {@link TemporaryHsm}; that of the file is created if no program has used it yet
+   * @throws IllegalStateException if there is none, or it cannot be created
+   */
+  static TestHsm current() {
+    String none =
+        "This test has no HSM. Create the file src/test/resources/hsmbridge.properties, which may be empty.";
+    return new TemporaryHsm(LocalHsm.current().orElseThrow(() -> new IllegalStateException(none)));
+  }
+
+  /**
+   * Returns a provider {@code CloudHSM} that is logged in as {@link #user()}. It is registered,
+   * unless {@code hsmbridge.properties} leaves that to the program.
    *
    * @return the same provider each time
    */
@@ -19,16 +35,83 @@ public interface TestHsm {
   /**
    * Returns the name of the crypto user.
    *
-   * @return the value of the system property {@code HSM_USER}
+   * @return the default user of {@code hsmbridge.properties}, or else the value of the system
+   *     property {@code HSM_USER}
    */
   String user();
 
   /**
    * Returns the password of the crypto user.
    *
-   * @return the value of the system property {@code HSM_PASSWORD}, which is random
+   * @return a random one, unless {@code hsmbridge.properties} has it
    */
   String password();
+
+  /**
+   * Returns the name of the admin.
+   *
+   * @return {@code admin}
+   */
+  default String adminUser() {
+    return "admin";
+  }
+
+  /**
+   * Returns the password of the admin.
+   *
+   * @return a random one
+   */
+  default String adminPassword() {
+    throw new UnsupportedOperationException(getClass().getName() + " has no admin.");
+  }
+
+  /**
+   * Returns the address at which clients reach this HSM with TLS.
+   *
+   * @return a value for {@code withHostIP}, or for {@code configure-jce -a}
+   */
+  default String host() {
+    throw new UnsupportedOperationException(getClass().getName() + " has no address.");
+  }
+
+  /**
+   * Returns the port on {@link #host()}.
+   *
+   * @return one that was free, and so is rarely 2223
+   */
+  default int port() {
+    throw new UnsupportedOperationException(getClass().getName() + " has no address.");
+  }
+
+  /**
+   * Returns the CA with which clients verify this HSM.
+   *
+   * @return a file in PEM, for {@code withHsmCAFilePath}
+   */
+  default Path caFile() {
+    throw new UnsupportedOperationException(getClass().getName() + " has no address.");
+  }
+
+  /**
+   * Returns a PKCS#11 library that reaches this HSM, whatever the variables say. Its PIN is {@code
+   * user:password}.
+   *
+   * @return the value for {@code library} in the configuration of SunPKCS11
+   */
+  default Path pkcs11Library() {
+    throw new UnsupportedOperationException(getClass().getName() + " has no PKCS#11 library.");
+  }
+
+  /**
+   * Fails if a program has done something that would fail in production, on this HSM or with {@link
+   * TemporaryHsm#aws()}. Call it after each test where nothing else does, as with TestNG. Each call
+   * judges what has happened since the last one, and begins a new test for {@link #operations}.
+   *
+   * @throws AssertionError with the findings and their remedies
+   */
+  default void assertNoFindings() {
+    throw new UnsupportedOperationException(getClass().getName() + " judges nothing.");
+  }
 
   /**
    * Returns the HSM to its first state: new keys and users go, deleted ones come back, and faults

@@ -2,7 +2,6 @@ package com.example.orders;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.hsmbridge.junit.CloudHsmTest;
 import java.security.KeyFactory;
 import java.security.Signature;
 import java.security.spec.X509EncodedKeySpec;
@@ -11,11 +10,11 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 
 @SpringBootTest
-@CloudHsmTest
 class OrderSignerTest {
+  @Autowired OrderSigner signer;
 
   @Test
-  void theJdkVerifiesASignedOrder(@Autowired OrderSigner signer) throws Exception {
+  void theJdkVerifiesASignedOrder() throws Exception {
     byte[] order = "an order".getBytes();
     byte[] signed = signer.sign(order);
 

@@ -7,6 +7,8 @@ import java.lang.annotation.Repeatable;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Accepts a finding in a {@link CloudHsmTest}: it fails no test, the strict mode lets it pass, and
@@ -20,6 +22,8 @@ import java.lang.annotation.Target;
 @Repeatable(AcceptFinding.List.class)
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD})
+@ExtendWith(CloudHsmExtension.class)
+@ResourceLock(CloudHsmTest.PROVIDERS)
 public @interface AcceptFinding {
 
   /**
@@ -41,6 +45,8 @@ public @interface AcceptFinding {
   @Inherited
   @Retention(RetentionPolicy.RUNTIME)
   @Target({ElementType.TYPE, ElementType.METHOD})
+  @ExtendWith(CloudHsmExtension.class)
+  @ResourceLock(CloudHsmTest.PROVIDERS)
   @interface List {
 
     /**

@@ -1,6 +1,7 @@
 package io.hsmbridge.junit;
 
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.lang.reflect.Constructor;
@@ -14,7 +15,9 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
+import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -27,11 +30,13 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Ties a {@link Scope} to each class and test of {@link CloudHsmTest}. Which callback comes first
- * depends on the life cycle of the instance and on JUnit's release, so each of them enters it.
+ * Ties a {@link Scope} to each class and test with annotations of this package. Which callback
+ * comes first depends on the life cycle of the instance and on JUnit's release, so each of them
+ * enters it.
  */
 final class CloudHsmExtension
-    implements BeforeAllCallback,
+    implements ExecutionCondition,
+        BeforeAllCallback,
         TestInstancePreConstructCallback,
         TestTemplateInvocationContextProvider,
         BeforeEachCallback,
@@ -46,14 +51,25 @@ final class CloudHsmExtension
     return ExtensionContextScope.TEST_METHOD;
   }
 
+  /** Disables nothing. This is the only callback that comes before each framework's start. */
+  @Override
+  public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+    if (context.getTestMethod().isEmpty() && Settings.of(context).isPresent()) {
+      ProviderJar.requireOurs();
+      Scope.enterOnDemand(context);
+    }
+    return ConditionEvaluationResult.enabled(null);
+  }
+
   @Override
   public void beforeAll(ExtensionContext context) throws ClassNotFoundException {
-    Scope scope = Scope.enter(context).orElseThrow();
-
-    // The first test would do this otherwise, and its end would undo the keys of static fields.
-    Class<?> type = context.getRequiredTestClass();
-    Class.forName(type.getName(), true, type.getClassLoader());
-    scope.requireNoFindings(context);
+    Optional<Scope> scope = Scope.enter(context);
+    if (scope.isPresent()) {
+      // The first test would do this otherwise, and its end would undo the keys of static fields.
+      Class<?> type = context.getRequiredTestClass();
+      Class.forName(type.getName(), true, type.getClassLoader());
+      scope.get().requireNoFindings(context);
+    }
   }
 
   @Override
@@ -80,7 +96,12 @@ final class CloudHsmExtension
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    Scope.enter(context);
+    Optional<Scope> scope = Scope.enter(context);
+
+    // Quarkus has injected its beans by now, and calls the test's methods past later interceptors.
+    if (Framework.QUARKUS.runs(context)) {
+      scope.ifPresent(Scope::beginChanges);
+    }
   }
 
   @Override
@@ -123,9 +144,9 @@ final class CloudHsmExtension
   public void interceptBeforeAllMethod(
       Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
       throws Throwable {
-    Scope scope = Scope.enter(context).orElseThrow();
+    Optional<Scope> scope = Scope.enter(context);
     proceed(call, scope, context);
-    scope.requireNoFindings(context);
+    scope.ifPresent(each -> each.requireNoFindings(context));
   }
 
   @Override
@@ -161,40 +182,26 @@ final class CloudHsmExtension
   public void interceptDynamicTest(
       Invocation<Void> call, DynamicTestInvocationContext test, ExtensionContext context)
       throws Throwable {
-    Scope scope = Scope.enter(context).orElseThrow();
+    Optional<Scope> scope = Scope.enter(context);
     try {
       proceed(call, scope, context);
     } catch (AssertionError | TestAbortedException e) {
-      scope.check(context).ifPresent(e::addSuppressed);
+      scope.flatMap(each -> each.check(context, null)).ifPresent(e::addSuppressed);
       throw e;
     }
-    scope.requireNoFindings(context);
+    scope.ifPresent(each -> each.requireNoFindings(context));
   }
 
   private static <T> T proceedInTest(Invocation<T> call, ExtensionContext context)
       throws Throwable {
-    Scope scope = Scope.enter(context).orElseThrow();
-    scope.beginChanges();
+    Optional<Scope> scope = Scope.enter(context);
+    scope.ifPresent(Scope::beginChanges);
     return proceed(call, scope, context);
   }
 
-  /**
-   * Runs the user's code. If it throws, as it does when the strict mode refuses, a finding takes
-   * the first place: it has the remedy, and many tools show only the first message.
-   */
-  private static <T> T proceed(Invocation<T> call, Scope scope, ExtensionContext context)
+  private static <T> T proceed(Invocation<T> call, Optional<Scope> scope, ExtensionContext context)
       throws Throwable {
-    try {
-      return call.proceed();
-    } catch (TestAbortedException e) {
-      throw e;
-    } catch (Exception e) {
-      Optional<AssertionError> finding = scope.check(context);
-      if (finding.isPresent()) {
-        throw finding.get().initCause(e);
-      }
-      throw e;
-    }
+    return Findings.proceed(call, thrown -> scope.flatMap(each -> each.check(context, thrown)));
   }
 
   @Override

@@ -11,8 +11,12 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
 /**
- * Gives tests an emulated AWS CloudHSM, whose provider {@code CloudHSM} is registered and logged
- * in. A test fails if it does something that would fail in production.
+ * Gives tests an emulated AWS CloudHSM, and undoes each test's changes of it. A test fails if it
+ * does something that would fail in production.
+ *
+ * <p>With a file {@code hsmbridge.properties} among the test resources, the annotation overrides
+ * only what it names, and the program registers its provider and logs in. Without the file, the
+ * provider {@code CloudHSM} is registered and logged in already.
  *
  * <pre>
  * &#64;CloudHsmTest(clusterMode = "fips", twin = "src/test/production")
@@ -30,8 +34,9 @@ import org.junit.jupiter.api.parallel.Resources;
  * BeforeAll} methods stay until the class ends. With Spring, all classes that share an application
  * context share its HSM, so the keys of its beans stay valid.
  *
- * <p>On a method or a nested class, the annotation replaces that of the class around it. If it
- * describes another cluster, the tests get an HSM of their own.
+ * <p>If the annotation of a method or a nested class describes another cluster, its tests get an
+ * HSM of their own. {@link #asAws}, {@link #awsLimits} and {@link #rollback} always count as named,
+ * because Java cannot tell them from their defaults.
  */
 @Documented
 @Inherited
@@ -78,6 +83,13 @@ public @interface CloudHsmTest {
   String[] twin() default {};
 
   /**
+   * The switches with which production runs {@code configure-jce}.
+   *
+   * @return such as {@code --enable-ecdh-without-kdf}
+   */
+  String[] configureJce() default {};
+
+  /**
    * The strict mode.
    *
    * @return whether the HSM refuses what AWS refuses
@@ -97,7 +109,7 @@ public @interface CloudHsmTest {
    *
    * @return the mildest verdict that does so
    */
-  FailOn failOn() default FailOn.MAY_FAIL;
+  FailOn failOn() default FailOn.DEFAULT;
 
   /**
    * The isolation of tests. Turn it off if tests build on each other, or if the program creates a

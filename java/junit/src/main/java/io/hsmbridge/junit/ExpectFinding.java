@@ -7,6 +7,8 @@ import java.lang.annotation.Repeatable;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Declares that a {@link CloudHsmTest} may meet a refusal, as a probe or a negative test does. The
@@ -19,6 +21,8 @@ import java.lang.annotation.Target;
 @Repeatable(ExpectFinding.List.class)
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD})
+@ExtendWith(CloudHsmExtension.class)
+@ResourceLock(CloudHsmTest.PROVIDERS)
 public @interface ExpectFinding {
 
   /**
@@ -40,6 +44,8 @@ public @interface ExpectFinding {
   @Inherited
   @Retention(RetentionPolicy.RUNTIME)
   @Target({ElementType.TYPE, ElementType.METHOD})
+  @ExtendWith(CloudHsmExtension.class)
+  @ResourceLock(CloudHsmTest.PROVIDERS)
   @interface List {
 
     /**

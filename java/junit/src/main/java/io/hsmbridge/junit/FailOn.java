@@ -11,7 +11,17 @@ public enum FailOn {
   FAILS,
 
   /** None. The strict mode still refuses, and the JVM still prints the report when it ends. */
-  NEVER;
+  NEVER,
+
+  /**
+   * What {@code hsmbridge.properties} says, or with that file the class around; otherwise {@link
+   * #MAY_FAIL}.
+   */
+  DEFAULT;
+
+  static FailOn of(String word) {
+    return valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_'));
+  }
 
   /** Returns the spelling of the command line. */
   String word() {

@@ -1,12 +1,16 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.run.HsmControl;
+import io.hsmbridge.run.Failure;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor.Invocation;
+import org.opentest4j.TestAbortedException;
 
 /** Presents findings as the failure of a test, in the form that IDEs and CI pages know. */
 final class Findings {
@@ -14,20 +18,6 @@ final class Findings {
   /** A place is {@code CLASS.METHOD(FILE:LINE)}, perhaps with {@code from METHOD(FILE:LINE)}. */
   private static final Pattern FRAME =
       Pattern.compile("(?:^| from )(?:([^ (]+)\\.)?([^.(]+)\\(([^:()]+):(\\d{1,9})\\)");
-
-  private static final String HOW_TO_ACCEPT =
-      """
-
-
-      If this does no harm in your production, say why on the test or its class:
-        @AcceptFinding(name = "%s", reason = "...")""";
-
-  private static final String HOW_TO_EXPECT =
-      """
-
-
-      If the program is meant to meet this refusal, as a probe or a negative test is, say so:
-        @ExpectFinding(name = "%s", reason = "...")""";
 
   private Findings() {}
 
@@ -41,13 +31,37 @@ final class Findings {
   }
 
   /**
-   * Returns an error whose stack trace is the place of the first finding, not that of the check.
+   * Runs the user's code. If it throws, as it does when the strict mode refuses, a finding takes
+   * the first place: it has the remedy, and many tools show only the first message.
+   *
+   * @param check returns the error of the findings, given the exception
    */
-  static AssertionError errorFor(HsmControl.Failure failure, ExtensionContext test) {
-    String name = failure.names().get(0);
-    String expect = failure.refusals().contains(name) ? HOW_TO_EXPECT.formatted(name) : "";
-    AssertionError error =
-        new AssertionError(failure.text() + expect + HOW_TO_ACCEPT.formatted(name));
+  static <T> T proceed(Invocation<T> call, Function<Throwable, Optional<AssertionError>> check)
+      throws Throwable {
+    try {
+      return call.proceed();
+    } catch (TestAbortedException e) {
+      throw e;
+    } catch (Exception e) {
+      Optional<AssertionError> finding = check.apply(e);
+      throw finding.isPresent() ? finding.get() : e;
+    }
+  }
+
+  /** Throws an error, if there is one. */
+  static void requireNone(Optional<AssertionError> error) {
+    if (error.isPresent()) {
+      throw error.get();
+    }
+  }
+
+  /**
+   * Returns an error whose stack trace is the place of the first finding, not that of the check.
+   *
+   * @param thrown the exception that has ended the test, or null
+   */
+  static AssertionError errorFor(Failure failure, ExtensionContext test, Throwable thrown) {
+    AssertionError error = failure.asError(Failure.Form.ANNOTATIONS, thrown);
     String place = failure.places().stream().findFirst().orElse("");
     error.setStackTrace(framesOf(place, test).toArray(StackTraceElement[]::new));
     return error;

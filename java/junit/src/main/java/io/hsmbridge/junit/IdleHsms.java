@@ -1,5 +1,6 @@
 package io.hsmbridge.junit;
 
+import io.hsmbridge.context.Shape;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -22,7 +23,7 @@ final class IdleHsms {
   static ManagedHsm take(Shape shape, String test) {
     ManagedHsm idle = BY_SHAPE.remove(shape);
     if (idle == null || !idle.isOpen()) {
-      return new ManagedHsm(shape, test);
+      return ManagedHsm.create(shape, test);
     }
     idle.handOver(test);
     return idle;

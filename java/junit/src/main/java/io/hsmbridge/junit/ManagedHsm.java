@@ -1,16 +1,25 @@
 package io.hsmbridge.junit;
 
+import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.Shape;
 import io.hsmbridge.fixture.JvmState;
 import io.hsmbridge.fixture.LocalHsm;
+import io.hsmbridge.run.CreatedHsm;
+import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.HsmControl;
+import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.testing.TemporaryHsm;
+import io.hsmbridge.testing.TestHsm;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * An HSM that the extension has created. Several can be open, but only the current one is in the
+ * An HSM that the extension gives to tests. Several can be open, but only the current one is in the
  * JVM's providers. Not thread-safe: tests reach it while they hold JUnit's lock.
  */
 final class ManagedHsm {
@@ -24,7 +33,10 @@ final class ManagedHsm {
       "A test has closed the HSM of @CloudHsmTest, so it cannot be judged, and no other test can"
           + " use it. Remove the call of close(), or @AutoClose: the extension closes it.";
 
+  private static final List<ManagedHsm> ALL = new ArrayList<>();
+
   private static ManagedHsm current;
+  private static ManagedHsm ofRun;
 
   private final Shape shape;
   private final TemporaryHsm hsm;
@@ -36,18 +48,37 @@ final class ManagedHsm {
   /** Whether the extension has closed the HSM, or has blamed the test that did. */
   private boolean isEndKnown;
 
+  private ManagedHsm(Shape shape, LocalHsm local) {
+    this.shape = shape;
+    this.local = local;
+    hsm = (TemporaryHsm) TestHsm.current();
+    current = this;
+    ALL.add(this);
+  }
+
   /**
    * Creates an HSM, and makes it the current one.
    *
    * @param test the name for findings that belong to no test, such as those of a bean's end
    */
-  ManagedHsm(Shape shape, String test) {
+  static ManagedHsm create(Shape shape, String test) {
     suspendCurrent();
-    this.shape = shape;
-    hsm = new TemporaryHsm(shape.options().toArray(String[]::new));
-    local = LocalHsm.current().orElseThrow();
-    local.beginTests(test);
-    current = this;
+    return new ManagedHsm(shape, LocalHsm.annotated(test, shape));
+  }
+
+  /** Returns the HSM of the file, which tests without an annotation use too. */
+  static ManagedHsm ofRun() {
+    if (ofRun == null) {
+      suspendCurrent();
+      LocalHsm local = LocalHsm.ofRun();
+      local.resume();
+
+      Settings settings = Settings.ofRun();
+      ofRun = new ManagedHsm(settings.shape(), local);
+      ofRun.accepted = settings.accepted();
+      ofRun.expected = settings.expected();
+    }
+    return ofRun;
   }
 
   /** Leaves the JVM without a current HSM of the extension. */
@@ -74,10 +105,10 @@ final class ManagedHsm {
     }
   }
 
-  /** Makes this the current HSM of other tests; {@code test} is as for the constructor. */
+  /** Makes this the current HSM of other tests; {@code test} is as for {@link #create}. */
   void handOver(String test) {
     makeCurrent();
-    local.beginTests(test);
+    local.nameTest(test);
   }
 
   Shape shape() {
@@ -92,10 +123,14 @@ final class ManagedHsm {
     return local.isOpen();
   }
 
+  private HsmControl control() {
+    return local.created().control();
+  }
+
   /** Adds a checkpoint. */
   Checkpoint save() {
     makeCurrent();
-    local.control().save();
+    control().save();
     checkpoints.push(new Checkpoint());
     return checkpoints.peek();
   }
@@ -104,31 +139,42 @@ final class ManagedHsm {
   void restore(Checkpoint checkpoint) {
     while (isOpen() && checkpoints.contains(checkpoint)) {
       makeCurrent();
-      checkpoints.pop().jvm.restore();
-      local.control().restore();
+      JvmState jvm = checkpoints.pop().jvm;
+      // With the file, providers and properties are the program's, which may set them only once.
+      if (!RunFile.exists()) {
+        jvm.rollBack();
+      }
+      control().restore();
     }
   }
 
   /** Replaces the accepted and the expected findings. */
   void declare(Settings settings) {
     if (!settings.accepted().equals(accepted)) {
-      local.control().accept(settings.accepted());
+      control().accept(settings.accepted());
       accepted = settings.accepted();
     }
     if (!settings.expected().equals(expected)) {
-      local.control().expect(settings.expected());
+      control().expect(settings.expected());
       expected = settings.expected();
     }
   }
 
   /**
-   * Judges what programs have done since the last check.
+   * Judges what programs have done since the last check, also with the providers of other HSMs.
    *
+   * @param outer the HSMs of the classes around the test, on which it may work too
    * @throws IllegalStateException once, if a test has closed the HSM: its findings would go unseen
    */
-  Optional<HsmControl.Failure> check(String test, FailOn failOn) {
+  Optional<Failure> check(String test, FailOn failOn, Collection<ManagedHsm> outer) {
+    List<CreatedHsm> allowed =
+        ALL.stream()
+            .filter(other -> other.isOpen() && (other.shape.equals(shape) || outer.contains(other)))
+            .map(other -> other.local.created())
+            .toList();
+
     if (isOpen()) {
-      return local.check(test, failOn.word());
+      return RunChecks.check(test, failOn.word(), local.created(), allowed);
     }
     if (!isEndKnown) {
       isEndKnown = true;
@@ -139,6 +185,7 @@ final class ManagedHsm {
 
   void close() {
     isEndKnown = true;
+    ALL.remove(this);
     if (current == this) {
       current = null;
     }

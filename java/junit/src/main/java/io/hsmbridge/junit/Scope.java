@@ -1,6 +1,10 @@
 package io.hsmbridge.junit;
 
+import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.testing.TemporaryHsm;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -19,7 +23,8 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   private enum Owner {
     THIS_SCOPE,
     OUTER_SCOPE,
-    SPRING
+    SPRING,
+    RUN
   }
 
   private final ExtensionContext context;
@@ -37,10 +42,30 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
    *
    * @return nothing if no {@link CloudHsmTest} applies
    */
-  static Optional<Scope> enter(ExtensionContext context) {
+  static synchronized Optional<Scope> enter(ExtensionContext context) {
+    RunningTests.setPreparation(null);
     Optional<Scope> scope = find(context);
     scope.ifPresent(Scope::activate);
     return scope;
+  }
+
+  /**
+   * Enters a class's scope if the program creates a provider before that, as it does when another
+   * extension comes first and starts it. Not at once, because the class may turn out to be
+   * disabled.
+   */
+  static void enterOnDemand(ExtensionContext context) {
+    RunningTests.setPreparation(() -> enter(context));
+    context.getStore(SCOPES).put(Preparation.class, new Preparation());
+  }
+
+  /** Cancels {@link #enterOnDemand} when its class ends. */
+  private static final class Preparation
+      implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    @Override
+    public void close() {
+      RunningTests.setPreparation(null);
+    }
   }
 
   /** Returns a scope that is open already. */
@@ -60,12 +85,15 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     Scope scope = new Scope(context, settings, context.getParent().flatMap(Scope::find));
     context.getStore(SCOPES).put(context.getUniqueId(), scope);
 
-    if (scope.owner == Owner.SPRING && !scope.isInsideUserOf(scope.hsm)) {
+    if (scope.owner == Owner.SPRING && !scope.outerHsms().contains(scope.hsm)) {
       SpringContexts.beginClass(context.getRequiredTestClass(), settings);
     }
 
-    // Spring creates its beans after the test's instance, and their keys must not be undone.
-    if (scope.owner != Owner.SPRING) {
+    // Without the file, nobody judges the tests between annotated ones.
+    if (scope.outer.isEmpty() && !RunFile.exists()) {
+      scope.hsm.check("", FailOn.NEVER, List.of());
+    }
+    if (!scope.isSetUpByFramework()) {
       scope.beginChanges();
     }
     return scope;
@@ -84,28 +112,47 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     } else if (ofOuter.isPresent()) {
       owner = Owner.OUTER_SCOPE;
       hsm = ofOuter.get();
+    } else if (settings.describeRunHsm()) {
+      owner = Owner.RUN;
+      hsm = ManagedHsm.ofRun();
     } else {
       owner = Owner.THIS_SCOPE;
       hsm = IdleHsms.take(settings.shape(), Findings.nameOf(context));
     }
   }
 
-  private boolean isInsideUserOf(ManagedHsm used) {
-    return outer.filter(scope -> scope.hsm == used || scope.isInsideUserOf(used)).isPresent();
+  /** Returns whether beans are created after this scope opens. Their keys must not be undone. */
+  private boolean isSetUpByFramework() {
+    return owner == Owner.SPRING
+        || owner != Owner.THIS_SCOPE && RunFile.exists() && Framework.of(context).isPresent();
+  }
+
+  /** Returns the HSMs of the scopes around this one. */
+  private List<ManagedHsm> outerHsms() {
+    List<ManagedHsm> hsms = outer.map(Scope::outerHsms).orElseGet(ArrayList::new);
+    outer.ifPresent(scope -> hsms.add(scope.hsm));
+    return hsms;
   }
 
   private boolean hasShape(ManagedHsm other) {
     return other.shape().equals(settings.shape());
   }
 
-  /** Returns the HSM of the application context, if Spring runs this class. */
+  /** Returns the HSM of the application context, if Spring runs this class with its own HSM. */
   private Optional<ManagedHsm> springHsm() {
-    if (!SpringDetector.runs(context)) {
+    if (!Framework.SPRING.runs(context)) {
+      return Optional.empty();
+    }
+
+    boolean isTest = context.getTestMethod().isPresent();
+    boolean isInOwnContext =
+        isTest && outer.filter(scope -> scope.owner == Owner.SPRING).isPresent();
+    if (settings.describeRunHsm() && !isInOwnContext) {
       return Optional.empty();
     }
 
     Optional<ManagedHsm> found =
-        context.getTestMethod().isPresent()
+        isTest
             ? outer.map(scope -> scope.hsm)
             : SpringContexts.hsmOf(context.getRequiredTestClass());
     if (found.filter(this::hasShape).isEmpty()) {
@@ -131,7 +178,11 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   void beginChanges() {
     checkStartUp(context);
 
-    boolean isUndone = owner == Owner.THIS_SCOPE || settings.test().rollback();
+    boolean isClassOnRunHsm = owner == Owner.RUN && context.getTestMethod().isEmpty();
+    boolean isUndone =
+        owner == Owner.THIS_SCOPE
+            || settings.rollback()
+            || isClassOnRunHsm && settings.test().isPresent();
     if (checkpoint == null && isUndone) {
       checkpoint = hsm.save();
     }
@@ -141,17 +192,22 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
    * Judges what programs have done since the last check.
    *
    * @param test this scope's context, or that of one of its dynamic tests
+   * @param thrown the exception that has ended the test, or null
    * @return the error for the findings that fail the test
    */
-  Optional<AssertionError> check(ExtensionContext test) {
+  Optional<AssertionError> check(ExtensionContext test, Throwable thrown) {
     checkStartUp(test);
     Optional<AssertionError> ofStartUp = startUpError;
     startUpError = Optional.empty();
 
     Optional<AssertionError> own =
-        hsm.check(Findings.nameOf(test), settings.test().failOn())
-            .map(failure -> Findings.errorFor(failure, test));
-    ofStartUp.ifPresent(error -> own.ifPresent(error::addSuppressed));
+        hsm.check(Findings.nameOf(test), settings.failOn(), outerHsms())
+            .map(failure -> Findings.errorFor(failure, test, thrown));
+    ofStartUp.ifPresent(
+        error ->
+            own.map(Throwable.class::cast)
+                .or(() -> Optional.ofNullable(thrown))
+                .ifPresent(error::addSuppressed));
     return ofStartUp.or(() -> own);
   }
 
@@ -160,16 +216,13 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     if (owner == Owner.SPRING && startUpError.isEmpty()) {
       startUpError =
           SpringContexts.checkStartUp(hsm, Findings.nameOf(test))
-              .map(failure -> Findings.errorFor(failure, test));
+              .map(failure -> Findings.errorFor(failure, test, null));
     }
   }
 
   /** Throws the error of {@link #check}. */
   void requireNoFindings(ExtensionContext test) {
-    Optional<AssertionError> error = check(test);
-    if (error.isPresent()) {
-      throw error.get();
-    }
+    Findings.requireNone(check(test, null));
   }
 
   /** Requires no findings at the end of the scope. Only the first call counts. */
@@ -196,6 +249,9 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     }
     if (owner == Owner.THIS_SCOPE) {
       IdleHsms.add(hsm);
+    }
+    if (owner == Owner.RUN) {
+      hsm.declare(Settings.ofRun());
     }
     if (owner == Owner.SPRING) {
       SpringContexts.forgetClosed(outer.isPresent());

@@ -3,50 +3,123 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 import static org.junit.platform.commons.support.AnnotationSupport.findRepeatableAnnotations;
 
+import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.Shape;
+import io.hsmbridge.context.Switches;
 import java.lang.reflect.AnnotatedElement;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * What the annotations say about a class or a test.
+ * What the file and the annotations say about a class or a test.
  *
- * @param test the nearest annotation
+ * @param test the nearest {@link CloudHsmTest}; without one, nothing is undone
  * @param accepted the reason for each finding that is accepted here or further out
  * @param expected the same for expected refusals
  */
-record Settings(CloudHsmTest test, Map<String, String> accepted, Map<String, String> expected) {
+record Settings(
+    Optional<CloudHsmTest> test,
+    Shape shape,
+    FailOn failOn,
+    Map<String, String> accepted,
+    Map<String, String> expected) {
 
-  /** Returns nothing if no {@link CloudHsmTest} applies. */
-  static Optional<Settings> of(ExtensionContext context) {
-    CloudHsmTest nearest = null;
-    Map<String, String> accepted = new HashMap<>();
-    Map<String, String> expected = new HashMap<>();
-    for (AnnotatedElement element : fromOutside(context)) {
-      nearest = findAnnotation(element, CloudHsmTest.class).orElse(nearest);
-      for (AcceptFinding each : findRepeatableAnnotations(element, AcceptFinding.class)) {
-        accepted.put(each.name(), each.reason());
-      }
-      for (ExpectFinding each : findRepeatableAnnotations(element, ExpectFinding.class)) {
-        expected.put(each.name(), each.reason());
-        accepted.remove(each.name()); // the call must throw here
-      }
-    }
-    return Optional.ofNullable(nearest).map(test -> new Settings(test, accepted, expected));
+  private static final Settings DEFAULTS =
+      new Settings(Optional.empty(), Shape.DEFAULT, FailOn.MAY_FAIL, Map.of(), Map.of());
+
+  /** Returns those of the file, or else the defaults. */
+  static Settings ofRun() {
+    return RunFile.find().map(Settings::of).orElse(DEFAULTS);
   }
 
-  private static Deque<AnnotatedElement> fromOutside(ExtensionContext context) {
+  private static Settings of(RunFile file) {
+    FailOn failOn = FailOn.of(file.failOn());
+    return new Settings(Optional.empty(), file.shape(), failOn, file.accepted(), file.expected());
+  }
+
+  /** Returns nothing if no annotation applies. */
+  static Optional<Settings> of(ExtensionContext context) {
     Deque<AnnotatedElement> elements = new ArrayDeque<>();
     for (ExtensionContext each = context; each != null; each = each.getParent().orElse(null)) {
       each.getElement().ifPresent(elements::addFirst);
     }
-    return elements;
+    return of(elements);
   }
 
-  Shape shape() {
-    return Shape.of(test);
+  /** The same for a test and the classes around it, the outermost first. */
+  static Optional<Settings> of(Collection<? extends AnnotatedElement> elements) {
+    Settings ofRun = ofRun();
+    Settings settings = ofRun;
+    for (AnnotatedElement element : elements) {
+      settings = findAnnotation(element, CloudHsmTest.class).map(settings::with).orElse(settings);
+      settings = settings.withDeclarationsOf(element);
+    }
+
+    // Without the file, a declaration alone gives a test no HSM.
+    boolean applies = RunFile.exists() ? !settings.equals(ofRun) : settings.test.isPresent();
+    return applies ? Optional.of(settings) : Optional.empty();
+  }
+
+  private Settings with(CloudHsmTest annotation) {
+    Shape named = shapeOf(annotation);
+
+    // Tests without the file rely on an annotation to replace the one around it.
+    boolean hasFile = RunFile.exists();
+    Shape outerShape = hasFile || !named.namesCluster() ? shape : DEFAULTS.shape;
+    FailOn outerLevel = hasFile ? failOn : DEFAULTS.failOn;
+
+    FailOn level = annotation.failOn() == FailOn.DEFAULT ? outerLevel : annotation.failOn();
+    return new Settings(
+        Optional.of(annotation), outerShape.overriddenBy(named), level, accepted, expected);
+  }
+
+  private static Shape shapeOf(CloudHsmTest test) {
+    return new Shape(
+        test.awsLimits() ? "limits" : String.valueOf(test.asAws()),
+        test.hsmType(),
+        test.clusterMode(),
+        test.hsms() == 0 ? "" : String.valueOf(test.hsms()),
+        Stream.of(test.twin()).map(Path::of).toList(),
+        switchesOf(test));
+  }
+
+  private static Switches switchesOf(CloudHsmTest test) {
+    try {
+      return Switches.parse(String.join(" ", test.configureJce()));
+    } catch (IllegalArgumentException e) {
+      throw new ExtensionConfigurationException(
+          "In configureJce of @CloudHsmTest, " + e.getMessage() + ".");
+    }
+  }
+
+  private Settings withDeclarationsOf(AnnotatedElement element) {
+    Map<String, String> allAccepted = new HashMap<>(accepted);
+    Map<String, String> allExpected = new HashMap<>(expected);
+    for (AcceptFinding each : findRepeatableAnnotations(element, AcceptFinding.class)) {
+      allAccepted.put(each.name(), each.reason());
+    }
+    for (ExpectFinding each : findRepeatableAnnotations(element, ExpectFinding.class)) {
+      allExpected.put(each.name(), each.reason());
+      allAccepted.remove(each.name()); // the call must throw here
+    }
+    return new Settings(test, shape, failOn, allAccepted, allExpected);
+  }
+
+  /** Returns whether each test's changes are undone. */
+  boolean rollback() {
+    return test.filter(CloudHsmTest::rollback).isPresent();
+  }
+
+  /** Returns whether these describe the HSM of the file. */
+  boolean describeRunHsm() {
+    return RunFile.exists() && shape.equals(ofRun().shape);
   }
 }

@@ -3,7 +3,8 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotatedMethods;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 
-import io.hsmbridge.run.HsmControl;
+import io.hsmbridge.context.Shape;
+import io.hsmbridge.run.Failure;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,13 +24,14 @@ import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.test.context.TestContextBootstrapper;
 
 /**
- * Gives each of Spring's application contexts an HSM that lasts as long as its beans do. Spring
- * caches a context for all classes with an equal configuration, so that is the key here too: see
- * "Context Caching" in its reference. {@code META-INF/spring.factories} names this class.
+ * Gives each of Spring's application contexts an HSM that lasts as long as its beans do, unless it
+ * has that of the file, which lasts for the whole run. Spring caches a context for all classes with
+ * an equal configuration, so that is the key here too: see "Context Caching" in its reference.
+ * {@code META-INF/spring.factories} names this class.
  */
 final class SpringContexts implements ContextCustomizerFactory {
 
-  private static final Map<MergedContextConfiguration, ContextHsm> HSMS = new HashMap<>();
+  private static final Map<Object, ContextHsm> HSMS = new HashMap<>();
 
   /** Part of the configuration, so that classes with other clusters get other contexts. */
   private record Customizer(Shape shape) implements ContextCustomizer {
@@ -76,16 +78,16 @@ final class SpringContexts implements ContextCustomizerFactory {
       }
     }
 
-    Optional<HsmControl.Failure> checkStartUp(String test) {
+    Optional<Failure> checkStartUp(String test) {
       if (!hasUncheckedStartUp) {
         return Optional.empty();
       }
       hasUncheckedStartUp = false;
 
       // A class that never fails checks all the same, so that strict ones can share its context.
-      boolean neverFails = settings.test().failOn() == FailOn.NEVER;
-      FailOn failOn = neverFails ? FailOn.MAY_FAIL : settings.test().failOn();
-      Optional<HsmControl.Failure> failure = hsm.check(test, failOn);
+      boolean neverFails = settings.failOn() == FailOn.NEVER;
+      FailOn failOn = neverFails ? FailOn.MAY_FAIL : settings.failOn();
+      Optional<Failure> failure = hsm.check(test, failOn, List.of());
 
       FailOn passes = failure.isEmpty() ? failOn : FailOn.NEVER;
       startUps.add(new StartUp(passes, settings.accepted().keySet(), settings.expected().keySet()));
@@ -104,12 +106,17 @@ final class SpringContexts implements ContextCustomizerFactory {
   @Override
   public ContextCustomizer createContextCustomizer(
       Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-    return annotationOf(testClass).map(Shape::of).map(Customizer::new).orElse(null);
+    return Settings.of(fromOutside(testClass))
+        .filter(settings -> settings.test().isPresent() && !settings.describeRunHsm())
+        .map(settings -> new Customizer(settings.shape()))
+        .orElse(null);
   }
 
-  private static Optional<CloudHsmTest> annotationOf(Class<?> type) {
-    Optional<CloudHsmTest> own = findAnnotation(type, CloudHsmTest.class);
-    return own.isEmpty() && isInner(type) ? annotationOf(type.getEnclosingClass()) : own;
+  private static List<Class<?>> fromOutside(Class<?> type) {
+    List<Class<?>> types =
+        isInner(type) ? fromOutside(type.getEnclosingClass()) : new ArrayList<>();
+    types.add(type);
+    return types;
   }
 
   private static boolean isInner(Class<?> type) {
@@ -123,9 +130,7 @@ final class SpringContexts implements ContextCustomizerFactory {
    * @return nothing if the context has no HSM
    */
   static Optional<ManagedHsm> hsmOf(Class<?> testClass) {
-    MergedContextConfiguration configuration =
-        BootstrapUtils.resolveTestContextBootstrapper(testClass).buildMergedContextConfiguration();
-    return find(rootOf(configuration)).map(found -> found.hsm);
+    return find(rootOf(testClass)).map(found -> found.hsm);
   }
 
   /**
@@ -147,7 +152,7 @@ final class SpringContexts implements ContextCustomizerFactory {
           .closeContext(root, DirtiesContext.HierarchyMode.EXHAUSTIVE);
 
       // The end of these beans goes into the report, but this class has not caused it.
-      found.hsm.check(root.getTestClass().getName(), FailOn.NEVER);
+      found.hsm.check(root.getTestClass().getName(), FailOn.NEVER, List.of());
       found.forgetIfClosed();
     }
   }
@@ -175,11 +180,16 @@ final class SpringContexts implements ContextCustomizerFactory {
   }
 
   /** Judges the start-up of an HSM's context, if there has been one since the last call. */
-  static Optional<HsmControl.Failure> checkStartUp(ManagedHsm hsm, String test) {
+  static Optional<Failure> checkStartUp(ManagedHsm hsm, String test) {
     return HSMS.values().stream()
         .filter(each -> each.hsm == hsm)
         .findAny()
         .flatMap(each -> each.checkStartUp(test));
+  }
+
+  private static MergedContextConfiguration rootOf(Class<?> testClass) {
+    return rootOf(
+        BootstrapUtils.resolveTestContextBootstrapper(testClass).buildMergedContextConfiguration());
   }
 
   private static MergedContextConfiguration rootOf(MergedContextConfiguration configuration) {
@@ -192,10 +202,19 @@ final class SpringContexts implements ContextCustomizerFactory {
         String test = root.getTestClass().getName();
         return Optional.of(
             HSMS.computeIfAbsent(
-                root, key -> new ContextHsm(new ManagedHsm(customizer.shape(), test))));
+                keyOf(root), key -> new ContextHsm(ManagedHsm.create(customizer.shape(), test))));
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns the key of a context. A customizer without {@code equals}, such as a lambda, makes each
+   * copy of a configuration differ; Spring then shares that context with no other class.
+   */
+  private static Object keyOf(MergedContextConfiguration root) {
+    boolean isShareable = HSMS.containsKey(root) || root.equals(rootOf(root.getTestClass()));
+    return isShareable ? root : root.getTestClass();
   }
 
   /**

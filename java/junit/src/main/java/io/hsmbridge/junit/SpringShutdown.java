@@ -1,6 +1,6 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.run.CommandPipe;
+import io.hsmbridge.run.HsmCommand;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +32,7 @@ final class SpringShutdown
   private static final ReentrantLock TURN = new ReentrantLock();
 
   static {
-    CommandPipe.BEFORE_REPORT.add(SpringShutdown::awaitAll);
+    HsmCommand.BEFORE_REPORT.add(SpringShutdown::awaitAll);
   }
 
   private final ConfigurableApplicationContext context;

@@ -13,7 +13,7 @@ record StartUp(FailOn passes, Set<String> accepted, Set<String> expected) {
 
   /** Returns whether the start-up would pass in a class with these settings too. */
   boolean suits(Settings settings) {
-    return passes.compareTo(settings.test().failOn()) <= 0
+    return passes.compareTo(settings.failOn()) <= 0
         && settings.accepted().keySet().containsAll(accepted)
         && settings.expected().keySet().containsAll(expected);
   }

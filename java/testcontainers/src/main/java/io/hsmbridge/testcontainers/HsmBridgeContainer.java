@@ -3,6 +3,7 @@ package io.hsmbridge.testcontainers;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.run.HsmControl;
+import io.hsmbridge.run.OwnServers;
 import io.hsmbridge.run.TwinLog;
 import io.hsmbridge.testing.Drill;
 import io.hsmbridge.testing.Outcome;
@@ -54,15 +55,23 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   private static final int HSM = 2223;
   private static final Pattern CERTIFICATE =
       Pattern.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----\n", Pattern.DOTALL);
-
+  private static final Pattern FAILING = Pattern.compile("\"verdict\": ?\"(fails|may-fail)\"");
   private static final Pattern USER = Pattern.compile("(?m)^export HSM_USER='?(\\w+)");
+  private static final Pattern ADMIN_PASSWORD =
+      Pattern.compile("(?m)^export HSMBRIDGE_ADMIN_PASSWORD=(.+)$");
   private static final String TWIN = "HSMBRIDGE_TWIN";
   private static final String AS_AWS = "HSMBRIDGE_AS_AWS";
+
+  private record Address(String host, int port) {}
 
   private final List<String> twin = new ArrayList<>();
   private final ClientMounts clients = new ClientMounts(this);
   private String user = "app";
   private String authority;
+  private String adminPassword;
+
+  /** Null unless the container runs. */
+  private Address address;
 
   /** Null unless the container runs. */
   private ContainerControl control;
@@ -226,11 +235,16 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
     }
     authority = certificate.group();
     user = name.group(1);
+    Matcher admin = ADMIN_PASSWORD.matcher(login);
+    adminPassword =
+        admin.find() ? admin.group(1).replaceAll("^'|'$", "").replace("'\"'\"'", "'") : null;
     getLogs().lines().forEach(TwinLog::show);
 
     ContainerControl started = new ContainerControl(getDockerClient(), getContainerId());
     synchronized (this) {
       control = started;
+      address = new Address(getHost(), getHsmPort());
+      OwnServers.add(address.host(), address.port());
     }
   }
 
@@ -247,6 +261,10 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   }
 
   private synchronized void disconnect() {
+    if (address != null) {
+      OwnServers.remove(address.host(), address.port());
+      address = null;
+    }
     if (providerSetup != null) {
       providerSetup.undo();
       providerSetup = null;
@@ -373,6 +391,53 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   @Override
   public String password() {
     return getPassword();
+  }
+
+  @Override
+  public String adminPassword() {
+    requireStarted();
+    return adminPassword;
+  }
+
+  @Override
+  public String host() {
+    return getHost();
+  }
+
+  @Override
+  public int port() {
+    return getHsmPort();
+  }
+
+  @Override
+  public synchronized Path caFile() {
+    return providerSetup().caFile();
+  }
+
+  /**
+   * Refuses: the container's library is made for Linux, and may not fit this computer.
+   *
+   * @return never
+   * @throws UnsupportedOperationException always
+   */
+  @Override
+  public Path pkcs11Library() {
+    throw new UnsupportedOperationException(
+        "A container has no PKCS#11 library for this JVM. Run the program in a container with mountClientIn, or use hsmbridge-junit.");
+  }
+
+  /**
+   * Fails if a program has done something that would fail in production since the container's
+   * start.
+   *
+   * @throws AssertionError with the report
+   * @throws IllegalStateException if the container does not run
+   */
+  @Override
+  public void assertNoFindings() {
+    if (FAILING.matcher(runInContainer("hsmbridge", "report", "--json")).find()) {
+      throw new AssertionError(report());
+    }
   }
 
   /**

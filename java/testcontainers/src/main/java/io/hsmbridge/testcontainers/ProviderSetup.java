@@ -26,6 +26,7 @@ final class ProviderSetup {
   private final HsmBridgeContainer hsm;
   private final JvmState before = JvmState.capture();
   private final String config;
+  private final Path ca;
   private Provider provider;
 
   /** Writes the configuration. Call {@link ProviderJar#requireOurs} before this class is loaded. */
@@ -34,7 +35,7 @@ final class ProviderSetup {
     try {
       Path folder = Files.createTempDirectory("hsmbridge");
       Path file = folder.resolve("cloudhsm-jce.cfg");
-      Path ca = Files.writeString(folder.resolve("customerCA.crt"), hsm.getCertificateAuthority());
+      ca = Files.writeString(folder.resolve("customerCA.crt"), hsm.getCertificateAuthority());
       Files.writeString(file, CLUSTER.formatted(ca.getFileName(), hsm.getHost(), hsm.getHsmPort()));
       for (Path each : new Path[] {folder, ca, file}) {
         each.toFile().deleteOnExit();
@@ -43,6 +44,10 @@ final class ProviderSetup {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  Path caFile() {
+    return ca;
   }
 
   /** Sets the system properties that new providers read. */

@@ -30,6 +30,8 @@ class HsmBridgeContainerTest {
             hsm::provider,
             hsm::configureProvider,
             hsm::reset,
+            hsm::caFile,
+            hsm::adminPassword,
             () -> hsm.fault("--clear"),
             () -> hsm.drill(Drill.THROTTLE, () -> {}));
 

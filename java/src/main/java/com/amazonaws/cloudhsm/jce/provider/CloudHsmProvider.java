@@ -6,6 +6,7 @@ import io.hsmbridge.connection.Credentials;
 import io.hsmbridge.connection.DefaultProviders;
 import io.hsmbridge.connection.JdkProviderLoader;
 import io.hsmbridge.connection.LoginCallbacks;
+import io.hsmbridge.connection.Registration;
 import io.hsmbridge.connection.ReplaceableProvider;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.software.OwnProvider;
@@ -59,12 +60,17 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   }
 
   private final transient Connection connection;
+
+  /** Null unless the program has created this provider. */
+  private transient Registration registration;
+
   private transient volatile CallbackHandler callbackHandler;
 
   /**
    * Connects to the HSM and logs in if there are system credentials. It uses the first HSM that it
    * finds: in the Python process that hosts this JVM, in the first cluster of {@code
-   * cloudhsm-jce.cfg}, or in the hsmbridge home.
+   * cloudhsm-jce.cfg}, or in the hsmbridge home. In a test with {@code hsmbridge.properties} or
+   * {@code CloudHsmTest}, each provider gets the test's HSM.
    *
    * @throws IOException if the configuration file, or a file that it names, cannot be read
    * @throws ProviderInitializationException if no HSM can be reached or opened; the message lists
@@ -84,7 +90,8 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     if (byProgram) {
       ReplaceableProvider.removeOffered();
       connection.observer().connected();
-      DefaultProviders.created(connection);
+      registration = new Registration(this, PROVIDER_NAME);
+      DefaultProviders.created(connection, registration.isRestart());
     }
   }
 
@@ -116,6 +123,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
             ConfigValues.logging(config.getCloudHsmLogging()));
     Services.of(this, connection).forEach(this::putService);
     connection.observer().connected();
+    registration = new Registration(this, super.getName());
   }
 
   private static String nameFor(CloudHsmProviderConfig config) {
@@ -153,6 +161,14 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   public void logout() throws LoginException {
     connection.requireExplicitLogin();
     connection.logout();
+  }
+
+  @Override
+  public String getName() {
+    if (registration != null) {
+      registration.whenAskedFor(super.getName());
+    }
+    return super.getName();
   }
 
   @Override

@@ -1,0 +1,102 @@
+package io.hsmbridge.junit.platform;
+
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedElement;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.platform.commons.PreconditionViolationException;
+import org.junit.platform.commons.support.ReflectionSupport;
+import org.junit.platform.engine.discovery.ClassSelector;
+import org.junit.platform.launcher.LauncherDiscoveryListener;
+import org.junit.platform.launcher.LauncherDiscoveryRequest;
+
+/**
+ * Notices tests for which the JUnit Platform has no engine. Surefire changes to that platform when
+ * a project gets our dependency, and would then skip them without a word.
+ */
+final class MissingEngines implements LauncherDiscoveryListener {
+
+  private enum Engine {
+    VINTAGE(
+        "JUnit 4",
+        "org.junit.vintage:junit-vintage-engine, in the version of your junit-jupiter",
+        "org.junit.vintage.engine.VintageTestEngine",
+        List.of("org.junit.Test", "org.junit.runner.RunWith", "junit.framework.TestCase")),
+    TESTNG(
+        "TestNG",
+        "org.junit.support:testng-engine",
+        "org.junit.support.testng.engine.TestNGTestEngine",
+        List.of("org.testng.annotations.Test"));
+
+    private final String framework;
+    private final String artifact;
+    private final String className;
+
+    /** The annotations and superclasses of its tests. */
+    private final List<String> marks;
+
+    Engine(String framework, String artifact, String className, List<String> marks) {
+      this.framework = framework;
+      this.artifact = artifact;
+      this.className = className;
+      this.marks = marks;
+    }
+
+    boolean isMissing() {
+      return exists(marks.get(0)) && !exists(className);
+    }
+  }
+
+  private final Consumer<String> complaint;
+  private final Set<Engine> unreported = EnumSet.allOf(Engine.class);
+
+  MissingEngines(Consumer<String> complaint) {
+    this.complaint = complaint;
+    unreported.removeIf(engine -> !engine.isMissing());
+  }
+
+  private static boolean exists(String className) {
+    return ReflectionSupport.tryToLoadClass(className).toOptional().isPresent();
+  }
+
+  @Override
+  public void launcherDiscoveryStarted(LauncherDiscoveryRequest request) {
+    for (ClassSelector selector : request.getSelectorsByType(ClassSelector.class)) {
+      unreported.removeIf(engine -> complainsAbout(selector, engine));
+    }
+  }
+
+  private boolean complainsAbout(ClassSelector selector, Engine engine) {
+    boolean isLeftOut = marksOf(selector).anyMatch(engine.marks::contains);
+    if (isLeftOut) {
+      complaint.accept(
+          "The %s tests of %s do not run, because the JUnit Platform has no engine for them. Add the test dependency %s."
+              .formatted(engine.framework, selector.getClassName(), engine.artifact));
+    }
+    return isLeftOut;
+  }
+
+  private static Stream<String> marksOf(ClassSelector selector) {
+    try {
+      return marksOf(selector.getJavaClass()).toList().stream();
+    } catch (PreconditionViolationException | LinkageError e) {
+      return Stream.empty(); // JUnit reports a class that it cannot load
+    }
+  }
+
+  private static Stream<String> marksOf(Class<?> type) {
+    Stream<String> annotations =
+        Stream.<AnnotatedElement>concat(Stream.of(type), Stream.of(type.getMethods()))
+            .flatMap(element -> Arrays.stream(element.getAnnotations()))
+            .map(Annotation::annotationType)
+            .map(Class::getName);
+    Stream<String> superclasses =
+        Stream.<Class<?>>iterate(type, each -> each != null, Class::getSuperclass)
+            .map(Class::getName);
+    return Stream.concat(annotations, superclasses);
+  }
+}

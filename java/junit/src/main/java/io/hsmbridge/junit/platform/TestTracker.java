@@ -1,0 +1,64 @@
+package io.hsmbridge.junit.platform;
+
+import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.RunChecks;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+
+/** Reports the tests of all engines as they run, and judges what no extension has judged. */
+final class TestTracker implements TestExecutionListener {
+
+  private final Consumer<String> atEnd;
+
+  /** Many tests can have one finding, whose remedy is needed once. */
+  private final Set<Object> reported = new HashSet<>();
+
+  /** {@code atEnd} gets the messages with which the run must fail. */
+  TestTracker(Consumer<String> atEnd) {
+    this.atEnd = atEnd;
+  }
+
+  @Override
+  public void executionStarted(TestIdentifier test) {
+    RunningTests.started(test.getUniqueId());
+  }
+
+  @Override
+  public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    String name = nameOf(test);
+    boolean hasFailed = result.getStatus() == TestExecutionResult.Status.FAILED;
+    try {
+      RunChecks.checkByFile(name, hasFailed).ifPresent(failure -> report(name, failure));
+    } catch (RuntimeException e) {
+      reportOnce(e.toString(), name + " cannot be judged: " + e.getMessage());
+    } finally {
+      RunningTests.finished(test.getUniqueId());
+    }
+  }
+
+  private void report(String test, Failure failure) {
+    Object kind = failure.names().isEmpty() ? failure.text() : failure.names();
+    reportOnce(kind, test + ": " + failure.asError(Failure.Form.FILE, null).getMessage());
+  }
+
+  private void reportOnce(Object kind, String message) {
+    if (reported.add(kind)) {
+      atEnd.accept(message);
+    }
+  }
+
+  private static String nameOf(TestIdentifier test) {
+    Object source = test.getSource().orElse(null);
+    if (source instanceof MethodSource method) {
+      return method.getClassName() + "." + method.getMethodName();
+    }
+    return source instanceof ClassSource type ? type.getClassName() : test.getDisplayName();
+  }
+}

@@ -1,0 +1,43 @@
+package io.hsmbridge.context;
+
+/** Sentences for the errors of a login in a test, each after a space; empty outside tests. */
+public final class LoginAdvice {
+
+  private LoginAdvice() {}
+
+  /** Explains why a provider is logged in with system credentials. */
+  public static String forSystemLogin() {
+    if (RunningTests.haveOwnProvider()) {
+      return " @CloudHsmTest has set them, and has registered a provider. If the program logs in itself, create src/test/resources/"
+          + RunFile.NAME
+          + ": hsmbridge then does neither. See docs/testing.md.";
+    }
+    return RunFile.find()
+        .flatMap(RunFile::environmentLogin)
+        .map(
+            user ->
+                " If production sets no HSM_USER, remove environment-login from "
+                    + RunFile.NAME
+                    + ".")
+        .orElse("");
+  }
+
+  /** Says how a test gets production's variables. */
+  public static String forMissingLogin() {
+    return RunFile.find()
+        .filter(file -> file.environmentLogin().isEmpty())
+        .map(
+            file ->
+                " In a test, the line `environment-login = USER` in "
+                    + RunFile.NAME
+                    + " stands for those variables.")
+        .orElse("");
+  }
+
+  /** Says where a test's users come from. */
+  public static String forWrongPassword() {
+    return RunFile.exists()
+        ? " Each login of a test needs a line `user.NAME = PASSWORD` in " + RunFile.NAME + "."
+        : "";
+  }
+}

@@ -1,0 +1,86 @@
+package io.hsmbridge.context;
+
+import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Text;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URL;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The file {@code hsmbridge.properties} on the class path, which describes production for all tests
+ * of a run. docs/testing.md has its keys.
+ *
+ * @param place where it is, for messages
+ * @param users the test password of each crypto user; the first one is the default user
+ * @param environmentLogin the user whom production's {@code HSM_USER} names
+ * @param accepted the reason for each accepted finding
+ * @param expected the same for expected refusals
+ * @param failOn {@code may-fail}, {@code fails} or {@code never}
+ */
+public record RunFile(
+    String place,
+    Shape shape,
+    Map<String, String> users,
+    Optional<String> environmentLogin,
+    Map<String, String> accepted,
+    Map<String, String> expected,
+    String failOn) {
+
+  public static final String NAME = "hsmbridge.properties";
+
+  /** A class loader that cannot see the file gets it from one that can. */
+  private static final AtomicReference<URL> FOUND = JvmWide.value("file", AtomicReference::new);
+
+  private static final ClassLoader OWN_LOADER = RunFile.class.getClassLoader();
+
+  private static volatile RunFile parsed;
+
+  static {
+    lookIn(OWN_LOADER);
+    lookIn(ClassLoader.getSystemClassLoader());
+  }
+
+  private static void lookIn(ClassLoader loader) {
+    if (loader != null && FOUND.get() == null) {
+      FOUND.compareAndSet(null, loader.getResource(NAME));
+    }
+  }
+
+  /** Returns whether this JVM has the file. */
+  public static boolean exists() {
+    ClassLoader ofThread = Thread.currentThread().getContextClassLoader();
+    if (ofThread != OWN_LOADER) {
+      lookIn(ofThread);
+    }
+    return FOUND.get() != null;
+  }
+
+  /**
+   * Returns the file, if this JVM has one.
+   *
+   * @throws IllegalStateException if it cannot be read, or has a mistake
+   */
+  public static Optional<RunFile> find() {
+    if (parsed == null && exists()) {
+      parsed = read(FOUND.get());
+    }
+    return Optional.ofNullable(parsed);
+  }
+
+  private static RunFile read(URL file) {
+    String place = NAME + " (" + file + ")";
+    try (InputStream stream = file.openStream()) {
+      return new RunFileParser(Text.read(stream)).parse(place);
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IllegalStateException(place + " cannot be used: " + Quoting.reason(e) + ".");
+    }
+  }
+
+  @Override
+  public String toString() {
+    return place;
+  }
+}

@@ -1,0 +1,111 @@
+package io.hsmbridge.context;
+
+import java.nio.file.Path;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** The tests that run in this JVM now, as {@code hsmbridge-junit} reports them. */
+public final class RunningTests {
+
+  private static final List<String> RUNNERS =
+      List.of(
+          "org.junit.",
+          "junit.framework.",
+          "org.testng.",
+          "org.spockframework.",
+          "io.kotest.",
+          "io.cucumber.");
+
+  /** The identifiers of the running tests, and of the classes and engines around them. */
+  private static final Deque<String> RUNNING = JvmWide.value("tests", ConcurrentLinkedDeque::new);
+
+  private static final AtomicLong CHECKS = JvmWide.value("checks", AtomicLong::new);
+  private static final AtomicReference<Path> ANNOTATED_HOME =
+      JvmWide.value("annotated home", AtomicReference::new);
+  private static final AtomicReference<Runnable> PREPARATION =
+      JvmWide.value("preparation", AtomicReference::new);
+
+  private RunningTests() {}
+
+  /** Notes the start of a test, or of a container of tests. */
+  public static void started(String identifier) {
+    RUNNING.addLast(identifier);
+  }
+
+  /** Notes its end. */
+  public static void finished(String identifier) {
+    RUNNING.removeLastOccurrence(identifier);
+  }
+
+  /** Returns the identifier that has started last, and has not finished. */
+  public static Optional<String> innermost() {
+    return Optional.ofNullable(RUNNING.peekLast());
+  }
+
+  public static boolean isRunning(String identifier) {
+    return RUNNING.contains(identifier);
+  }
+
+  /** Returns whether a class belongs to a test runner. */
+  public static boolean isRunner(String className) {
+    for (String prefix : RUNNERS) {
+      if (className.startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether the caller is a test, also of a runner that reports nothing here. */
+  public static boolean includeCaller() {
+    return !RUNNING.isEmpty()
+        || StackWalker.getInstance()
+            .walk(frames -> frames.anyMatch(frame -> isRunner(frame.getClassName())));
+  }
+
+  /** Returns whether a check follows each test, so that the engine counts anew for each. */
+  public static boolean areChecked() {
+    return annotatedHome().isPresent() || !RUNNING.isEmpty() && RunFile.exists();
+  }
+
+  /** Returns the number of checks so far. What happens between two of them is one test's. */
+  public static long checks() {
+    return CHECKS.get();
+  }
+
+  public static void countCheck() {
+    CHECKS.incrementAndGet();
+  }
+
+  /** Returns the home of the HSM that an annotation has given the running test. */
+  public static Optional<Path> annotatedHome() {
+    return Optional.ofNullable(ANNOTATED_HOME.get());
+  }
+
+  /** Sets that home; null ends it. */
+  public static void setAnnotatedHome(Path home) {
+    ANNOTATED_HOME.set(home);
+  }
+
+  /** Returns whether an annotation has registered a provider, and has set the login. */
+  public static boolean haveOwnProvider() {
+    return annotatedHome().isPresent() && !RunFile.exists();
+  }
+
+  /** Sets what must happen before the program creates its next provider; null cancels it. */
+  public static void setPreparation(Runnable preparation) {
+    PREPARATION.set(preparation);
+  }
+
+  /** Runs what {@link #setPreparation} has set, once. */
+  public static void prepare() {
+    Runnable preparation = PREPARATION.getAndSet(null);
+    if (preparation != null) {
+      preparation.run();
+    }
+  }
+}

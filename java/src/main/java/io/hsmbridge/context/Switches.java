@@ -1,0 +1,89 @@
+package io.hsmbridge.context;
+
+import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Spellings;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Switches of AWS's {@code configure-jce}.
+ *
+ * @param options what they write into {@code options} of {@code cloudhsm-jce.cfg}, as JSON
+ */
+public record Switches(Map<String, String> options) {
+
+  public static final Switches NONE = new Switches(Map.of());
+
+  private static final String RETRY = "--default-retry-mode=";
+  private static final Map<String, Map.Entry<String, String>> KNOWN = new TreeMap<>();
+
+  static {
+    addPair("--enable-clear-key-extraction-in-software", "--disable-");
+    addPair("--enable-ecdh-without-kdf", "--disable-");
+    addPair("--enable-ecdsa-with-weak-hash-function", "--disable-");
+    addPair("--disable-key-availability-check", "--enable-");
+    addPair("--disable-validate-key-at-init", "--enable-");
+    KNOWN.put(RETRY + "off", Map.entry("default_retry_mode", "\"off\""));
+    KNOWN.put(RETRY + "standard", Map.entry("default_retry_mode", "\"standard\""));
+  }
+
+  public Switches {
+    options = Map.copyOf(options);
+  }
+
+  /** Adds a switch whose key in the file has its name, and the switch that undoes it. */
+  private static void addPair(String name, String oppositePrefix) {
+    String key = name.substring("--".length()).replace('-', '_');
+    KNOWN.put(name, Map.entry(key, "true"));
+    KNOWN.put(name.replaceFirst("--\\w+-", oppositePrefix), Map.entry(key, "false"));
+  }
+
+  /**
+   * Parses switches as they stand in a command line, with spaces or commas between them.
+   *
+   * @throws IllegalArgumentException for an unknown one, with the nearest
+   */
+  public static Switches parse(String line) {
+    String joined = line.replaceAll("--default-retry-mode\\s+", RETRY);
+    Map<String, String> options = new HashMap<>();
+    for (String word : joined.split("[\\s,]+")) {
+      Map.Entry<String, String> option = KNOWN.get(word);
+      if (option != null) {
+        options.put(option.getKey(), option.getValue());
+      } else if (!word.isEmpty()) {
+        throw new IllegalArgumentException(
+            "\"%s\" is no switch of configure-jce; the nearest is %s. Leave out addresses, files and logging"
+                .formatted(Quoting.printable(word), Spellings.nearest(word, KNOWN.keySet())));
+      }
+    }
+    return new Switches(options);
+  }
+
+  /** Returns the first switch that a text names. */
+  public static Optional<String> namedIn(String text) {
+    return Arrays.stream(text.split("[\\s`]")).filter(KNOWN::containsKey).findFirst();
+  }
+
+  /** Returns these switches, followed by others. */
+  Switches then(Switches later) {
+    Map<String, String> all = new HashMap<>(options);
+    all.putAll(later.options);
+    return new Switches(all);
+  }
+
+  /** Returns a {@code cloudhsm-jce.cfg} with these switches, and without servers. */
+  public String asConfiguration() {
+    if (options.isEmpty()) {
+      return "{}";
+    }
+    String members =
+        options.entrySet().stream()
+            .map(each -> "\"" + each.getKey() + "\": " + each.getValue())
+            .collect(Collectors.joining(", "));
+    return "{\"clusters\": [{\"cluster\": {\"options\": {" + members + "}}}]}";
+  }
+}

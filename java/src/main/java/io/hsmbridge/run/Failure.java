@@ -1,0 +1,122 @@
+package io.hsmbridge.run;
+
+import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.Switches;
+import io.hsmbridge.engine.RefusalTexts;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Why a test fails.
+ *
+ * @param text its findings, with their remedies
+ * @param names theirs in docs/findings.md
+ * @param refusals those of the names whose refusal the program has met
+ * @param places where the program has caused them
+ */
+public record Failure(String text, List<String> names, List<String> refusals, List<String> places) {
+
+  /** Where a test declares something. */
+  public enum Form {
+    /** The file, which applies under every runner. */
+    FILE(
+        "add to " + RunFile.NAME, "accept.%s = REASON", "expect.%s = REASON", "configure-jce = %s"),
+
+    /** The annotations of a test or its class. */
+    ANNOTATIONS(
+        "add to the test or its class",
+        "@AcceptFinding(name = \"%s\", reason = \"...\")",
+        "@ExpectFinding(name = \"%s\", reason = \"...\")",
+        "@CloudHsmTest(configureJce = \"%s\")");
+
+    private final String where;
+    private final String accept;
+    private final String expect;
+    private final String configure;
+
+    Form(String where, String accept, String expect, String configure) {
+      this.where = where;
+      this.accept = accept;
+      this.expect = expect;
+      this.configure = configure;
+    }
+
+    private String advice(String condition, String line) {
+      return "If " + condition + ", " + where + ":\n  " + line;
+    }
+  }
+
+  private static final String STRAYED =
+      "This test has used the provider of another class, whose HSM is another cluster than this"
+          + " test describes. A static field or a cached bean has kept that provider. Describe the"
+          + " same cluster for both classes, or give each class its own JVM: -DreuseForks=false in"
+          + " Maven, forkEvery = 1 in Gradle.";
+
+  /** Returns a failure that is no finding. */
+  static Failure of(String text) {
+    return new Failure(text, List.of(), List.of(), List.of());
+  }
+
+  /** Returns the failure in the answer to a check. */
+  static Optional<Failure> in(Map<String, String> answer) {
+    List<String> texts = new ArrayList<>();
+    if (answer.containsKey("text")) {
+      texts.add(answer.get("text"));
+    }
+    if (answer.containsKey("strayed")) {
+      texts.add(STRAYED);
+    }
+    if (texts.isEmpty()) {
+      return Optional.empty();
+    }
+
+    return Optional.of(
+        new Failure(
+            String.join("\n\n", texts),
+            answer.getOrDefault("names", "").lines().toList(),
+            answer.getOrDefault("refusals", "").lines().toList(),
+            answer.getOrDefault("places", "").lines().toList()));
+  }
+
+  /**
+   * Returns the error of the test, with the declarations that would make it pass.
+   *
+   * @param thrown the exception that has ended the test, which becomes the cause; or null
+   */
+  public AssertionError asError(Form form, Throwable thrown) {
+    List<String> paragraphs = new ArrayList<>(List.of(text));
+    Form ofSwitches = RunFile.exists() ? Form.FILE : form;
+    Switches.namedIn(text)
+        .map(ofSwitches.configure::formatted)
+        .ifPresent(line -> paragraphs.add(ofSwitches.advice("production has this switch", line)));
+    if (!names.isEmpty()) {
+      declarationFor(names.get(0), form, thrown).ifPresent(paragraphs::add);
+    }
+    return new AssertionError(String.join("\n\n", paragraphs), ShortCause.of(thrown));
+  }
+
+  /**
+   * Accepting lifts only the strict mode's refusals, and changes the path of a program that catches
+   * one. Expecting does not help a test that the refusal has ended.
+   */
+  private Optional<String> declarationFor(String name, Form form, Throwable thrown) {
+    boolean isRefused = refusals.contains(name);
+    if (isRefused && thrown == null) {
+      String condition =
+          "the program is meant to meet this refusal, as a probe or a negative test is";
+      return Optional.of(form.advice(condition, form.expect.formatted(name)));
+    }
+
+    boolean isLifted =
+        !isRefused
+            || ShortCause.chainOf(thrown).stream()
+                .anyMatch(each -> RefusalTexts.isByStrictMode(each, name));
+    if (!isLifted) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        form.advice("this does no harm in your production", form.accept.formatted(name)));
+  }
+}

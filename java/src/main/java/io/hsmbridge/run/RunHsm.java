@@ -1,0 +1,91 @@
+package io.hsmbridge.run;
+
+import io.hsmbridge.context.JvmWide;
+import io.hsmbridge.context.RunFile;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The HSM that the {@link RunFile} describes. Its first use creates it, and it ends with the JVM.
+ */
+public final class RunHsm {
+
+  private static final AtomicReference<Map<String, String>> ANSWER =
+      JvmWide.value("run's HSM", AtomicReference::new);
+
+  /** A program may catch the exception of its provider, and its test must fail all the same. */
+  private static final AtomicReference<String> UNREPORTED_ERROR =
+      JvmWide.value("run's error", AtomicReference::new);
+
+  private static final AtomicBoolean HAS_FAILED =
+      JvmWide.value("run's failure", AtomicBoolean::new);
+
+  private RunHsm() {}
+
+  /**
+   * Returns the HSM. The file must exist.
+   *
+   * @throws IllegalStateException if the file has a mistake, or the HSM cannot be created
+   */
+  public static CreatedHsm get() {
+    synchronized (ANSWER) {
+      if (ANSWER.get() == null) {
+        ANSWER.set(create(RunFile.find().orElseThrow()).answer());
+      }
+      return new CreatedHsm(ANSWER.get());
+    }
+  }
+
+  private static CreatedHsm create(RunFile file) {
+    try {
+      requireJudge();
+      CreatedHsm hsm = CreatedHsm.of(file.shape());
+      declare(hsm, file);
+      return hsm;
+    } catch (IOException | IllegalStateException e) {
+      String message = "Cannot create the HSM of " + file + ": " + e.getMessage();
+      HAS_FAILED.set(true);
+      UNREPORTED_ERROR.set(message);
+      throw new IllegalStateException(message);
+    }
+  }
+
+  /** Refuses a run whose findings {@code hsmbridge-junit} should judge, and cannot. */
+  private static void requireJudge() {
+    if (hasClass("io/hsmbridge/junit/CloudHsmTest")
+        && hasClass("org/junit/platform/launcher/Launcher")
+        && !hasClass("org/junit/platform/launcher/LauncherSessionListener")) {
+      throw new IllegalStateException(
+          "The launcher of the JUnit Platform is older than 1.8, so no finding could fail the build. Use version 3 of maven-surefire-plugin.");
+    }
+  }
+
+  private static boolean hasClass(String path) {
+    return RunHsm.class.getResource("/" + path + ".class") != null;
+  }
+
+  private static void declare(CreatedHsm hsm, RunFile file) throws IOException {
+    try {
+      hsm.control().accept(file.accepted());
+      hsm.control().expect(file.expected());
+    } catch (IllegalStateException e) {
+      HsmCommand.send(hsm.name());
+      throw e;
+    }
+  }
+
+  /** Returns why the HSM could not be created since the last call, if anybody has tried. */
+  static Optional<String> takeError() {
+    return Optional.ofNullable(UNREPORTED_ERROR.getAndSet(null));
+  }
+
+  /**
+   * Returns whether a check needs the HSM: tests have used some HSM, and this one has not failed.
+   */
+  static boolean isWanted() {
+    return ANSWER.get() != null || HsmCommand.isInUse() && !HAS_FAILED.get();
+  }
+}

@@ -1,0 +1,75 @@
+package io.hsmbridge.run;
+
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.locate.ClusterConfig;
+import io.hsmbridge.locate.Locator;
+import io.hsmbridge.locate.LogConfig;
+import io.hsmbridge.locate.Server;
+import io.hsmbridge.locate.Variables;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Leads each provider of a test to the test's HSM, under the {@link RunFile} or an annotation. All
+ * other programs go straight to {@link Locator}.
+ */
+public final class TestLocator {
+
+  private TestLocator() {}
+
+  /** Opens a session, as {@link Locator#find} does. */
+  public static Locator.Result find(ClusterConfig cluster, LogConfig logging)
+      throws IOException, ProviderInitializationException {
+    if (!applies()) {
+      return Locator.find(cluster, logging);
+    }
+
+    ClusterConfig wanted = Objects.requireNonNullElse(cluster, ClusterConfig.NONE);
+    List<Server> own = OwnServers.in(wanted);
+    if (!own.isEmpty()) {
+      return Locator.find(wanted.withServers(own), logging);
+    }
+
+    if (hasChosenAnother()) {
+      return Locator.find(wanted.servers().isEmpty() ? wanted : wanted.withoutAddress(), logging);
+    }
+    return Locator.findInTestHome(testHome(), wanted.withServers(List.of()), logging);
+  }
+
+  /** Returns the file if it describes the HSM that new providers get, and so their environment. */
+  public static Optional<RunFile> fileInForce() {
+    return applies() && !hasChosenAnother() ? RunFile.find() : Optional.empty();
+  }
+
+  private static boolean applies() {
+    return (RunningTests.annotatedHome().isPresent() || RunFile.exists()) && !Locator.isHosted();
+  }
+
+  /**
+   * Returns whether system properties name another HSM, such as a container. Environment variables
+   * do not count, because they may be left from the developer's own work.
+   */
+  private static boolean hasChosenAnother() {
+    Optional<Path> home = RunningTests.annotatedHome();
+    return isOther(Variables.HOME, home)
+        || isOther(Variables.CONFIG, home.map(Locator::configurationIn))
+        || Variables.ENDPOINT.isProperty() && !Variables.CONFIG.isProperty();
+  }
+
+  private static boolean isOther(Variables setting, Optional<Path> own) {
+    return setting.isProperty() && !setting.get().equals(own.map(Path::toString).orElse(""));
+  }
+
+  private static Path testHome() throws ProviderInitializationException {
+    try {
+      return RunningTests.annotatedHome().orElseGet(() -> RunHsm.get().home());
+    } catch (IllegalStateException e) {
+      throw new ProviderInitializationException(e.getMessage(), null);
+    }
+  }
+}

@@ -1,0 +1,33 @@
+import org.junit.Before;
+import org.junit.Test;
+import org.junit.platform.suite.api.ConfigurationParameter;
+import org.junit.platform.suite.api.IncludeEngines;
+import org.junit.platform.suite.api.SelectClasspathResource;
+import org.junit.platform.suite.api.Suite;
+
+/** Tests of other engines than Jupiter. Each has one test with a finding, and one without. */
+public final class Engines {
+
+  public static class Vintage {
+    @Before
+    public void start() throws Exception {
+      Program.start();
+    }
+
+    @Test
+    public void isInnocent() throws Exception {
+      App.use(App.create("key", false));
+    }
+
+    @Test
+    public void swallowsTheRefusal() {
+      Program.swallowRefusal();
+    }
+  }
+
+  @Suite
+  @IncludeEngines("cucumber")
+  @SelectClasspathResource("orders.feature")
+  @ConfigurationParameter(key = "cucumber.glue", value = "steps")
+  public static class Cucumber {}
+}

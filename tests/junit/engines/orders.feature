@@ -1,0 +1,8 @@
+Feature: Orders
+
+  Scenario: Innocent
+    When the program calls start
+
+  Scenario: Guilty
+    When the program calls start
+    And the program calls swallowRefusal

@@ -1,0 +1,81 @@
+"""With hsmbridge.properties, findings fail the run under the engines of JUnit 4, Spock and Cucumber."""
+
+import shutil
+import subprocess
+from dataclasses import replace
+
+import pytest
+
+from bridge.jvm import find_jdk, jar_path
+from junit.runs import HERE, JUnit, jars_of
+from support.needs import needs
+from support.short_lived import QUICK_START, compile_java
+
+pytestmark = needs("mvn")
+
+FILE = "user.orders = test-password"
+SOURCES = HERE / "engines"
+HOW_TO_EXPECT = "add to hsmbridge.properties:\n  expect.ecdsa-p1363 = REASON"
+
+
+@pytest.fixture(scope="module")
+def engines(compiled, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("engines")
+    jars = [*jars_of("engines"), folder]
+    compile_java(list(SOURCES.rglob("*.java")), folder, libraries=[compiled, *jars])
+    shutil.copy(SOURCES / "orders.feature", folder)
+
+    classpath = ":".join(map(str, [jar_path(), compiled, *jars]))
+    groovyc = [find_jdk() / "bin/java", *QUICK_START, "-cp", classpath, "org.codehaus.groovy.tools.FileSystemCompiler"]
+    subprocess.run([*groovyc, "-d", folder, SOURCES / "OrdersSpec.groovy"], check=True)
+    return JUnit("engines", compiled, jars, tmp_path_factory.mktemp("project"))
+
+
+def without_vintage(engines):
+    return replace(engines, jars=[jar for jar in engines.jars if not jar.name.startswith("junit-vintage")])
+
+
+@pytest.mark.parametrize(
+    ("name", "guilty"), [("Engines$Vintage", "Engines$Vintage.swallowsTheRefusal"), ("Engines$Cucumber", "Guilty")]
+)
+def test_the_run_fails_at_its_end_and_names_the_test(engines, name, guilty):
+    run = engines.run(name, file=FILE)
+
+    assert (run.count(), run.failures()) == (2, {})
+    assert run.end.startswith(f"{guilty}: This would fail in production.")
+    assert run.end.endswith(HOW_TO_EXPECT)
+
+
+def test_spock_fails_the_feature(engines):
+    run = engines.run("OrdersSpec", file=FILE)
+
+    assert run.marks("OrdersSpec.") == {"swallowsTheRefusal": "F", "isInnocent": "."}
+    assert HOW_TO_EXPECT in run.traces["OrdersSpec.swallowsTheRefusal"][0]
+    assert run.end == ""
+
+
+@pytest.mark.parametrize("line", ["expect.ecdsa-p1363 = A probe", "fail-on = never"])
+def test_a_line_of_the_file_lets_all_pass(engines, line):
+    run = engines.run("Engines$Vintage", "Engines$Cucumber", "OrdersSpec", file=f"{FILE}\n{line}")
+
+    assert (run.count(), run.failures(), run.end) == (6, {}, "")
+
+
+def test_tests_without_an_engine_fail_a_run_with_the_file(engines):
+    run = without_vintage(engines).run("Engines$Vintage", file=FILE)
+
+    assert run.end.startswith("The JUnit 4 tests of Engines$Vintage do not run")
+    assert "org.junit.vintage:junit-vintage-engine" in run.end
+
+
+def test_without_the_file_they_get_a_warning(engines):
+    run = without_vintage(engines).run("Engines$Vintage")
+
+    assert run.end == ""
+    assert run.errors.startswith("hsmbridge: WARNING: The JUnit 4 tests of Engines$Vintage do not run")
+
+
+def test_junit_4_on_the_class_path_alone_is_no_reason_to_complain(engines):
+    run = without_vintage(engines).run("WithFile$WithoutHsm", file=FILE)
+
+    assert (run.count(), run.end, run.errors) == (1, "", "")
