@@ -40,7 +40,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     admin_user = FIRST_ADMIN
 
     def __init__(
-        self, folder: Path | None = None, users: Mapping[str, str] | None = None, /, **shape: Unpack[Shape]
+        self, folder: Path | None = None, users: Mapping[str, str] | None = None, **shape: Unpack[Shape]
     ) -> None:
         """Create the HSM inside ``folder``, by default in the system's temporary folder.
 

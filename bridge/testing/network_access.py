@@ -38,7 +38,7 @@ from bridge.store.disk.private_files import make_folder, write_new
 from bridge.testing.folder_cleanup import is_in_use
 
 _HOST = "127.0.0.1"
-_CERTIFICATES = "test-identity"  # not `identity`, with which the HSM would count as a cluster of AWS's API
+_CERTIFICATES = RULES["file.test_identity"]  # with `identity`, it would count as a cluster of AWS's API
 _CLIENT = "client"
 
 

@@ -19,6 +19,12 @@ ANNOTATIONS = {
     "micronaut": ("@io.micronaut.test.extensions.junit5.annotation.MicronautTest", "@jakarta.inject.Inject"),
 }
 
+BUILDS = {
+    "spring-boot": block("spring-boot-example"),
+    "quarkus": block("quarkus-example"),
+    "micronaut": block("micronaut-example"),
+}
+
 ROLLING_BACK = """
 package com.example.orders;
 
@@ -67,7 +73,7 @@ class %(name)s {
 
 HIDDEN_REFUSAL = """
     try {
-      java.security.Signature.getInstance("SHA256withECDSAinP1363Format", provider);
+      javax.crypto.Mac.getInstance("HmacMD5", provider);
     } catch (java.security.NoSuchAlgorithmException e) {
       System.out.println("An error is logged");
     }
@@ -83,7 +89,7 @@ def test_a_refusal_that_the_start_up_hides_fails_the_example(example, tmp_path_f
     output_of(project.maven("test"), exit_code=1)
 
     (case,) = project.cases()
-    assert "(ecdsa-p1363)" in case.message
+    assert "(unsupported-algorithm)" in case.message
 
 
 @pytest.mark.parametrize("example", ANNOTATIONS)
@@ -97,7 +103,7 @@ def test_beans_and_tests_have_one_hsm_in_either_order(example, tmp_path_factory)
             f"{TESTS}/{name}.java", ROLLING_BACK % {"annotations": annotations, "name": name, "inject": inject}
         )
 
-    log = output_of(project.build_as(block(f"{example}-example"), "-Dsurefire.runOrder=alphabetical"))
+    log = output_of(project.build_as(BUILDS[example], "-Dsurefire.runOrder=alphabetical"))
 
     assert project.outcomes() == ["passed"] * 5
     assert not project.has_reached_aws()

@@ -37,13 +37,13 @@ TEST = "public class SignerTest { @%s public void signs() throws Exception { Sig
 
 JUNIT_4 = "junit:junit:4.13.2"
 VINTAGE = "org.junit.vintage:junit-vintage-engine:5.14.5"
-BUILDS = {"pom.xml": "first-pom", "build.gradle": "first-gradle-build"}
+BUILDS = {"pom.xml": block("first-pom"), "build.gradle": block("first-gradle-build")}
 
 
 def new_project(build_file: str, factory: pytest.TempPathFactory, annotation: str) -> Project:
     """Return an application with its own login, the page's build and the page's file."""
     project = Project(factory.mktemp("own") / "orders")
-    project.write(build_file, block(BUILDS[build_file]).text)
+    project.write(build_file, BUILDS[build_file].text)
     project.edit(build_file, f"{CLONE}/dist/maven", str(published(factory)))
     project.write("src/test/resources/hsmbridge.properties", block("first-file").text)
     project.write("src/test/java/Signer.java", SIGNER)
@@ -107,6 +107,17 @@ def test_a_surefire_whose_launcher_cannot_fail_the_run_is_refused(tmp_path_facto
     project.edit("pom.xml", "3.6.1", "2.22.2")
 
     assert "Use version 3 of maven-surefire-plugin." in failed_build(project)
+
+
+@needs("mvn")
+def test_a_finding_that_does_not_come_again_in_a_repeated_test_still_counts(tmp_path_factory):
+    project = new_project("pom.xml", tmp_path_factory, "org.junit.jupiter.api.Test")
+    once = 'if (System.setProperty("started", "true") == null) Signer.sign();'
+    project.edit("src/test/java/SignerTest.java", "Signer.sign();", once)
+
+    log = output_of(project.maven("test", "-Dsurefire.rerunFailingTestsCount=1"), exit_code=1)
+
+    assert "SignerTest.signs has passed when it was run again" in log
 
 
 @pytest.mark.soak

@@ -10,7 +10,7 @@ from support.needs import needs
 
 pytestmark = [needs("mvn"), pytest.mark.parametrize("junit", ["newest"], indirect=True)]
 
-PASSING = {"Servers": 4, "FrameworkFirst": 1, "Keeping": 1, "Pkcs11": 1}
+PASSING = {"Servers": 7, "FrameworkFirst": 1, "Keeping": 1, "Pkcs11": 1}
 FAILING = ("Straying", "InFipsMode", "WithKms", "Switches")
 
 
@@ -21,8 +21,9 @@ def file(request):
 
 @pytest.fixture(scope="module")
 def run(junit, file):
-    authority = Issuer.new(datetime.now(UTC), "Production").certificate
-    (junit.project / "production.crt").write_bytes(authority.public_bytes(Encoding.PEM))
+    for name, title in {"production": "Production", "container": "hsmbridge customer"}.items():
+        authority = Issuer.new(datetime.now(UTC), title).certificate
+        (junit.project / f"{name}.crt").write_bytes(authority.public_bytes(Encoding.PEM))
     return junit.run(*(f"Applications${name}" for name in (*PASSING, *FAILING)), file=file)
 
 
@@ -67,7 +68,8 @@ def test_a_switch_is_on_where_a_test_says_so_and_the_failure_shows_how(run, file
 
 @pytest.fixture(scope="module")
 def without_file(junit):
-    return junit.run("Applications$InTheWay", "Applications$WithoutAnnotation")
+    names = ("InTheWay", "AfterTheStaticInitializer", "Replacing", "InitializedEarly", "WithoutAnnotation")
+    return junit.run(*(f"Applications${name}" for name in names))
 
 
 def test_a_program_registers_its_provider_in_the_place_of_the_annotations(without_file):
@@ -77,6 +79,19 @@ def test_a_program_registers_its_provider_in_the_place_of_the_annotations(withou
         "seesTheProviderLastAgain": ".",
         "startsInAStaticInitializer": "..",
     }
+
+
+def test_the_next_class_does_not_get_the_provider_of_a_static_initializer(without_file):
+    assert trace_of(without_file, "AfterTheStaticInitializer.seesTheProviderLastAgain") == ""
+    assert without_file.errors.count("WARNING: A static initializer has registered the provider") == 1
+
+
+def test_a_bare_annotation_replaces_the_one_around_it(without_file):
+    assert trace_of(without_file, "Replacing.hasTheDefaultCluster") == ""
+
+
+def test_a_class_that_is_initialized_before_the_extension_does_not_dial(without_file):
+    assert trace_of(without_file, "InitializedEarly.hasNotDialled") == ""
 
 
 def test_a_login_that_the_annotation_prevents_names_the_file(without_file):

@@ -76,6 +76,6 @@ def test_without_the_file_they_get_a_warning(engines):
 
 
 def test_junit_4_on_the_class_path_alone_is_no_reason_to_complain(engines):
-    run = without_vintage(engines).run("WithFile$WithoutHsm", file=FILE)
+    run = without_vintage(engines).run("WithFile$WithoutHsm", "Engines$Migrated", file=FILE)
 
-    assert (run.count(), run.end, run.errors) == (1, "", "")
+    assert (run.count(), run.end, run.errors) == (2, "", "")

@@ -94,6 +94,40 @@ def test_the_login_comes_from_the_environment_if_the_file_says_so(junit):
 
 
 @ONE_RELEASE
+def test_a_program_that_starts_once_is_told_that_it_cannot_have_two_clusters(junit):
+    run = junit.run("WithFile$StartingOnce", "WithFile$StartingOnceForAnotherCluster", file=FILE)
+
+    ((trace,),) = run.failures().values()
+    assert "The tests describe several clusters" in trace
+
+
+@ONE_RELEASE
+def test_a_property_for_another_hsm_gets_a_warning_and_does_not_mislead_the_annotation(junit):
+    run = junit.run("WithFile$StartingOnce", file=FILE, options=["-Dhsmbridge.home=/nowhere"])
+
+    assert (run.count(), run.failures()) == (2, {})
+    assert run.errors.startswith("hsmbridge: WARNING: A setting, such as -Dhsmbridge.home, names another HSM")
+
+
+@ONE_RELEASE
+def test_the_finding_of_a_child_jvm_fails_the_test_that_has_given_it_the_hsm(junit):
+    run = junit.run("WithFile$WithChild", file=FILE)
+
+    assert ["(ecdsa-p1363)" in trace for (trace,) in run.traces.values()] == [True, True]
+
+
+@ONE_RELEASE
+def test_a_provider_of_java_security_is_there_for_each_cluster(junit, tmp_path):
+    security = tmp_path / "java.security"
+    security.write_text("security.provider.12 = com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")
+    options = [f"-Djava.security.properties={security}"]
+
+    run = junit.run("WithFile$FromJavaSecurity", file=f"{FILE}environment-login = orders", options=options)
+
+    assert list(run.traces.values()) == [[""]]
+
+
+@ONE_RELEASE
 def test_a_project_that_forbids_autodetection_fails_at_the_end(junit):
     options = ["-Djunit.jupiter.extensions.autodetection.enabled=false"]
 

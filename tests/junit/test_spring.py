@@ -100,3 +100,18 @@ def test_with_the_file_beans_start_the_application_and_have_the_hsm_of_their_tes
 
     assert run.failures() == {}
     assert (run.count(), run.end) == (16, "")
+
+
+@pytest.fixture(scope="module")
+def lenient(junit):
+    return junit.run("SpringApplications$Lenient", spring=True, file="user.orders = test-password")
+
+
+def test_with_the_file_a_lenient_class_does_not_hide_the_start_from_the_others(lenient):
+    (trace,) = lenient.traces["SpringApplications$Lenient.starts"]
+
+    assert "(search-for-each-operation)" in trace.partition("\n")[0]
+
+
+def test_with_the_file_the_report_has_the_findings_of_a_beans_end(lenient):
+    assert "ecdsa-p1363" in lenient.errors.partition("This would fail in production.")[2]

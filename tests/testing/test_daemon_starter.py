@@ -26,9 +26,9 @@ pytestmark = pytest.mark.programs
 PROGRAM = """
 from bridge.cli import main
 from bridge.server import accept_loop
-from bridge.testing import daemon_starter
+from bridge.testing import network_access
 
-daemon_starter.IDLE_SECONDS = accept_loop._CHECK_SECONDS = 0.01
+network_access.IDLE_SECONDS = accept_loop._CHECK_SECONDS = 0.01
 main()
 """
 

@@ -4,15 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.junit.CloudHsmTest;
 import io.hsmbridge.junit.FailOn;
+import io.hsmbridge.run.OwnServers;
 import io.hsmbridge.testing.AwsEndpoint;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.Provider;
@@ -27,6 +30,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests of programs with their own start-up code, which test_applications.py runs with the file and without it. */
 final class Applications {
@@ -65,6 +69,34 @@ final class Applications {
     @Test
     void withTheCaOfTheTest(TestHsm hsm) throws Exception {
       assertReachesOnly(hsm, hsm.caFile());
+    }
+
+    @Test
+    void withTheCaOfAContainer(TestHsm hsm) throws Exception {
+      Path caFile = Path.of("container.crt").toAbsolutePath();
+      OwnServers.add("127.0.0.1", 9, Files.readString(caFile));
+      try {
+        assertReachesOnly(hsm, caFile);
+      } finally {
+        OwnServers.remove("127.0.0.1", 9);
+      }
+    }
+
+    @Test
+    void ofAContainerAreDialled() throws Exception {
+      Path caFile = Path.of("container.crt").toAbsolutePath();
+      OwnServers.add("localhost", 9, Files.readString(caFile));
+      try {
+        assertThrows(ProviderInitializationException.class, () -> Program.connect("127.0.0.1", 9, caFile));
+      } finally {
+        OwnServers.remove("localhost", 9);
+      }
+    }
+
+    @Test
+    void withHsmbridgesOwnCaAreDialled() {
+      Path caFile = Path.of("container.crt").toAbsolutePath();
+      assertThrows(ProviderInitializationException.class, () -> Program.connect("127.0.0.1", 9, caFile));
     }
 
     @Test
@@ -229,6 +261,39 @@ final class Applications {
       } catch (Exception e) {
         throw new IllegalStateException(e);
       }
+    }
+  }
+
+  /** Only without the file. */
+  @CloudHsmTest(hsms = 5)
+  static class AfterTheStaticInitializer {
+    @Test
+    void seesTheProviderLastAgain() {
+      assertEquals("SUN", Security.getProviders()[0].getName());
+    }
+  }
+
+  /** Only without the file. */
+  @CloudHsmTest(clusterMode = "fips")
+  static class Replacing {
+    @Test
+    @CloudHsmTest
+    void hasTheDefaultCluster(Provider provider) throws Exception {
+      Program.generate("DESede", provider);
+    }
+  }
+
+  /** Only without the file. */
+  @CloudHsmTest
+  static class InitializedEarly {
+    @RegisterExtension static final BeforeAllCallback OTHER = context -> {};
+
+    private static final Exception REFUSAL =
+        assertThrows(Exception.class, () -> Program.connect("127.0.0.1", 9, "/nowhere.crt"));
+
+    @Test
+    void hasNotDialled() {
+      assertTrue(REFUSAL.getMessage().startsWith("This provider is created before @CloudHsmTest"));
     }
   }
 

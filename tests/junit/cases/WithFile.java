@@ -11,6 +11,7 @@ import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.junit.AcceptFinding;
 import io.hsmbridge.junit.CloudHsmTest;
 import io.hsmbridge.junit.ExpectFinding;
+import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -20,6 +21,7 @@ import java.security.NoSuchProviderException;
 import java.security.Provider;
 import java.security.Security;
 import java.util.List;
+import java.util.Map;
 import javax.crypto.KeyGenerator;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -266,6 +268,54 @@ final class WithFile {
       assertEquals("batch", hsm.user());
       var refusal = assertThrows(IllegalStateException.class, () -> Program.login(provider, Program.PIN));
       assertTrue(refusal.getMessage().contains("remove environment-login from hsmbridge.properties"));
+    }
+  }
+
+  @CloudHsmTest(hsms = 4)
+  static class StartingOnceForAnotherCluster {
+    @Test
+    void hasNoProvider() {
+      StaticStart.create();
+    }
+  }
+
+  /** Starts this class in a JVM that has the file too. */
+  static class WithChild {
+    public static void main(String[] address) throws Exception {
+      Provider provider =
+          address.length == 0
+              ? new CloudHsmProvider()
+              : Program.connect(address[0], Integer.parseInt(address[1]), address[2]);
+      Program.login(provider, Program.PIN);
+      Program.swallowRefusal(provider);
+    }
+
+    private static ProcessBuilder child(String... arguments) {
+      String java = ProcessHandle.current().info().command().orElseThrow();
+      var child = new ProcessBuilder(java, "-cp", System.getProperty("java.class.path"), WithChild.class.getName());
+      child.command().addAll(List.of(arguments));
+      return child.inheritIO();
+    }
+
+    @Test
+    void givesItTheAddress(TestHsm hsm) throws Exception {
+      assertEquals(0, child(hsm.host(), "" + hsm.port(), hsm.caFile().toString()).start().waitFor());
+    }
+
+    @Test
+    void givesItTheHome(TemporaryHsm hsm) throws Exception {
+      ProcessBuilder child = child();
+      child.environment().put("HSMBRIDGE_HOME", hsm.home().toString());
+      assertEquals(0, child.start().waitFor());
+    }
+  }
+
+  @CloudHsmTest(hsms = 4)
+  static class FromJavaSecurity {
+    @Test
+    void hasAProviderForItsOwnHsm(TestHsm hsm) throws Exception {
+      App.create("key");
+      assertEquals(Map.of("generate", 1L), hsm.operations("key"));
     }
   }
 

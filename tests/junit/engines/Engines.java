@@ -4,6 +4,8 @@ import org.junit.platform.suite.api.ConfigurationParameter;
 import org.junit.platform.suite.api.IncludeEngines;
 import org.junit.platform.suite.api.SelectClasspathResource;
 import org.junit.platform.suite.api.Suite;
+import org.junit.runner.RunWith;
+import org.junit.runners.JUnit4;
 
 /** Tests of other engines than Jupiter. Each has one test with a finding, and one without. */
 public final class Engines {
@@ -23,6 +25,12 @@ public final class Engines {
     public void swallowsTheRefusal() {
       Program.swallowRefusal();
     }
+  }
+
+  @RunWith(JUnit4.class)
+  public static class Migrated {
+    @org.junit.jupiter.api.Test
+    void passes() {}
   }
 
   @Suite

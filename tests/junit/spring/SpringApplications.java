@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.hsmbridge.junit.CloudHsmTest;
+import io.hsmbridge.junit.FailOn;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.nio.file.Path;
@@ -85,6 +86,27 @@ final class SpringApplications {
   @SpringBootTest(classes = Beans.class)
   @CloudHsmTest
   static class InTheOtherOrder extends Base {}
+
+  @Configuration
+  static class HidingBeans {
+    @Bean
+    AutoCloseable hiding() throws Exception {
+      Program.start();
+      App.searchEachTime();
+      return () -> {
+        // The report would be quicker than this, if it did not wait.
+        Thread.sleep(300);
+        Program.swallowRefusal();
+      };
+    }
+  }
+
+  @SpringBootTest(classes = HidingBeans.class)
+  @CloudHsmTest(failOn = FailOn.NEVER)
+  static class Lenient {
+    @Test
+    void starts() {}
+  }
 
   static class Lambdas implements ContextCustomizerFactory {
     @Override

@@ -16,7 +16,7 @@ import java.security.Security;
 public final class Registration {
 
   private static volatile Provider ofFixture;
-  private static volatile Provider ofStaticInitializer;
+  private static volatile Provider fromStaticInitializer;
 
   private final Provider provider;
   private final boolean isRestart;
@@ -26,7 +26,7 @@ public final class Registration {
   public Registration(Provider provider, String name) {
     this.provider = provider;
     isRestart = !CallSite.current().isOwnCall() && Restarts.isRepeated("provider " + name);
-    if (isRestart || RunningTests.haveOwnProvider()) {
+    if (isRestart || RunningTests.hasAnnotationLoggedIn()) {
       Provider registered = Security.getProvider(name);
       replaces = registered != null && (isRestart || registered == ofFixture);
     }
@@ -43,8 +43,8 @@ public final class Registration {
   }
 
   /** Returns whether a provider has replaced another one in code that will not run again. */
-  public static boolean isForGood(Provider provider) {
-    return provider != null && provider == ofStaticInitializer;
+  public static boolean isFromStaticInitializer(Provider provider) {
+    return provider != null && provider == fromStaticInitializer;
   }
 
   /** Removes the old provider if JCA is asking for the name in order to register the new one. */
@@ -53,7 +53,7 @@ public final class Registration {
       replaces = false;
       Security.removeProvider(name);
       if (StackWalker.getInstance().walk(frames -> frames.anyMatch(Registration::isInitializer))) {
-        ofStaticInitializer = provider;
+        fromStaticInitializer = provider;
       }
     }
   }

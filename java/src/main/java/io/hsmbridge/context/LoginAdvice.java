@@ -7,7 +7,7 @@ public final class LoginAdvice {
 
   /** Explains why a provider is logged in with system credentials. */
   public static String forSystemLogin() {
-    if (RunningTests.haveOwnProvider()) {
+    if (RunningTests.hasAnnotationLoggedIn()) {
       return " @CloudHsmTest has set them, and has registered a provider. If the program logs in itself, create src/test/resources/"
           + RunFile.NAME
           + ": hsmbridge then does neither. See docs/testing.md.";
@@ -37,7 +37,9 @@ public final class LoginAdvice {
   /** Says where a test's users come from. */
   public static String forWrongPassword() {
     return RunFile.exists()
-        ? " Each login of a test needs a line `user.NAME = PASSWORD` in " + RunFile.NAME + "."
+        ? " Each login of a test needs a line `user.NAME = PASSWORD` in "
+            + RunFile.NAME
+            + ". Quotes and # in it are a part of the password."
         : "";
   }
 }

@@ -30,6 +30,7 @@ public record RunFile(
     String failOn) {
 
   public static final String NAME = "hsmbridge.properties";
+  public static final String DEFAULT_LEVEL = "may-fail";
 
   /** A class loader that cannot see the file gets it from one that can. */
   private static final AtomicReference<URL> FOUND = JvmWide.value("file", AtomicReference::new);

@@ -35,7 +35,10 @@ final class RunFileParser {
           "expect.",
           "fail-on");
 
-  private static final List<String> LEVELS = List.of("may-fail", "fails", "never");
+  private static final List<String> LEVELS = List.of(RunFile.DEFAULT_LEVEL, "fails", "never");
+
+  /** Web pages and chats put it into the lines that people copy. */
+  private static final char NO_BREAK_SPACE = '\u00a0';
 
   private static final Pattern TWIN_LINE = Pattern.compile("(?im)^[ \\t]*twin\\b.*");
 
@@ -46,7 +49,7 @@ final class RunFileParser {
   private final Map<String, String> values = new LinkedHashMap<>();
 
   RunFileParser(byte[] content) throws IOException {
-    String text = withSlashesInTwin(decode(content));
+    String text = withSlashesInTwin(decode(content).replace(NO_BREAK_SPACE, ' '));
 
     // Properties knows neither the order of its keys, nor that one stands twice.
     @SuppressWarnings("serial")

@@ -24,6 +24,7 @@ public final class RunningTests {
   private static final Deque<String> RUNNING = JvmWide.value("tests", ConcurrentLinkedDeque::new);
 
   private static final AtomicLong CHECKS = JvmWide.value("checks", AtomicLong::new);
+  private static final AtomicLong FAILED_CHECKS = JvmWide.value("failed checks", AtomicLong::new);
   private static final AtomicReference<Path> ANNOTATED_HOME =
       JvmWide.value("annotated home", AtomicReference::new);
   private static final AtomicReference<Runnable> PREPARATION =
@@ -61,7 +62,7 @@ public final class RunningTests {
   }
 
   /** Returns whether the caller is a test, also of a runner that reports nothing here. */
-  public static boolean includeCaller() {
+  public static boolean isCallerATest() {
     return !RUNNING.isEmpty()
         || StackWalker.getInstance()
             .walk(frames -> frames.anyMatch(frame -> isRunner(frame.getClassName())));
@@ -81,6 +82,15 @@ public final class RunningTests {
     CHECKS.incrementAndGet();
   }
 
+  /** Returns the number of checks that have had a failure. */
+  public static long failedChecks() {
+    return FAILED_CHECKS.get();
+  }
+
+  public static void countFailedCheck() {
+    FAILED_CHECKS.incrementAndGet();
+  }
+
   /** Returns the home of the HSM that an annotation has given the running test. */
   public static Optional<Path> annotatedHome() {
     return Optional.ofNullable(ANNOTATED_HOME.get());
@@ -92,7 +102,7 @@ public final class RunningTests {
   }
 
   /** Returns whether an annotation has registered a provider, and has set the login. */
-  public static boolean haveOwnProvider() {
+  public static boolean hasAnnotationLoggedIn() {
     return annotatedHome().isPresent() && !RunFile.exists();
   }
 

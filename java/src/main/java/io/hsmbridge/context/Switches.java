@@ -56,11 +56,17 @@ public record Switches(Map<String, String> options) {
         options.put(option.getKey(), option.getValue());
       } else if (!word.isEmpty()) {
         throw new IllegalArgumentException(
-            "\"%s\" is no switch of configure-jce; the nearest is %s. Leave out addresses, files and logging"
-                .formatted(Quoting.printable(word), Spellings.nearest(word, KNOWN.keySet())));
+            "\"%s\" is no switch of configure-jce. %s"
+                .formatted(Quoting.printable(word), remedyFor(word)));
       }
     }
     return new Switches(options);
+  }
+
+  private static String remedyFor(String word) {
+    return word.matches("(?i).*(able|retry).*")
+        ? "The nearest is " + Spellings.nearest(word, KNOWN.keySet())
+        : "Leave out addresses, files and logging: a test has its own";
   }
 
   /** Returns the first switch that a text names. */

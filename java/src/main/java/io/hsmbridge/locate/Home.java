@@ -102,7 +102,7 @@ record Home(Path folder) {
           + folder
           + " belong to clusters.";
     }
-    if (RunningTests.includeCaller()) {
+    if (RunningTests.isCallerATest()) {
       return remedyInTest();
     }
     return "Run "

@@ -2,10 +2,16 @@ package io.hsmbridge.locate;
 
 import io.hsmbridge.engine.Log;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.logging.Level;
 
 /** Recognizes an hsmbridge by its CA or by hsmbridge's variables, without connecting to it. */
@@ -14,19 +20,53 @@ public final class Identification {
   private Identification() {}
 
   /**
-   * Returns whether a cluster would be verified only with CAs that hsmbridge has made. That of a
-   * test's HSM does not count: a test may replace the CA of its program, and leave the address.
+   * Returns the home of the test's HSM whose {@code caFile()} a program has, also in a child JVM.
    */
-  public static boolean hasOwnCa(ClusterConfig cluster) {
+  public static Optional<Path> testHomeOf(ClusterConfig cluster) {
+    return Optional.ofNullable(cluster.hsmCa())
+        .map(Path::getParent)
+        .filter(folder -> folder.endsWith(Rules.get("file.test_identity")))
+        .map(Path::getParent)
+        .filter(Identification::isTestHome);
+  }
+
+  /** Returns the home of a test's HSM that a parent process has named in {@code HSMBRIDGE_HOME}. */
+  public static Optional<Path> inheritedTestHome() {
+    try {
+      return Optional.ofNullable(Variables.HOME.path()).filter(Identification::isTestHome);
+    } catch (IOException e) {
+      Log.LOGGER.log(Level.FINE, "HSMBRIDGE_HOME names no test's HSM", e);
+      return Optional.empty();
+    }
+  }
+
+  private static boolean isTestHome(Path folder) {
+    return Files.isDirectory(new Home(folder).file("test_identity"));
+  }
+
+  /**
+   * Returns whether a cluster would be verified only with CAs that hsmbridge has made. Those of a
+   * test's HSM or container do not count: a test may replace the CA of its program, and leave
+   * production's address.
+   *
+   * @param ofContainers their CAs in PEM
+   */
+  public static boolean hasOwnCa(ClusterConfig cluster, Collection<String> ofContainers) {
     try {
       // A login in the developer's terminal says nothing about the servers of a program.
       boolean isOfLogin = !Variables.TLS_CA.isProperty() && Variables.ENDPOINT.get() != null;
       Path named = isOfLogin ? null : Variables.TLS_CA.path();
       Path file = cluster.hsmCa() != null ? cluster.hsmCa() : named;
-      return file != null
-          && TlsCertificates.certificates("hsm_ca_file", file).stream()
-              .allMatch(Identification::isOwn);
-    } catch (IOException e) {
+      if (file == null) {
+        return false;
+      }
+
+      List<X509Certificate> authorities = TlsCertificates.certificates("hsm_ca_file", file);
+      byte[] pem = String.join("\n", ofContainers).getBytes(StandardCharsets.US_ASCII);
+      return authorities.stream().allMatch(Identification::isOwn)
+          && (pem.length == 0
+              || Collections.disjoint(authorities, TlsCertificates.certificates(pem)));
+    } catch (IOException | CertificateException e) {
       Log.LOGGER.log(Level.FINE, "The program's CA is not hsmbridge's", e);
       return false;
     }

@@ -156,7 +156,7 @@ final class TlsCertificates {
   }
 
   /** Reads PEM, which may be mixed with keys and comments, or else DER. */
-  private static List<X509Certificate> certificates(byte[] content) throws CertificateException {
+  static List<X509Certificate> certificates(byte[] content) throws CertificateException {
     // In variables, lines are joined, or end in \n as two characters.
     String pem =
         CERTIFICATES

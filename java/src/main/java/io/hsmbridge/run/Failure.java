@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Why a test fails.
@@ -106,7 +107,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
     if (isRefused && thrown == null) {
       String condition =
           "the program is meant to meet this refusal, as a probe or a negative test is";
-      return Optional.of(form.advice(condition, form.expect.formatted(name)));
+      return Optional.of(advice(condition, form, each -> each.expect.formatted(name)));
     }
 
     boolean isLifted =
@@ -117,6 +118,20 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
       return Optional.empty();
     }
     return Optional.of(
-        form.advice("this does no harm in your production", form.accept.formatted(name)));
+        advice("this does no harm in your production", form, each -> each.accept.formatted(name)));
+  }
+
+  /**
+   * Any test can be the first to run the start-up code, so only the file can declare its findings.
+   */
+  private static String advice(String condition, Form form, Function<Form, String> line) {
+    String advice = form.advice(condition, line.apply(form));
+    if (form == Form.ANNOTATIONS && RunFile.exists()) {
+      advice +=
+          "\n"
+              + Form.FILE.advice(
+                  "that holds for all tests, or for start-up code", line.apply(Form.FILE));
+    }
+    return advice;
   }
 }

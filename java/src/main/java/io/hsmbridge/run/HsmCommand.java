@@ -90,7 +90,9 @@ public final class HsmCommand {
     PrintStream terminal =
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
     try {
-      BEFORE_REPORT.forEach(Runnable::run);
+      if (isInUse()) {
+        BEFORE_REPORT.forEach(Runnable::run);
+      }
       for (AutoCloseable endpoint : ENDPOINTS.keySet()) {
         endpoint.close();
       }

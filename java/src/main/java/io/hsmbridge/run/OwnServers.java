@@ -5,21 +5,21 @@ import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Identification;
 import io.hsmbridge.locate.Server;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Tells the servers that a test may dial from those that could be production's. */
 public final class OwnServers {
 
-  /** The running containers, as {@code HOST:PORT}. */
-  private static final Set<String> STARTED =
-      JvmWide.value("started servers", ConcurrentHashMap::newKeySet);
+  /** The CA of each running container, in PEM, by {@code HOST:PORT}. */
+  private static final Map<String, String> STARTED =
+      JvmWide.value("started servers", ConcurrentHashMap::new);
 
   private OwnServers() {}
 
   /** Notes an hsmbridge that the tests have started. */
-  public static void add(String host, int port) {
-    STARTED.add(new Server(host, port).canonical());
+  public static void add(String host, int port, String authority) {
+    STARTED.put(new Server(host, port).canonical(), authority);
   }
 
   /** Notes that it has ended. */
@@ -29,14 +29,14 @@ public final class OwnServers {
 
   /** Returns those servers of a program's configuration that are known to be hsmbridge's. */
   static List<Server> in(ClusterConfig cluster) {
-    if (cluster.servers().isEmpty() || Identification.hasOwnCa(cluster)) {
+    if (cluster.servers().isEmpty() || Identification.hasOwnCa(cluster, STARTED.values())) {
       return cluster.servers();
     }
     return cluster.servers().stream().filter(OwnServers::isOwn).toList();
   }
 
   private static boolean isOwn(Server server) {
-    return STARTED.contains(server.canonical())
+    return STARTED.containsKey(server.canonical())
         || Identification.isNamedByVariables(server)
         || isOfEndpoint(server);
   }

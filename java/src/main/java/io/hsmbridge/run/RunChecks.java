@@ -29,8 +29,12 @@ public final class RunChecks {
             .collect(Collectors.joining(" "));
     try {
       HsmCommand.ENDPOINTS.values().forEach(endpoint -> HsmCommand.addUses(endpoint.apply("uses")));
-      return Failure.in(
-          HsmCommand.send("check %s ''%s %s".formatted(failOn, Channel.quote(test), names)));
+      String request = "check %s ''%s %s".formatted(failOn, Channel.quote(test), names);
+      Optional<Failure> failure = Failure.in(HsmCommand.send(request));
+      if (failure.isPresent()) {
+        RunningTests.countFailedCheck();
+      }
+      return failure;
     } catch (IOException e) {
       throw new IllegalStateException(e.getMessage(), e);
     } finally {

@@ -41,7 +41,6 @@ public final class RunHsm {
 
   private static CreatedHsm create(RunFile file) {
     try {
-      requireJudge();
       CreatedHsm hsm = CreatedHsm.of(file.shape());
       declare(hsm, file);
       return hsm;
@@ -51,20 +50,6 @@ public final class RunHsm {
       UNREPORTED_ERROR.set(message);
       throw new IllegalStateException(message);
     }
-  }
-
-  /** Refuses a run whose findings {@code hsmbridge-junit} should judge, and cannot. */
-  private static void requireJudge() {
-    if (hasClass("io/hsmbridge/junit/CloudHsmTest")
-        && hasClass("org/junit/platform/launcher/Launcher")
-        && !hasClass("org/junit/platform/launcher/LauncherSessionListener")) {
-      throw new IllegalStateException(
-          "The launcher of the JUnit Platform is older than 1.8, so no finding could fail the build. Use version 3 of maven-surefire-plugin.");
-    }
-  }
-
-  private static boolean hasClass(String path) {
-    return RunHsm.class.getResource("/" + path + ".class") != null;
   }
 
   private static void declare(CreatedHsm hsm, RunFile file) throws IOException {

@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.locate.ClusterConfig;
+import io.hsmbridge.locate.Identification;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
 import io.hsmbridge.locate.Server;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Leads each provider of a test to the test's HSM, under the {@link RunFile} or an annotation. All
@@ -26,10 +28,16 @@ public final class TestLocator {
   public static Locator.Result find(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
     if (!applies()) {
+      requireNoEarlyDialling(cluster);
       return Locator.find(cluster, logging);
     }
 
     ClusterConfig wanted = Objects.requireNonNullElse(cluster, ClusterConfig.NONE);
+    Optional<Path> ofCa = Identification.testHomeOf(wanted);
+    if (ofCa.isPresent()) {
+      return Locator.findInTestHome(ofCa.get(), wanted.withServers(List.of()), logging);
+    }
+
     List<Server> own = OwnServers.in(wanted);
     if (!own.isEmpty()) {
       return Locator.find(wanted.withServers(own), logging);
@@ -39,6 +47,38 @@ public final class TestLocator {
       return Locator.find(wanted.servers().isEmpty() ? wanted : wanted.withoutAddress(), logging);
     }
     return Locator.findInTestHome(testHome(), wanted.withServers(List.of()), logging);
+  }
+
+  /**
+   * Refuses production's servers to an annotated class that has no HSM yet: JUnit initializes a
+   * class with a static {@code RegisterExtension} before it calls any extension.
+   */
+  private static void requireNoEarlyDialling(ClusterConfig cluster)
+      throws ProviderInitializationException {
+    boolean mayBeProduction =
+        cluster != null && !cluster.servers().isEmpty() && !Locator.isHosted();
+    if (mayBeProduction
+        && isInAnnotatedInitializer()
+        && !OwnServers.in(cluster).equals(cluster.servers())) {
+      throw new ProviderInitializationException(
+          "This provider is created before @CloudHsmTest has started, and its server may be production's. Create src/test/resources/hsmbridge.properties, which gives it the test's HSM.",
+          null);
+    }
+  }
+
+  /** Compares names, because this jar does not depend on that of the annotation. */
+  private static boolean isInAnnotatedInitializer() {
+    return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+        .walk(
+            frames ->
+                frames
+                    .filter(frame -> frame.getMethodName().equals("<clinit>"))
+                    .flatMap(frame -> Stream.of(frame.getDeclaringClass().getAnnotations()))
+                    .anyMatch(
+                        each ->
+                            each.annotationType()
+                                .getName()
+                                .equals("io.hsmbridge.junit.CloudHsmTest")));
   }
 
   /** Returns the file if it describes the HSM that new providers get, and so their environment. */
@@ -51,11 +91,14 @@ public final class TestLocator {
   }
 
   /**
-   * Returns whether system properties name another HSM, such as a container. Environment variables
-   * do not count, because they may be left from the developer's own work.
+   * Returns whether system properties name another HSM, such as a container, or a parent process
+   * names that of its test. Other variables may be left from the developer's own work.
    */
   private static boolean hasChosenAnother() {
     Optional<Path> home = RunningTests.annotatedHome();
+    if (home.isEmpty() && Identification.inheritedTestHome().isPresent()) {
+      return true;
+    }
     return isOther(Variables.HOME, home)
         || isOther(Variables.CONFIG, home.map(Locator::configurationIn))
         || Variables.ENDPOINT.isProperty() && !Variables.CONFIG.isProperty();

@@ -1,12 +1,9 @@
 package io.hsmbridge.testing;
 
 import io.hsmbridge.fixture.LocalHsm;
-import io.hsmbridge.run.Failure;
-import io.hsmbridge.run.RunChecks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Provider;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -145,9 +142,9 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void assertNoFindings() {
-    Optional<Failure> failure = RunChecks.check(caller(), "may-fail", hsm.created(), List.of());
-    if (failure.isPresent()) {
-      throw hsm.errorFor(failure.get());
+    Optional<AssertionError> error = hsm.check(caller());
+    if (error.isPresent()) {
+      throw error.get();
     }
   }
 

@@ -17,7 +17,10 @@ public final class Spellings {
     return name.replaceAll("[\\s_-]", "").toLowerCase(Locale.ROOT);
   }
 
-  /** Returns the name that has the most letters of a text in their order, and the fewest others. */
+  /**
+   * Returns the name that ends with a text, or else has the most letters of it in their order, and
+   * the fewest others.
+   */
   public static String nearest(String text, Collection<String> names) {
     String given = plain(text.substring(0, Math.min(text.length(), MAX_COMPARED)));
     return names.stream()
@@ -26,6 +29,10 @@ public final class Spellings {
   }
 
   private static double similarity(String one, String other) {
+    if (!one.isEmpty() && other.endsWith(one)) {
+      return 1;
+    }
+
     // After each letter of `one`: the most letters that it shares with each beginning of `other`.
     int[] common = new int[other.length() + 1];
     for (char letter : one.toCharArray()) {

@@ -96,6 +96,7 @@ class RunFileParserTest {
         "mode = fips            | Mode: FIPS",
         "mode = fips            | mode=\"fips\"",
         "mode = fips            | mode = fips # as in production",
+        "mode = fips            | mode\u00a0=\u00a0fips",
         "mode = non-fips        | mode = NON_FIPS",
         "hsm-type = hsm1.medium | hsmType = hsm1.medium",
         "fail-on = may-fail     | fail_on = MAY_FAIL",
@@ -137,7 +138,7 @@ class RunFileParserTest {
         "mode = fips\nMode = non-fips|it has the key mode twice",
         "environment-login = true|there is no line user.true",
         "fail-on = always|fail-on is may-fail, fails or never, not \"always\"",
-        "configure-jce = --enable-ecdh|the nearest is --enable-ecdh-without-kdf",
+        "configure-jce = --enable-ecdh|The nearest is --enable-ecdh-without-kdf",
         "configure-jce = -a 10.0.0.1|Leave out addresses",
       })
   void aMistakeIsNamed(String lineAndMessage) {

@@ -14,7 +14,7 @@ public enum FailOn {
   NEVER,
 
   /**
-   * What {@code hsmbridge.properties} says, or with that file the class around; otherwise {@link
+   * Not named: the level of the class or of {@code hsmbridge.properties}. Without that file, {@link
    * #MAY_FAIL}.
    */
   DEFAULT;

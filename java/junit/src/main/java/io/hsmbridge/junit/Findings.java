@@ -2,6 +2,7 @@ package io.hsmbridge.junit;
 
 import io.hsmbridge.run.Failure;
 import java.lang.reflect.Method;
+import java.security.NoSuchProviderException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +19,11 @@ final class Findings {
   /** A place is {@code CLASS.METHOD(FILE:LINE)}, perhaps with {@code from METHOD(FILE:LINE)}. */
   private static final Pattern FRAME =
       Pattern.compile("(?:^| from )(?:([^ (]+)\\.)?([^.(]+)\\(([^:()]+):(\\d{1,9})\\)");
+
+  private static final String NOT_REGISTERED =
+      "The tests describe several clusters, and the program must register a provider for each. If it"
+          + " does so only once, describe the cluster only in hsmbridge.properties, or give each"
+          + " class its own JVM: -DreuseForks=false in Maven, forkEvery = 1 in Gradle.";
 
   private Findings() {}
 
@@ -43,9 +49,17 @@ final class Findings {
     } catch (TestAbortedException e) {
       throw e;
     } catch (Exception e) {
+      if (lacksProvider(e) && ManagedHsm.hasOtherThanRunHsm()) {
+        e.addSuppressed(new IllegalStateException(NOT_REGISTERED));
+      }
       Optional<AssertionError> finding = check.apply(e);
       throw finding.isPresent() ? finding.get() : e;
     }
+  }
+
+  private static boolean lacksProvider(Exception thrown) {
+    return thrown instanceof NoSuchProviderException
+        || thrown.getCause() instanceof NoSuchProviderException;
   }
 
   /** Throws an error, if there is one. */

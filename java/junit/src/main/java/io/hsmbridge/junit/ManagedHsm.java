@@ -11,12 +11,12 @@ import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * An HSM that the extension gives to tests. Several can be open, but only the current one is in the
@@ -33,7 +33,12 @@ final class ManagedHsm {
       "A test has closed the HSM of @CloudHsmTest, so it cannot be judged, and no other test can"
           + " use it. Remove the call of close(), or @AutoClose: the extension closes it.";
 
-  private static final List<ManagedHsm> ALL = new ArrayList<>();
+  private static final String UNDOES_REGISTRATION =
+      "hsmbridge: WARNING: A static initializer has registered the provider CloudHSM, and"
+          + " @CloudHsmTest undoes that for later classes. To keep it as in production, create"
+          + " src/test/resources/hsmbridge.properties.";
+
+  private static final List<ManagedHsm> ALL = new CopyOnWriteArrayList<>();
 
   private static ManagedHsm current;
   private static ManagedHsm ofRun;
@@ -105,6 +110,12 @@ final class ManagedHsm {
     }
   }
 
+  void makeCurrentIfOpen() {
+    if (isOpen()) {
+      makeCurrent();
+    }
+  }
+
   /** Makes this the current HSM of other tests; {@code test} is as for {@link #create}. */
   void handOver(String test) {
     makeCurrent();
@@ -142,9 +153,21 @@ final class ManagedHsm {
       JvmState jvm = checkpoints.pop().jvm;
       // With the file, providers and properties are the program's, which may set them only once.
       if (!RunFile.exists()) {
-        jvm.rollBack();
+        rollBack(jvm);
       }
       control().restore();
+    }
+  }
+
+  /** A static initializer does not run again, so its provider stays until the class ends. */
+  private void rollBack(JvmState jvm) {
+    if (!JvmState.hasProviderOfStaticInitializer()) {
+      jvm.restore();
+    } else if (checkpoints.isEmpty()) {
+      System.err.println(UNDOES_REGISTRATION);
+      jvm.restore();
+    } else {
+      jvm.restoreProperties();
     }
   }
 
@@ -181,6 +204,16 @@ final class ManagedHsm {
       throw new IllegalStateException(CLOSED_BY_A_TEST);
     }
     return Optional.empty();
+  }
+
+  /** Judges what programs have done on this HSM alone. */
+  Optional<Failure> checkAlone(String test, FailOn failOn) {
+    return isOpen() ? control().check(test, failOn.word()) : Optional.empty();
+  }
+
+  /** Returns whether tests have had the file's cluster and another, each with its own providers. */
+  static boolean hasOtherThanRunHsm() {
+    return RunFile.exists() && ALL.stream().anyMatch(each -> each != ofRun);
   }
 
   void close() {

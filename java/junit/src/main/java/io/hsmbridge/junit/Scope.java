@@ -35,6 +35,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
 
   private ManagedHsm.Checkpoint checkpoint;
   private Optional<AssertionError> startUpError = Optional.empty();
+  private boolean hasBegun;
   private boolean isJudged;
 
   /**
@@ -177,6 +178,10 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   /** Marks the state to which the end of this scope returns. Only the first call counts. */
   void beginChanges() {
     checkStartUp(context);
+    if (level() != settings.failOn()) {
+      startUpError = check(context, null);
+    }
+    hasBegun = true;
 
     boolean isClassOnRunHsm = owner == Owner.RUN && context.getTestMethod().isEmpty();
     boolean isUndone =
@@ -201,7 +206,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     startUpError = Optional.empty();
 
     Optional<AssertionError> own =
-        hsm.check(Findings.nameOf(test), settings.failOn(), outerHsms())
+        hsm.check(Findings.nameOf(test), level(), outerHsms())
             .map(failure -> Findings.errorFor(failure, test, thrown));
     ofStartUp.ifPresent(
         error ->
@@ -209,6 +214,15 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
                 .or(() -> Optional.ofNullable(thrown))
                 .ifPresent(error::addSuppressed));
     return ofStartUp.or(() -> own);
+  }
+
+  /**
+   * Other classes share an application on the run's HSM, so a milder level must not hide its start.
+   */
+  private FailOn level() {
+    boolean isSharedStart = !hasBegun && owner != Owner.SPRING && isSetUpByFramework();
+    FailOn ofRun = Settings.ofRun().failOn();
+    return isSharedStart && ofRun.compareTo(settings.failOn()) < 0 ? ofRun : settings.failOn();
   }
 
   /** Keeps the findings of Spring's start-up apart from the test's, for the next check. */

@@ -73,7 +73,12 @@ record Settings(
 
     // Tests without the file rely on an annotation to replace the one around it.
     boolean hasFile = RunFile.exists();
-    Shape outerShape = hasFile || !named.namesCluster() ? shape : DEFAULTS.shape;
+    boolean isBare =
+        named.equals(Shape.DEFAULT)
+            && annotation.failOn() == FailOn.DEFAULT
+            && annotation.rollback();
+    boolean replaces = !hasFile && (named.namesCluster() || isBare);
+    Shape outerShape = replaces ? DEFAULTS.shape : shape;
     FailOn outerLevel = hasFile ? failOn : DEFAULTS.failOn;
 
     FailOn level = annotation.failOn() == FailOn.DEFAULT ? outerLevel : annotation.failOn();

@@ -3,6 +3,7 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotatedMethods;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 
+import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.Shape;
 import io.hsmbridge.run.Failure;
 import java.lang.reflect.Modifier;
@@ -44,7 +45,16 @@ final class SpringContexts implements ContextCustomizerFactory {
         found.begin(context);
       }
       found.beginStartUp();
-      SpringShutdown.watch(context, found.hsm);
+      SpringShutdown.watch(context, found.hsm::makeCurrentIfOpen);
+    }
+  }
+
+  /** Part of each other configuration of a run with the file; all are equal. */
+  private record OnRunHsm() implements ContextCustomizer {
+    @Override
+    public void customizeContext(
+        ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
+      SpringShutdown.watch(context, ManagedHsm::suspendCurrent);
     }
   }
 
@@ -87,7 +97,7 @@ final class SpringContexts implements ContextCustomizerFactory {
       // A class that never fails checks all the same, so that strict ones can share its context.
       boolean neverFails = settings.failOn() == FailOn.NEVER;
       FailOn failOn = neverFails ? FailOn.MAY_FAIL : settings.failOn();
-      Optional<Failure> failure = hsm.check(test, failOn, List.of());
+      Optional<Failure> failure = hsm.checkAlone(test, failOn);
 
       FailOn passes = failure.isEmpty() ? failOn : FailOn.NEVER;
       startUps.add(new StartUp(passes, settings.accepted().keySet(), settings.expected().keySet()));
@@ -106,10 +116,13 @@ final class SpringContexts implements ContextCustomizerFactory {
   @Override
   public ContextCustomizer createContextCustomizer(
       Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-    return Settings.of(fromOutside(testClass))
-        .filter(settings -> settings.test().isPresent() && !settings.describeRunHsm())
-        .map(settings -> new Customizer(settings.shape()))
-        .orElse(null);
+    Optional<Settings> own =
+        Settings.of(fromOutside(testClass))
+            .filter(settings -> settings.test().isPresent() && !settings.describeRunHsm());
+    if (own.isPresent()) {
+      return new Customizer(own.get().shape());
+    }
+    return RunFile.exists() ? new OnRunHsm() : null;
   }
 
   private static List<Class<?>> fromOutside(Class<?> type) {
@@ -152,7 +165,7 @@ final class SpringContexts implements ContextCustomizerFactory {
           .closeContext(root, DirtiesContext.HierarchyMode.EXHAUSTIVE);
 
       // The end of these beans goes into the report, but this class has not caused it.
-      found.hsm.check(root.getTestClass().getName(), FailOn.NEVER, List.of());
+      found.hsm.checkAlone(root.getTestClass().getName(), FailOn.NEVER);
       found.forgetIfClosed();
     }
   }

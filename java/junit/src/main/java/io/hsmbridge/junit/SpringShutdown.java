@@ -36,18 +36,22 @@ final class SpringShutdown
   }
 
   private final ConfigurableApplicationContext context;
-  private final ManagedHsm hsm;
+  private final Runnable useHsm;
   private boolean hasTurn;
 
-  private SpringShutdown(ConfigurableApplicationContext context, ManagedHsm hsm) {
+  private SpringShutdown(ConfigurableApplicationContext context, Runnable useHsm) {
     this.context = context;
-    this.hsm = hsm;
+    this.useHsm = useHsm;
   }
 
-  /** Watches a context that has no beans yet. Spring destroys the first bean last. */
-  static void watch(ConfigurableApplicationContext context, ManagedHsm hsm) {
+  /**
+   * Watches a context that has no beans yet. Spring destroys the first bean last.
+   *
+   * @param useHsm makes the context's HSM the one that providers get
+   */
+  static void watch(ConfigurableApplicationContext context, Runnable useHsm) {
     if (context.getBeanFactory() instanceof DefaultSingletonBeanRegistry beans) {
-      SpringShutdown shutdown = new SpringShutdown(context, hsm);
+      SpringShutdown shutdown = new SpringShutdown(context, useHsm);
       beans.registerDisposableBean(SpringShutdown.class.getName(), shutdown);
       context.addApplicationListener(shutdown);
       OPEN.add(shutdown);
@@ -61,10 +65,10 @@ final class SpringShutdown
 
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
-    if (event.getApplicationContext() == context && !hasTurn && hsm.isOpen() && isJvmEnding()) {
+    if (event.getApplicationContext() == context && !hasTurn && isJvmEnding()) {
       TURN.lock();
       hasTurn = true;
-      hsm.makeCurrent();
+      useHsm.run();
     }
   }
 

@@ -244,7 +244,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
     synchronized (this) {
       control = started;
       address = new Address(getHost(), getHsmPort());
-      OwnServers.add(address.host(), address.port());
+      OwnServers.add(address.host(), address.port(), authority);
     }
   }
 

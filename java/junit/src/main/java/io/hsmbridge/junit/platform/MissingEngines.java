@@ -2,6 +2,7 @@ package io.hsmbridge.junit.platform;
 
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedElement;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -20,12 +21,14 @@ import org.junit.platform.launcher.LauncherDiscoveryRequest;
  */
 final class MissingEngines implements LauncherDiscoveryListener {
 
+  private static final String RUN_WITH = "org.junit.runner.RunWith";
+
   private enum Engine {
     VINTAGE(
         "JUnit 4",
         "org.junit.vintage:junit-vintage-engine, in the version of your junit-jupiter",
         "org.junit.vintage.engine.VintageTestEngine",
-        List.of("org.junit.Test", "org.junit.runner.RunWith", "junit.framework.TestCase")),
+        List.of("org.junit.Test", RUN_WITH, "junit.framework.TestCase")),
     TESTNG(
         "TestNG",
         "org.junit.support:testng-engine",
@@ -71,7 +74,12 @@ final class MissingEngines implements LauncherDiscoveryListener {
   }
 
   private boolean complainsAbout(ClassSelector selector, Engine engine) {
-    boolean isLeftOut = marksOf(selector).anyMatch(engine.marks::contains);
+    List<String> marks = new ArrayList<>(marksOf(selector));
+    if (marks.stream().anyMatch(mark -> mark.startsWith("org.junit.jupiter."))) {
+      marks.remove(RUN_WITH); // left over from a migration
+    }
+
+    boolean isLeftOut = marks.stream().anyMatch(engine.marks::contains);
     if (isLeftOut) {
       complaint.accept(
           "The %s tests of %s do not run, because the JUnit Platform has no engine for them. Add the test dependency %s."
@@ -80,17 +88,18 @@ final class MissingEngines implements LauncherDiscoveryListener {
     return isLeftOut;
   }
 
-  private static Stream<String> marksOf(ClassSelector selector) {
+  private static List<String> marksOf(ClassSelector selector) {
     try {
-      return marksOf(selector.getJavaClass()).toList().stream();
+      return marksOf(selector.getJavaClass()).toList();
     } catch (PreconditionViolationException | LinkageError e) {
-      return Stream.empty(); // JUnit reports a class that it cannot load
+      return List.of(); // JUnit reports a class that it cannot load
     }
   }
 
   private static Stream<String> marksOf(Class<?> type) {
     Stream<String> annotations =
-        Stream.<AnnotatedElement>concat(Stream.of(type), Stream.of(type.getMethods()))
+        Stream.of(new AnnotatedElement[] {type}, type.getMethods(), type.getDeclaredMethods())
+            .flatMap(Arrays::stream)
             .flatMap(element -> Arrays.stream(element.getAnnotations()))
             .map(Annotation::annotationType)
             .map(Class::getName);

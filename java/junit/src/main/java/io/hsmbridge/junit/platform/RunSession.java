@@ -2,6 +2,7 @@ package io.hsmbridge.junit.platform;
 
 import io.hsmbridge.context.RunFile;
 import io.hsmbridge.fixture.ProviderJar;
+import io.hsmbridge.run.TestLocator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.platform.launcher.LauncherSession;
@@ -17,6 +18,10 @@ public final class RunSession implements LauncherSessionListener {
   private static final String PARENT_FIRST = "quarkus.class-loading.parent-first-artifacts";
   private static final String ARTIFACTS = "io.hsmbridge:hsmbridge,io.hsmbridge:hsmbridge-junit";
 
+  private static final String BYPASSED =
+      "A setting, such as -Dhsmbridge.home, names another HSM than that of"
+          + " hsmbridge.properties. Tests without @CloudHsmTest use that HSM, and its findings do not fail them.";
+
   private final List<String> failures = new CopyOnWriteArrayList<>();
 
   /** Creates the listener. */
@@ -24,8 +29,10 @@ public final class RunSession implements LauncherSessionListener {
 
   @Override
   public void launcherSessionOpened(LauncherSession session) {
-    if (RunFile.find().isPresent()) {
-      ProviderJar.requireOurs();
+    try {
+      checkSetUp();
+    } catch (IllegalStateException e) {
+      throw Console.failure(e.getMessage());
     }
     shareProviderWithQuarkus();
 
@@ -34,6 +41,15 @@ public final class RunSession implements LauncherSessionListener {
         .registerLauncherDiscoveryListeners(
             new Autodetection(), new MissingEngines(this::failOrWarn));
     session.getLauncher().registerTestExecutionListeners(new TestTracker(failures::add));
+  }
+
+  private static void checkSetUp() {
+    if (RunFile.find().isPresent()) {
+      ProviderJar.requireOurs();
+      if (TestLocator.fileInForce().isEmpty()) {
+        Console.warn(BYPASSED);
+      }
+    }
   }
 
   /**
@@ -53,7 +69,7 @@ public final class RunSession implements LauncherSessionListener {
     if (RunFile.exists()) {
       failures.add(message);
     } else {
-      System.err.println("hsmbridge: WARNING: " + message);
+      Console.warn(message);
     }
   }
 
@@ -62,7 +78,7 @@ public final class RunSession implements LauncherSessionListener {
     if (!failures.isEmpty()) {
       String message = String.join("\n\n", failures);
       failures.clear();
-      throw new IllegalStateException(message);
+      throw Console.failure(message);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.hsmbridge.junit.platform;
 
+import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.RunChecks;
@@ -15,10 +16,17 @@ import org.junit.platform.launcher.TestIdentifier;
 /** Reports the tests of all engines as they run, and judges what no extension has judged. */
 final class TestTracker implements TestExecutionListener {
 
+  private static final String PASSED_WHEN_REPEATED =
+      " has passed when it was run again, but its first failure was a finding, which still counts.";
+
   private final Consumer<String> atEnd;
+  private final Set<String> failedForFinding = new HashSet<>();
+  private long failedChecksAtLastEnd = RunningTests.failedChecks();
 
   /** Many tests can have one finding, whose remedy is needed once. */
   private final Set<Object> reported = new HashSet<>();
+
+  private volatile long checksAtLastStart;
 
   /** {@code atEnd} gets the messages with which the run must fail. */
   TestTracker(Consumer<String> atEnd) {
@@ -28,6 +36,7 @@ final class TestTracker implements TestExecutionListener {
   @Override
   public void executionStarted(TestIdentifier test) {
     RunningTests.started(test.getUniqueId());
+    checksAtLastStart = RunningTests.checks();
   }
 
   @Override
@@ -35,11 +44,32 @@ final class TestTracker implements TestExecutionListener {
     String name = nameOf(test);
     boolean hasFailed = result.getStatus() == TestExecutionResult.Status.FAILED;
     try {
-      RunChecks.checkByFile(name, hasFailed).ifPresent(failure -> report(name, failure));
+      watchRepetition(test, result);
+
+      // The check of the test's container gets what an extension's check has left.
+      boolean isJudged = test.isTest() && RunningTests.checks() != checksAtLastStart;
+      if (!isJudged) {
+        RunChecks.checkByFile(name, hasFailed).ifPresent(failure -> report(name, failure));
+      }
     } catch (RuntimeException e) {
       reportOnce(e.toString(), name + " cannot be judged: " + e.getMessage());
     } finally {
       RunningTests.finished(test.getUniqueId());
+      failedChecksAtLastEnd = RunningTests.failedChecks();
+    }
+  }
+
+  /**
+   * A build may run a failed test again, and that passes if the finding came from start-up code.
+   */
+  private void watchRepetition(TestIdentifier test, TestExecutionResult result) {
+    boolean hasFinding = RunningTests.failedChecks() != failedChecksAtLastEnd;
+    if (result.getStatus() == TestExecutionResult.Status.SUCCESSFUL) {
+      if (failedForFinding.remove(test.getUniqueId())) {
+        atEnd.accept(nameOf(test) + PASSED_WHEN_REPEATED);
+      }
+    } else if (hasFinding && RunFile.exists()) {
+      failedForFinding.add(test.getUniqueId());
     }
   }
 
