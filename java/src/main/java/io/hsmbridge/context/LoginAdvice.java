@@ -8,7 +8,8 @@ public final class LoginAdvice {
   /** Explains why a provider is logged in with system credentials. */
   public static String forSystemLogin() {
     if (RunningTests.hasAnnotationLoggedIn()) {
-      return " @CloudHsmTest has set them, and has registered a provider. If the program logs in itself, create src/test/resources/"
+      return " @CloudHsmTest has set them, and has registered a provider. If the program logs in"
+          + " itself, create src/test/resources/"
           + RunFile.NAME
           + ": hsmbridge then does neither. See docs/testing.md.";
     }

@@ -159,8 +159,9 @@ final class RunFileParser {
     }
     if (!listed.containsKey(login.get())) {
       throw new IllegalArgumentException(
-          "environment-login is the name of a user, but there is no line user.%s. Add that with a password, or correct the name"
-              .formatted(Quoting.printable(login.get())));
+          "environment-login is the name of a user, but there is no line user."
+              + Quoting.printable(login.get())
+              + ". Add that with a password, or correct the name");
     }
 
     Map<String, String> users = new LinkedHashMap<>();

@@ -61,7 +61,9 @@ public final class TestLocator {
         && isInAnnotatedInitializer()
         && !OwnServers.in(cluster).equals(cluster.servers())) {
       throw new ProviderInitializationException(
-          "This provider is created before @CloudHsmTest has started, and its server may be production's. Create src/test/resources/hsmbridge.properties, which gives it the test's HSM.",
+          "This provider is created before @CloudHsmTest has started, and its server may be"
+              + " production's. Create src/test/resources/hsmbridge.properties, which gives"
+              + " it the test's HSM.",
           null);
     }
   }

@@ -104,7 +104,7 @@ class RunFileParserTest {
         "twin = src/test/new    | twin = src\\\\test\\\\new",
         "twin = src/zäh         | twin = src/z\\u00e4h",
         "user.app = password    | USER.App = password",
-        "configure-jce = --disable-key-availability-check | configure-jce = --enable-key-availability-check, --disable-key-availability-check",
+        "configure-jce = --enable-ecdh-without-kdf | configure-jce = --enable-ecdh-without-kdf,",
       })
   void takesOtherSpellings(String usual, String other) throws IOException {
     assertEquals(parse(usual), parse(other));

@@ -28,11 +28,16 @@ import org.junit.jupiter.api.parallel.Resources;
  *
  * <p>Constructors, tests and their set-up methods can have parameters of the types {@link
  * java.security.Provider}, {@code AuthProvider}, {@code CloudHsmProvider}, {@link
- * io.hsmbridge.testing.TestHsm} and {@code TemporaryHsm}.
+ * io.hsmbridge.testing.TestHsm} and {@code TemporaryHsm}. The first parameter of a parameterized
+ * test always comes from its source.
  *
- * <p>A class has one HSM. What a test changes in it is undone after the test; keys from {@code
- * BeforeAll} methods stay until the class ends. With Spring, all classes that share an application
- * context share its HSM, so the keys of its beans stay valid.
+ * <p>A class has one HSM. What a test changes in it is undone after the test. Keys from {@code
+ * BeforeAll} methods stay until the class ends, as do those of constructors before JUnit 5.12.
+ *
+ * <p>With Spring, all classes that share an application context share its HSM, so the keys of its
+ * beans stay valid. If that is not the HSM of the file, {@code DirtiesContext} removes the keys
+ * that were created since the context started. Such a context also starts again if its start had a
+ * finding that the next class does not accept.
  *
  * <p>If the annotation of a method or a nested class describes another cluster, its tests get an
  * HSM of their own. {@link #asAws}, {@link #awsLimits} and {@link #rollback} always count as named,

@@ -423,7 +423,8 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   @Override
   public Path pkcs11Library() {
     throw new UnsupportedOperationException(
-        "A container has no PKCS#11 library for this JVM. Run the program in a container with mountClientIn, or use hsmbridge-junit.");
+        "A container has no PKCS#11 library for this JVM. Run the program in a container"
+            + " with mountClientIn, or use hsmbridge-junit.");
   }
 
   /**

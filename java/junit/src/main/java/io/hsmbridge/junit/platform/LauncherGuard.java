@@ -20,10 +20,11 @@ public final class LauncherGuard implements TestExecutionListener {
    */
   public LauncherGuard() {
     if (TestExecutionListener.class.getResource("LauncherSessionListener.class") == null) {
+      // Surefire does not show the message of the exception.
+      Console.warn(TOO_OLD);
       if (RunFile.exists()) {
         throw new IllegalStateException(TOO_OLD);
       }
-      Console.warn(TOO_OLD);
     }
   }
 }

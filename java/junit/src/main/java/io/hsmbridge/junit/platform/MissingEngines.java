@@ -23,6 +23,10 @@ final class MissingEngines implements LauncherDiscoveryListener {
 
   private static final String RUN_WITH = "org.junit.runner.RunWith";
 
+  private static final String NOT_RUN =
+      "The %s tests of %s do not run, because the JUnit Platform has no engine for them."
+          + " Add the test dependency %s.";
+
   private enum Engine {
     VINTAGE(
         "JUnit 4",
@@ -82,8 +86,7 @@ final class MissingEngines implements LauncherDiscoveryListener {
     boolean isLeftOut = marks.stream().anyMatch(engine.marks::contains);
     if (isLeftOut) {
       complaint.accept(
-          "The %s tests of %s do not run, because the JUnit Platform has no engine for them. Add the test dependency %s."
-              .formatted(engine.framework, selector.getClassName(), engine.artifact));
+          NOT_RUN.formatted(engine.framework, selector.getClassName(), engine.artifact));
     }
     return isLeftOut;
   }
