@@ -218,13 +218,12 @@ abstract class AnyHsm<T extends TestHsm & AutoCloseable> {
   }
 
   @Test
-  void findingFailsTheAssertion() throws Exception {
-    KeyGenerator generator = KeyGenerator.getInstance("AES", hsm.provider());
-    assertThrows(Exception.class, () -> generator.init(100));
+  void findingFailsTheAssertion() {
+    assertThrows(Exception.class, () -> Mac.getInstance("HmacMD5", hsm.provider()));
 
     Error failure = assertThrows(AssertionError.class, hsm::assertNoFindings);
 
-    assertTrue(failure.getMessage().contains("unsupported-key"), failure.getMessage());
+    assertTrue(failure.getMessage().contains("unsupported-algorithm"), failure.getMessage());
   }
 
   private SecretKey newKey(String label) throws Exception {
