@@ -124,3 +124,6 @@ def test_other_parameters_that_the_jdk_refuses_do_not_reach_the_hsm(jvm):
 
     with refused("java.security.InvalidAlgorithmParameterException"):
         generator.initialize(java("java.security.spec.ECGenParameterSpec")("secp256k1"))
+
+    generator.initialize(256)
+    assert generator.generateKeyPair().getPrivate().getEncoded() is not None

@@ -1,30 +1,35 @@
 package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
+import io.hsmbridge.software.Software;
 import java.security.InvalidAlgorithmParameterException;
-import java.security.InvalidParameterException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyPairGeneratorSpi;
+import java.security.NoSuchAlgorithmException;
+import java.security.Provider;
 import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
+import java.util.Optional;
 
 /**
  * The generator for a program that names no provider, after an earlier provider has refused its
  * parameters. JCA then skips each {@link KeyPairGenerator}, and tries only plain SPIs.
  *
- * <p>It takes over only for AWS's attribute maps. Other parameters may be meant for a later
- * provider, as a curve for BouncyCastle is, and the HSM's refusal would be a false finding.
+ * <p>It uses the HSM only for AWS's attribute maps. Other parameters may be meant for a later
+ * provider, as a curve for BouncyCastle is, and the HSM's refusal would be a false finding. JCA
+ * never returns to the earlier provider, so this class passes them on to it: keytool tries two
+ * kinds of parameters for one generator.
  */
 final class FailoverPairGenerator extends KeyPairGeneratorSpi {
 
-  private static final String ONLY_MAPS = "Name the provider, or give it a KeyPairAttributesMap.";
+  private final KeyPairGeneratorSpi inHsm;
+  private KeyPairGeneratorSpi chosen;
 
-  private final HsmKeyPairGenerator generator;
-  private boolean isChosen;
-
-  FailoverPairGenerator(HsmKeyPairGenerator generator) {
-    this.generator = generator;
+  FailoverPairGenerator(HsmKeyPairGenerator inHsm) throws NoSuchAlgorithmException {
+    this.inHsm = inHsm;
+    Optional<Provider.Service> earlier = Software.service("KeyPairGenerator", inHsm.getAlgorithm());
+    chosen = earlier.isPresent() ? (KeyPairGeneratorSpi) earlier.get().newInstance(null) : inHsm;
   }
 
   /** Returns whether JCA is looking for the next provider of a generator in this thread. */
@@ -37,28 +42,19 @@ final class FailoverPairGenerator extends KeyPairGeneratorSpi {
   @Override
   public void initialize(AlgorithmParameterSpec parameters, SecureRandom random)
       throws InvalidAlgorithmParameterException {
-    if (!isChosen && !(parameters instanceof KeyPairAttributesMap)) {
-      throw new InvalidAlgorithmParameterException(ONLY_MAPS);
+    if (parameters instanceof KeyPairAttributesMap) {
+      chosen = inHsm;
     }
-    generator.initialize(parameters, random);
-    isChosen = true;
+    chosen.initialize(parameters, random);
   }
 
   @Override
   public void initialize(int bits, SecureRandom random) {
-    requireChosen();
-    generator.initialize(bits, random);
+    chosen.initialize(bits, random);
   }
 
   @Override
   public KeyPair generateKeyPair() {
-    requireChosen();
-    return generator.generateKeyPair();
-  }
-
-  private void requireChosen() {
-    if (!isChosen) {
-      throw new InvalidParameterException(ONLY_MAPS);
-    }
+    return chosen.generateKeyPair();
   }
 }
