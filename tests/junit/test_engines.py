@@ -46,6 +46,12 @@ def test_the_run_fails_at_its_end_and_names_the_test(engines, name, guilty):
     assert run.end.endswith(HOW_TO_EXPECT)
 
 
+def test_the_finding_of_a_test_that_fails_anyway_counts_too(engines):
+    run = engines.run("Engines$Flaky", file=FILE)
+
+    assert run.end.startswith("Engines$Flaky.failsForAnotherReason: This would fail in production.")
+
+
 def test_spock_fails_the_feature(engines):
     run = engines.run("OrdersSpec", file=FILE)
 

@@ -27,6 +27,15 @@ public final class Engines {
     }
   }
 
+  public static class Flaky {
+    @Test
+    public void failsForAnotherReason() throws Exception {
+      Program.start();
+      Program.swallowRefusal();
+      throw new AssertionError("A build may repeat this test, and it may then pass");
+    }
+  }
+
   @RunWith(JUnit4.class)
   public static class Migrated {
     @org.junit.jupiter.api.Test

@@ -46,23 +46,22 @@ public final class RunChecks {
    * Judges a test as the {@link RunFile} says, unless an annotation has it judged. It costs nothing
    * until a test has used an HSM.
    *
-   * @param hasFailed whether the test fails anyway, so that its findings only go into the report
    * @throws IllegalStateException as {@link RunHsm#get} and {@link #check}
    */
-  public static Optional<Failure> checkByFile(String test, boolean hasFailed) {
+  public static Optional<Failure> checkByFile(String test) {
     if (RunningTests.annotatedHome().isPresent() || !RunFile.exists()) {
       return Optional.empty();
     }
 
     Optional<String> error = RunHsm.takeError();
     if (error.isPresent()) {
-      return error.filter(unused -> !hasFailed).map(Failure::of);
+      return error.map(Failure::of);
     }
     if (!RunHsm.isWanted()) {
       return Optional.empty();
     }
 
-    String failOn = hasFailed ? "never" : RunFile.find().orElseThrow().failOn();
+    String failOn = RunFile.find().orElseThrow().failOn();
     return check(test, failOn, RunHsm.get(), List.of());
   }
 }

@@ -96,7 +96,7 @@ public final class RunExtension
   }
 
   private static Optional<AssertionError> check(ExtensionContext test, Throwable thrown) {
-    return RunChecks.checkByFile(Findings.nameOf(test), false)
+    return RunChecks.checkByFile(Findings.nameOf(test))
         .map(failure -> Findings.errorFor(failure, test, thrown));
   }
 }

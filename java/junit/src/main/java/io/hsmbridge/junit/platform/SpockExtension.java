@@ -27,7 +27,7 @@ public final class SpockExtension implements IGlobalExtension {
 
     String test =
         iteration.getSpec().getReflection().getName() + "." + iteration.getFeature().getName();
-    Optional<Failure> failure = RunChecks.checkByFile(test, false);
+    Optional<Failure> failure = RunChecks.checkByFile(test);
     if (failure.isPresent()) {
       throw failure.get().asError(Failure.Form.FILE, null);
     }

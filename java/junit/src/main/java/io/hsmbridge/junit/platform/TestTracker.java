@@ -42,14 +42,15 @@ final class TestTracker implements TestExecutionListener {
   @Override
   public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
     String name = nameOf(test);
-    boolean hasFailed = result.getStatus() == TestExecutionResult.Status.FAILED;
+    // A failed assertion is not how a refusal ends a test.
+    Throwable thrown = result.getThrowable().filter(Exception.class::isInstance).orElse(null);
     try {
       watchRepetition(test, result);
 
       // The check of the test's container gets what an extension's check has left.
       boolean isJudged = test.isTest() && RunningTests.checks() != checksAtLastStart;
       if (!isJudged) {
-        RunChecks.checkByFile(name, hasFailed).ifPresent(failure -> report(name, failure));
+        RunChecks.checkByFile(name).ifPresent(failure -> report(name, failure, thrown));
       }
     } catch (RuntimeException e) {
       reportOnce(e.toString(), name + " cannot be judged: " + e.getMessage());
@@ -73,9 +74,9 @@ final class TestTracker implements TestExecutionListener {
     }
   }
 
-  private void report(String test, Failure failure) {
+  private void report(String test, Failure failure, Throwable thrown) {
     Object kind = failure.names().isEmpty() ? failure.text() : failure.names();
-    reportOnce(kind, test + ": " + failure.asError(Failure.Form.FILE, null).getMessage());
+    reportOnce(kind, test + ": " + failure.asError(Failure.Form.FILE, thrown).getMessage());
   }
 
   private void reportOnce(Object kind, String message) {
