@@ -15,8 +15,8 @@ def runtime_folder() -> Path | None:
     return None
 
 
-def own_command() -> list[str]:
+def own_command(module: str = "bridge.cli") -> list[str]:
     """Return the command that runs hsmbridge once more. If this Python ignores the user's variables, so does that."""
     if sys.flags.isolated:
-        return [sys.executable, "-I", "-m", "bridge.cli"]
-    return [sys.executable, "-m", "bridge.cli"]
+        return [sys.executable, "-I", "-m", module]
+    return [sys.executable, "-m", module]

@@ -28,6 +28,7 @@ from bridge.locate.config_file import ConfigFile
 from bridge.locate.rules import RULES
 from bridge.pkcs11 import INTERFACE
 from bridge.pkcs11.build import TREE_MODULE
+from bridge.runtime import own_command
 from bridge.server.control import stop
 from bridge.server.daemon_startup import Service, serve_in_background
 from bridge.server.home_lock import RECORD
@@ -126,8 +127,7 @@ def _addresses(home: Path) -> list[Address]:
 
 def _start_daemon(home: Path) -> None:
     # Not a fork of this process, which may host a JVM.
-    isolation = ["-I"] if sys.flags.isolated else []
-    command = [sys.executable, *isolation, "-m", __name__, str(home)]
+    command = [*own_command(__name__), str(home)]
     ran = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     if ran.returncode != 0:
         raise HsmError(ReturnCode.FUNCTION_FAILED, f"The daemon for the HSM in {home} did not start. {ran.stderr}")
