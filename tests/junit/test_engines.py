@@ -41,7 +41,8 @@ def without_vintage(engines):
 def test_the_run_fails_at_its_end_and_names_the_test(engines, name, guilty):
     run = engines.run(name, file=FILE)
 
-    assert (run.count(), run.failures()) == (2, {})
+    assert run.count() == 2
+    assert run.failures() == {}
     assert run.end.startswith(f"{guilty}: This would fail in production.")
     assert run.end.endswith(HOW_TO_EXPECT)
 
@@ -64,7 +65,9 @@ def test_spock_fails_the_feature(engines):
 def test_a_line_of_the_file_lets_all_pass(engines, line):
     run = engines.run("Engines$Vintage", "Engines$Cucumber", "OrdersSpec", file=f"{FILE}\n{line}")
 
-    assert (run.count(), run.failures(), run.end) == (6, {}, "")
+    assert run.count() == 6
+    assert run.failures() == {}
+    assert run.end == ""
 
 
 def test_tests_without_an_engine_fail_a_run_with_the_file(engines):
@@ -84,4 +87,6 @@ def test_without_the_file_they_get_a_warning(engines):
 def test_junit_4_on_the_class_path_alone_is_no_reason_to_complain(engines):
     run = without_vintage(engines).run("WithFile$WithoutHsm", "Engines$Migrated", file=FILE)
 
-    assert (run.count(), run.end, run.errors) == (2, "", "")
+    assert run.count() == 2
+    assert run.end == ""
+    assert run.errors == ""

@@ -105,7 +105,8 @@ def test_a_program_that_starts_once_is_told_that_it_cannot_have_two_clusters(jun
 def test_a_property_for_another_hsm_gets_a_warning_and_does_not_mislead_the_annotation(junit):
     run = junit.run("WithFile$StartingOnce", file=FILE, options=["-Dhsmbridge.home=/nowhere"])
 
-    assert (run.count(), run.failures()) == (2, {})
+    assert run.count() == 2
+    assert run.failures() == {}
     assert run.errors.startswith("hsmbridge: WARNING: A setting, such as -Dhsmbridge.home, names another HSM")
 
 

@@ -99,7 +99,8 @@ def test_with_the_file_beans_start_the_application_and_have_the_hsm_of_their_tes
     run = junit.run(*(f"SpringApplications${name}" for name in names), spring=True, file="user.orders = test-password")
 
     assert run.failures() == {}
-    assert (run.count(), run.end) == (16, "")
+    assert run.count() == 16
+    assert run.end == ""
 
 
 @pytest.fixture(scope="module")

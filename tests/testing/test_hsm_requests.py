@@ -86,14 +86,16 @@ def test_nobody_connects_before_the_test_has_asked_for_the_address(client):
 
     endpoint = client.request("endpoint")
 
-    assert (endpoint["host"], endpoint["port"]) == ("127.0.0.1", int(port))
+    assert endpoint["host"] == "127.0.0.1"
+    assert endpoint["port"] == int(port)
     connect(address, ca=Path(endpoint["ca"])).close()
 
 
 def test_a_request_gives_users_their_passwords(client):
     answer = client.send("--user 'Orders=a = b, or not' --user batch=test-password")
 
-    assert (answer["user"], answer["password"]) == ("orders", "a = b, or not")
+    assert answer["user"] == "orders"
+    assert answer["password"] == "a = b, or not"
 
 
 def test_the_command_line_takes_no_password(machine):
