@@ -14,8 +14,6 @@ import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
 import io.hsmbridge.run.TestLocator;
-import io.hsmbridge.socket.RefusedLogin;
-import io.hsmbridge.socket.StoredLogin;
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.file.Path;
@@ -36,22 +34,20 @@ public final class Connection {
 
   private static final AtomicReference<Connection> LENT = new AtomicReference<>();
 
-  /**
-   * The last refused login with system credentials. The JDK creates a provider from {@code
-   * java.security} at least twice, and more often if that fails, so one wrong password would soon
-   * lock the account.
-   */
-  private static final AtomicReference<RefusedLogin> LAST_REFUSED = new AtomicReference<>();
-
   private final Approvals approvals = new Approvals(this);
   private final Observer observer = new Observer(this);
-  private final JvmEnvironment environment;
-  private final boolean hasLimits;
+
+  /** Null unless the JDK has created the provider. */
+  private final DeferredOpening deferred;
 
   /** The program's configuration; null for the default HSM, whose providers can share a session. */
   private final ClusterConfig cluster;
 
+  /** Null until a deferred connection is open. It is set last, and so publishes the next two. */
   private volatile SharedSession session;
+
+  private JvmEnvironment environment;
+  private boolean hasLimits;
   private String systemUser;
   private ExplicitLogin explicitLogin;
   private volatile boolean ownLogin;
@@ -61,11 +57,22 @@ public final class Connection {
   private record ExplicitLogin(String user, String line) {}
 
   private Connection(Locator.Result found, ClusterConfig cluster) {
-    this.session = new SharedSession(found);
     this.cluster = cluster;
+    this.deferred = null;
     this.environment = new JvmEnvironment(found.finding());
     this.hasLimits = appliesLimits(found.engine());
+    this.session = new SharedSession(found);
     Connections.add(this);
+  }
+
+  private Connection(DeferredOpening deferred) {
+    this.cluster = null;
+    this.deferred = deferred;
+  }
+
+  /** Returns a connection for a provider that the JDK is creating; see {@link DeferredOpening}. */
+  public static Connection deferredFor(Provider provider) {
+    return new Connection(new DeferredOpening(provider));
   }
 
   /** Opens a session with the default HSM, see {@link TestLocator}. */
@@ -110,17 +117,12 @@ public final class Connection {
    * the lent connection if that has the same user or no user yet. Otherwise it is a new one, which
    * shares the session of other default providers with the same user. A lent connection stays lent
    * if the login fails.
-   *
-   * @param byProgram whether the program creates the provider; if JCA does, a lent connection stays
-   *     lent
    */
-  public static Connection forNewProvider(boolean byProgram)
+  public static Connection forNewProvider()
       throws IOException, ProviderInitializationException, LoginException {
-    if (byProgram) {
-      RunningTests.prepare();
-    }
+    RunningTests.prepare();
 
-    Connection lent = byProgram ? LENT.getAndSet(null) : null;
+    Connection lent = LENT.getAndSet(null);
     if (lent != null && (lent.ownLogin || lent.justLoggedIn)) {
       lent.justLoggedIn = false;
       return lent;
@@ -141,6 +143,46 @@ public final class Connection {
 
     connection.release();
     return lent;
+  }
+
+  /** Returns whether there is a session; a deferred connection has none before its first use. */
+  public boolean isOpen() {
+    return session != null;
+  }
+
+  /** Returns whether there is a session, or this thread may try to open one. */
+  public boolean isUsable() {
+    return isOpen() || deferred.isPossible();
+  }
+
+  /**
+   * Opens a deferred connection, unless it is open.
+   *
+   * @throws HsmException with the reason, if it cannot be opened
+   */
+  public void requireOpen() {
+    if (isOpen()) {
+      return;
+    }
+    // Before the lock: the thread that holds it may be waiting for the JDK's list of providers.
+    if (!deferred.isPossible()) {
+      throw new HsmException(
+          ReturnCodes.DEVICE_REMOVED,
+          "The provider CloudHSM cannot connect while the JDK is loading providers. Use it later.");
+    }
+    openDeferred();
+  }
+
+  private synchronized void openDeferred() {
+    if (isOpen()) {
+      return;
+    }
+    Connection opened = deferred.open();
+    environment = opened.environment;
+    hasLimits = opened.hasLimits;
+    systemUser = opened.systemUser;
+    session = opened.session;
+    Connections.add(this);
   }
 
   /** Ends the session unless other providers share it. */
@@ -177,6 +219,7 @@ public final class Connection {
   }
 
   public Engine engine() {
+    requireOpen();
     return session.engine;
   }
 
@@ -184,7 +227,13 @@ public final class Connection {
     return session.address();
   }
 
+  /** Returns whether another provider may use the keys of this one, which is open. */
   public boolean sharesKeysWith(Connection other) {
+    try {
+      other.requireOpen();
+    } catch (HsmException e) {
+      return false; // the log has the reason
+    }
     return session == other.session;
   }
 
@@ -200,8 +249,12 @@ public final class Connection {
    * Reports the findings in a provider's environment to the engine, on the provider's first use.
    */
   public void reportEnvironment(Provider provider) {
+    if (!isOpen()) {
+      return;
+    }
     environment.report(
         provider,
+        deferred != null && deferred.isAsService(),
         (name, detail) -> observer.found(name, detail, "", Work.NONE, ExceptionMapping::unchecked));
   }
 
@@ -263,10 +316,8 @@ public final class Connection {
       return;
     }
 
-    // If the program creates the provider itself, each attempt goes to the HSM.
-    boolean reuseRefusal = JdkProviderLoader.isLoading();
     try (Credentials credentials = found.get()) {
-      credentials.passTo((user, password) -> loginWith(user, password, reuseRefusal));
+      credentials.passTo(engine()::login);
       systemUser = credentials.user();
       engine().readLoginFrom(Connection::passSystemCredentials);
       join(systemUser);
@@ -276,23 +327,6 @@ public final class Connection {
           isWrong
               ? new HsmException(e.code(), e.getMessage() + " The password came from HSM_PASSWORD.")
               : e);
-    }
-  }
-
-  private void loginWith(String user, byte[] password, boolean reuseRefusal) {
-    StoredLogin login = new StoredLogin(user, password);
-    RefusedLogin last = LAST_REFUSED.get();
-    if (reuseRefusal && last != null && !last.allows(login)) {
-      throw new HsmException(last.refusal().code(), last.refusal().getMessage());
-    }
-
-    try {
-      engine().login(user, password);
-    } catch (HsmException e) {
-      if (RefusedLogin.isAboutCredentials(e)) {
-        LAST_REFUSED.set(new RefusedLogin(login, e, null));
-      }
-      throw e;
     }
   }
 
@@ -306,8 +340,17 @@ public final class Connection {
             });
   }
 
-  /** Refuses an explicit login or logout while system credentials are in use. */
-  public synchronized void requireExplicitLogin() {
+  /**
+   * Refuses an explicit login or logout while system credentials are in use.
+   *
+   * @throws LoginException if a deferred connection cannot be opened
+   */
+  public synchronized void requireExplicitLogin() throws LoginException {
+    try {
+      requireOpen();
+    } catch (HsmException e) {
+      throw ExceptionMapping.withCause(new LoginException(e.getMessage()), e);
+    }
     if (systemUser != null) {
       throw new IllegalStateException(
           "Explict login unavailable using system credentials." + LoginAdvice.forSystemLogin());

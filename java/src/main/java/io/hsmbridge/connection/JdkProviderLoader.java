@@ -1,33 +1,42 @@
 package io.hsmbridge.connection;
 
 import java.lang.StackWalker.StackFrame;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.logging.Level;
-import java.util.logging.Logger;
+import java.util.regex.Pattern;
 
 /**
- * Detects that the JDK is loading the provider, for {@code java.security} or keytool's {@code
- * -providerclass}. The JDK drops the reason of a failure and reports only that there is no such
- * provider, so this class logs it.
+ * Detects that the JDK, and not the program, creates a provider. It does so for {@code
+ * java.security}, for keytool's options, and whenever it searches the services of the class path.
  */
 public final class JdkProviderLoader {
 
-  private static final Logger LOGGER = Logger.getLogger("io.hsmbridge.connection");
-
-  /** The JDK retries often, and fails each time for the same reason. */
-  private static final AtomicReference<String> LAST_LOGGED = new AtomicReference<>();
+  /** The classes between a provider's constructor and the code that has called it. */
+  private static final Pattern CONSTRUCTION =
+      Pattern.compile(
+          "io\\.hsmbridge\\.connection\\..*|com\\.amazonaws\\..*\\.CloudHsmProvider|java\\.lang\\..*");
 
   private JdkProviderLoader() {}
 
-  /** Logs why the provider could not be created, unless the caller sees the exception. */
-  public static void logFailure(Exception reason) {
-    String message = String.valueOf(reason.getMessage());
-    if (isLoading() && !message.equals(LAST_LOGGED.getAndSet(message))) {
-      LOGGER.log(Level.SEVERE, "There is no provider CloudHSM: {0}", message);
-    }
+  /** Returns whether the JDK has called the constructor that is running in this thread. */
+  public static boolean isCreator() {
+    return isCreatorAsService() || isLoading();
   }
 
-  /** Returns whether the JDK is loading a provider in this thread and would drop an exception. */
+  /**
+   * Returns whether the JDK has called the constructor because the jar declares a service. A
+   * program's own service that creates a provider does not count.
+   */
+  static boolean isCreatorAsService() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .map(StackFrame::getClassName)
+                    .dropWhile(CONSTRUCTION.asMatchPredicate())
+                    .limit(1)
+                    .anyMatch(caller -> caller.startsWith("java.util.ServiceLoader")));
+  }
+
+  /** Returns whether the JDK is loading any provider in this thread. */
   public static boolean isLoading() {
     return StackWalker.getInstance().walk(frames -> frames.anyMatch(JdkProviderLoader::isLoader));
   }

@@ -26,7 +26,6 @@ public final class JvmEnvironment {
    */
   public static volatile boolean generatesForKeytool;
 
-  private final boolean asService = ReplaceableProvider.isCreatedAsService();
   private final String configuration;
   private volatile boolean reported;
 
@@ -34,7 +33,7 @@ public final class JvmEnvironment {
     this.configuration = configuration;
   }
 
-  void report(Provider provider, BiConsumer<String, String> use) {
+  void report(Provider provider, boolean asService, BiConsumer<String, String> use) {
     // Asking for the list of providers while the JDK loads one would drop that one from the list.
     if (reported || JdkProviderLoader.isLoading()) {
       return;

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Tells the engine what only the provider knows: what a program asks for, and where. It decides
@@ -81,7 +82,7 @@ public final class Observer {
 
   /** Gives the engine the place of a call that it may have recorded as a refusal. */
   static void locateRefusal(Engine engine) {
-    tell(engine, same -> same.noteRequest("refusal", 0, 0, place()));
+    tell(() -> engine, same -> same.noteRequest("refusal", 0, 0, place()));
   }
 
   /** Makes {@link #usedAlgorithm} report the next use of a family. Call it after the request. */
@@ -192,14 +193,14 @@ public final class Observer {
   }
 
   private boolean tell(Consumer<Engine> message) {
-    return tell(connection.engine(), message);
+    return tell(connection::engine, message);
   }
 
   /** Returns false if the daemon does not know the message. */
-  private static boolean tell(Engine engine, Consumer<Engine> message) {
+  private static boolean tell(Supplier<Engine> engine, Consumer<Engine> message) {
     try {
       if (!SoftwareOnlyThreads.isMarked()) {
-        message.accept(engine);
+        message.accept(engine.get());
       }
       return true;
     } catch (HsmException e) {

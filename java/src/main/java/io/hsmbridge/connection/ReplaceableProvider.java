@@ -17,24 +17,6 @@ public final class ReplaceableProvider {
   }
 
   /**
-   * Returns whether the program creates the provider. JCA also creates providers when it searches
-   * for a service.
-   */
-  public static boolean isCreatedByProgram() {
-    return !isCreatedAsService() && !isCalledBy("sun.security.jca.ProviderConfig");
-  }
-
-  /** Returns whether a provider is being created because the jar declares it as a service. */
-  public static boolean isCreatedAsService() {
-    return isCalledBy("java.util.ServiceLoader");
-  }
-
-  private static boolean isCalledBy(String className) {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(at -> at.getClassName().startsWith(className)));
-  }
-
-  /**
    * Removes the host's provider from the list; the constructor of the program's provider calls
    * this.
    */

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  * closer to being locked, so the same one is sent only once more. Tries do not count while the
  * account is locked.
  */
-public final class RefusedLogin {
+final class RefusedLogin {
 
   private static final long PAUSE = TimeUnit.SECONDS.toNanos(30);
   private static final long PAUSE_WHILE_LOCKED = TimeUnit.SECONDS.toNanos(2);
@@ -21,7 +21,7 @@ public final class RefusedLogin {
   private final long since = System.nanoTime();
 
   /** Records a refusal; {@code last} is the previous one, or null. */
-  public RefusedLogin(StoredLogin login, HsmException refusal, RefusedLogin last) {
+  RefusedLogin(StoredLogin login, HsmException refusal, RefusedLogin last) {
     this.login = login;
     this.refusal = refusal;
     int before = last != null && last.login.equals(login) ? last.wrong : 0;
@@ -29,7 +29,7 @@ public final class RefusedLogin {
   }
 
   /** Returns whether a refusal is about the user's name, password or account. */
-  public static boolean isAboutCredentials(HsmException e) {
+  static boolean isAboutCredentials(HsmException e) {
     return e.code() == ReturnCodes.PIN_INCORRECT || e.code() == ReturnCodes.PIN_LOCKED;
   }
 
@@ -38,16 +38,12 @@ public final class RefusedLogin {
   }
 
   /** Returns whether a login may be tried now. */
-  public boolean allows(StoredLogin next) {
+  boolean allows(StoredLogin next) {
     if (!login.equals(next)) {
       return true;
     }
     long passed = System.nanoTime() - since;
     return isLocked() ? passed >= PAUSE_WHILE_LOCKED : wrong < MAX_WRONG && passed >= PAUSE;
-  }
-
-  public HsmException refusal() {
-    return refusal;
   }
 
   /** Returns the exception for operations that fail without another try. */

@@ -47,7 +47,7 @@ final class HsmSecureRandom extends SecureRandomSpi {
 
   @Override
   protected void engineNextBytes(byte[] bytes) {
-    if (SoftwareOnlyThreads.isMarked()) {
+    if (SoftwareOnlyThreads.isMarked() || anySource && !connection.isOpen()) {
       Software.nextBytes(bytes);
       return;
     }

@@ -27,6 +27,10 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   private static final Set<String> WITHOUT_KEY =
       Set.of("KeyFactory", "KeyGenerator", "KeyPairGenerator", "Mac", "SecretKeyFactory");
 
+  /** The services that work without a connection, so that any JVM has them at any time. */
+  private static final Set<String> WITHOUT_CONNECTION =
+      Set.of("AlgorithmParameters", "MessageDigest", "SecureRandom");
+
   /**
    * Classes that need keys for themselves: the JDK's own, except its tools, which act for a user.
    * Of XML signatures, also in Apache's library and OpenSAML, only those that read a KeyValue
@@ -100,6 +104,10 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
 
+    if (!connection.isOpen() && !WITHOUT_CONNECTION.contains(row.type())) {
+      connect();
+    }
+
     connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
     observe(spi, finding != null && isNeeded());
@@ -107,6 +115,22 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       return new FailoverPairGenerator(generator);
     }
     return spi;
+  }
+
+  /**
+   * Opens the connection of a provider that the JDK has created. Until then the program has no key
+   * of the HSM, so the JDK needs only the keystore, for {@code javax.net.ssl.keyStoreType}. With
+   * the other services it probes for algorithms while it initialises TLS, and must not connect.
+   */
+  private void connect() throws NoSuchAlgorithmException {
+    if (!row.type().equals("KeyStore") && isForTheJdk()) {
+      throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
+    }
+    try {
+      connection.requireOpen();
+    } catch (HsmException e) {
+      throw noSuchAlgorithm(e);
+    }
   }
 
   /**
@@ -215,7 +239,8 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
         || className.startsWith("sun.security.jca.")
         || className.startsWith("javax.crypto.")
         || className.startsWith("java.security.KeyFactory")
-        || className.startsWith("java.security.KeyPairGenerator");
+        || className.startsWith("java.security.KeyPairGenerator")
+        || className.startsWith("java.security.Signature");
   }
 
   /** Accepts keys of this HSM, and software keys only if no other provider has the algorithm. */

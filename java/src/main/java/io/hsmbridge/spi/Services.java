@@ -40,10 +40,14 @@ public final class Services {
 
   /**
    * Returns a service under the requested name or alias, or null if the strict mode hides it from
-   * the caller. For a missing service, see {@link FallbackService}.
+   * the caller or the provider cannot connect yet. For a missing service, see {@link
+   * FallbackService}.
    */
   public static Provider.Service withName(
       Connection connection, Provider.Service service, String type, String name) {
+    if (!connection.isUsable()) {
+      return null;
+    }
     if (service == null) {
       AlgorithmRequests.lacks(connection, type, name);
       return FallbackService.of(connection, type, name);

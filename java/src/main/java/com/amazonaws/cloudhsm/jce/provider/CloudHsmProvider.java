@@ -72,6 +72,9 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
    * cloudhsm-jce.cfg}, or in the hsmbridge home. In a test with {@code hsmbridge.properties} or
    * {@code CloudHsmTest}, each provider gets the test's HSM.
    *
+   * <p>If the JDK creates the provider, as for {@code java.security}, it connects at its first use
+   * instead. A failure is then logged, and removes the provider from the JVM's list.
+   *
    * @throws IOException if the configuration file, or a file that it names, cannot be read
    * @throws ProviderInitializationException if no HSM can be reached or opened; the message lists
    *     what was tried
@@ -79,15 +82,10 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
    */
   public CloudHsmProvider() throws IOException, ProviderInitializationException, LoginException {
     super(PROVIDER_NAME, VERSION, INFO);
-    boolean byProgram = ReplaceableProvider.isCreatedByProgram();
-    try {
-      connection = Connection.forNewProvider(byProgram);
-    } catch (IOException | ProviderInitializationException | LoginException e) {
-      JdkProviderLoader.logFailure(e);
-      throw e;
-    }
+    boolean byJdk = JdkProviderLoader.isCreator();
+    connection = byJdk ? Connection.deferredFor(this) : Connection.forNewProvider();
     Services.of(this, connection).forEach(this::putService);
-    if (byProgram) {
+    if (!byJdk) {
       ReplaceableProvider.removeOffered();
       connection.observer().connected();
       registration = new Registration(this, PROVIDER_NAME);
