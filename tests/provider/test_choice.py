@@ -91,6 +91,11 @@ def test_refusal_by_all_providers_has_our_reason(account, algorithm):
         sign(algorithm, key)
 
 
+def test_refusal_of_an_algorithm_that_the_hsm_lacks_points_to_the_algorithm(jvm, pairs):
+    with refused(INVALID_KEY, "lacks the algorithm", "-sigalg"):
+        sign("SHA3-256withRSA", pairs["RSA"].getPrivate())
+
+
 def test_software_keys_use_the_hsm_if_no_other_provider_has_the_algorithm(jvm, software_pairs):
     pair = software_pairs["RSA"]
     name = "SHA256withRSA/PSS"

@@ -78,9 +78,10 @@ public final class ProviderSelectionGuard {
                 + key
                 + (key.isDestroyed()
                     ? " is destroyed."
-                    : " stays in the HSM, so only its own provider can use it. Register that provider with"
-                        + " Security.addProvider, or pass it to getInstance, as in getInstance(algorithm,"
-                        + " keyStore.getProvider()). If it is registered, it refused too, and passing it shows why.")));
+                    : " stays in the HSM, so only its own provider can use it. If that is registered, it lacks"
+                        + " the algorithm, as for SHA-3, or has refused the key: choose another algorithm (-sigalg in"
+                        + " the JDK's tools), or see why with getInstance(algorithm, keyStore.getProvider())."
+                        + " Otherwise register it with Security.addProvider.")));
   }
 
   /**
