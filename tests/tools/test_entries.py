@@ -10,7 +10,7 @@ from cryptography.x509.oid import SignatureAlgorithmOID
 
 from bridge.engine import Attribute, KeyType
 from support.jvm.authority import write_trust
-from support.jvm.tools import STORE, STOREPASS
+from support.jvm.tools import EC_PAIR, STORE, STOREPASS
 
 IMPORTED = 'Warning: the key "moved" was generated in software and imported into the HSM'
 REMEDY = (
@@ -55,6 +55,17 @@ def test_storepasswd_changes_the_password_of_the_file(tools, authority):
         pkcs12.load_pkcs12(content, STOREPASS.encode())
     loaded = pkcs12.load_pkcs12(content, b"another-password")
     assert [certificate.friendly_name for certificate in loaded.additional_certs] == [b"root".hex().encode()]
+
+
+@pytest.mark.parametrize("generate", [EC_PAIR, ("-genseckey", "-keyalg", "AES", "-keysize", "256")])
+def test_keypasswd_says_that_it_changes_nothing(tools, generate):
+    assert "-keypasswd" not in tools.keytool(*generate, "-alias", "key", "-keypass", STOREPASS, *STORE)
+    before = tools.keys()
+
+    output = tools.keytool("-keypasswd", "-alias", "key", "-new", "another-password", *STORE)
+
+    assert 'Warning: -keypasswd changes nothing. The key "key" has no password of its own' in output
+    assert tools.keys() == before
 
 
 def test_importkeystore_imports_a_key_with_one_warning(tools, authority):

@@ -68,6 +68,21 @@ final class KeyStoreEntrySetter {
     if (chain != null && chain.length > 0) {
       certificates.put(alias, key instanceof PrivateKey, List.of(chain));
     }
+    if (isForKeypasswd()) {
+      System.err.println(
+          "Warning: -keypasswd changes nothing. The key \""
+              + Quoting.printable(alias)
+              + "\" has no password of its own: the crypto user's login protects it. Change that"
+              + " with `cloudhsm-cli user change-password`, or the file's password with"
+              + " -storepasswd.");
+    }
+  }
+
+  /** Returns whether keytool sets the entry again, only to give it another password. */
+  private static boolean isForKeypasswd() {
+    return JvmEnvironment.TOOL.equals("keytool")
+        && StackWalker.getInstance()
+            .walk(frames -> frames.anyMatch(at -> at.getMethodName().equals("doChangeKeyPasswd")));
   }
 
   <E extends Exception> void reportEcInTool(Key key, Function<HsmException, E> exception) throws E {
