@@ -43,11 +43,11 @@ def tree(new_tree: Tree, cluster: Cluster) -> Tree:
 
 @pytest.fixture(scope="package")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The class App."""
+    """The classes App and Server."""
 
     def compile_(folder: Path) -> None:
         javac = [find_jdk() / "bin/javac", *for_tool(*QUICK_START)]
-        subprocess.run([*javac, "-cp", jar_path(), "-d", folder, _HERE / "java/App.java"], check=True)
+        subprocess.run([*javac, "-cp", jar_path(), "-d", folder, *_HERE.glob("java/*.java")], check=True)
 
     return make_once(tmp_path_factory, "client-classes", compile_)
 

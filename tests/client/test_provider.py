@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import find_jdk, jar_path
+from bridge.production.collection import collect
 from support.cli.command import ADMIN, answer, run
 from support.client_trees import Tree, running_cluster
 from support.docs.pages import block
@@ -135,6 +136,24 @@ def test_a_running_program_learns_of_a_stopped_container(new_tree, classes):
             own.run("--stop")
             output, _ = program.communicate("\n")
     assert f"No HSM in {new_tree.config('jce')} answers. Start the HSM or its container" in output
+
+
+@pytest.mark.parametrize(
+    ("options", "reasons"),
+    [("rw", []), ("noexec", ["it is mounted noexec"]), ("ro", ["it is not writable"])],
+)
+@needs("mount")
+def test_a_temporary_folder_that_awss_library_cannot_use_is_a_need(tree, cluster, classes, tmp_path, options, reasons):
+    folder = tmp_path / "temporary files"
+    folder.mkdir()
+    mounted = f'mount -t tmpfs -o {options} tmpfs "$0" && exec "$@"'
+    java = ("java", *QUICK_START, f"-Djava.io.tmpdir={folder}", "-cp", f"{classes}:{tree.jar}", "App", "SHA256")
+    before = collect(cluster.home)
+
+    assert tree.ok(*mount_namespace(), "sh", "-c", mounted, folder, *java) == "signed\n"
+
+    uses = collect(cluster.home) - before
+    assert [use.detail for use in uses if use.name == "temporary-folder"] == reasons
 
 
 @needs("mount")

@@ -6,6 +6,7 @@ import pytest
 
 from bridge.engine import Attribute, Hsm
 from bridge.jvm import find_jdk
+from bridge.store.home.use_counts import read_uses
 from support.jvm.runner import Runner, environment_of
 from support.transport import over_socket
 from support.users import PASSWORDS, log_in
@@ -102,8 +103,30 @@ def test_file_on_the_class_path_logs_in_unless_the_environment_does(
     assert labels_of(open_hsm(), owner) == ["mine"]
 
 
-def test_damaged_file_on_the_class_path_is_logged_without_its_content(home, classes, tmp_path):
-    (tmp_path / "HsmCredentials.properties").write_text("HSM_USER = bob\nHSM_PASSWORD = hidden\\uXYZW\n")
+@pytest.mark.parametrize(
+    ("encoding", "first_line", "is_finding"),
+    [
+        ("latin-1", "# é\r\n", False),
+        ("utf-8-sig", "# a comment\r\n", False),
+        ("utf-8-sig", "", True),
+        ("utf-16", "", True),
+    ],
+)
+def test_file_logs_in_as_editors_save_it(home, classes, tmp_path, encoding, first_line, is_finding):
+    login = f"{first_line}HSM_USER = bob\r\nHSM_PASSWORD = {PASSWORDS['bob'].decode()}\r\n"
+    (tmp_path / "HsmCredentials.properties").write_bytes(login.encode(encoding))
+    environment = environment_of(home, find_jdk())
+    del environment["HSM_USER"], environment["HSM_PASSWORD"]
+
+    lines = run(Runner(find_jdk(), environment), Path(f"{classes}:{tmp_path}"), "Login", "keep=mine")
+
+    assert lines == ["keep=mine: kept"]
+    assert ("credentials-not-latin1" in {use.name for use in read_uses(home)}) == is_finding
+
+
+@pytest.mark.parametrize("line", ["HSM_PASSWORD = hidden\\uXYZW", "HSM_PASWORD = hidden"])
+def test_damaged_file_on_the_class_path_is_logged_without_its_content(home, classes, tmp_path, line):
+    (tmp_path / "HsmCredentials.properties").write_text(f"HSM_USER = bob\n{line}\n")
     environment = environment_of(home, find_jdk())
     del environment["HSM_USER"], environment["HSM_PASSWORD"]
 

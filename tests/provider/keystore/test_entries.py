@@ -14,6 +14,7 @@ from provider.accounts import PASSWORD, Account
 from provider.certificates import authority, chain_for, java_certificate
 from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, public_key, refused, sign
 from provider.maps import new_ec_pair
+from provider.strict import recording
 from support.cli import command
 from support.engine.samples import new_aes, new_pair
 from support.waiting import PATIENCE
@@ -262,12 +263,16 @@ def test_certificate_is_deleted_and_a_key_is_not(store):
     assert store.getCertificate("signer") is not None
 
 
-def test_renamed_key_keeps_its_certificates(account, store, pair):
+@pytest.mark.parametrize(("label", "findings"), [("renamed", ["certificate-of-other-alias"]), ("SIGNER", [])])
+def test_renamed_key_keeps_its_certificates_with_a_finding(jvm, account, store, label, findings):
     store.store(java("java.io.ByteArrayOutputStream")(), chars("changeit"))
     (handle,) = account.session.find({Attribute.LABEL: "signer"})
-    account.session.set_attributes(handle, {Attribute.LABEL: "renamed"})
-    assert str(store.getCertificate("renamed").getSubjectX500Principal()) == "CN=leaf"
-    assert len(store.getCertificateChain("renamed")) == 2
+    account.session.set_attributes(handle, {Attribute.LABEL: label})
+
+    with recording(jvm.home) as uses:
+        assert str(store.getCertificate(label).getSubjectX500Principal()) == "CN=leaf"
+        assert len(store.getCertificateChain(label)) == 2
+    assert [use.name for use in uses] == findings
 
 
 def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account, store):

@@ -321,6 +321,7 @@ public final class Connection {
       systemUser = credentials.user();
       engine().readLoginFrom(Connection::passSystemCredentials);
       join(systemUser);
+      credentials.finding().ifPresent(finding -> recordFinding(finding, ""));
     } catch (HsmException e) {
       boolean isWrong = e.code() == ReturnCodes.PIN_INCORRECT;
       throw ExceptionMapping.login(

@@ -2,15 +2,10 @@ package io.hsmbridge.connection;
 
 import io.hsmbridge.context.RunFile;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.run.TestLocator;
-import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -18,29 +13,31 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /** A user's name and password; closing wipes the password. */
 public final class Credentials implements AutoCloseable {
 
-  private static final String USER = "HSM_USER";
-  private static final String PASSWORD = "HSM_PASSWORD";
-  private static final String FILE = "HsmCredentials.properties";
+  static final String USER = "HSM_USER";
+  static final String PASSWORD = "HSM_PASSWORD";
 
   private final String user;
 
   /** In UTF-8; null if the JVM could not read all characters. */
   private final byte[] password;
 
-  private Credentials(String user, byte[] password) {
+  /** The finding that their source is, or null. */
+  private final String finding;
+
+  private Credentials(String user, byte[] password, String finding) {
     this.user = user;
     this.password = password;
+    this.finding = finding;
   }
 
   Credentials(String user, char[] password) {
-    this(user, encode(password));
+    this(user, encode(password), null);
   }
 
   /**
@@ -50,8 +47,7 @@ public final class Credentials implements AutoCloseable {
   static Optional<Credentials> ofSystem() {
     return of(System::getProperty)
         .or(Credentials::ofEnvironment)
-        .or(() -> ofFile(Credentials.class.getClassLoader()))
-        .or(() -> ofFile(Thread.currentThread().getContextClassLoader()));
+        .or(() -> CredentialsFile.find().flatMap(Credentials::ofFile));
   }
 
   /** In a test, the environment is that of production, and not that of the developer's terminal. */
@@ -66,22 +62,10 @@ public final class Credentials implements AutoCloseable {
         .map(user -> new Credentials(user, passwords.get(user).toCharArray()));
   }
 
-  /**
-   * Reads the file of a class loader, which may be null. A file that cannot be read is logged, and
-   * does not count.
-   */
-  private static Optional<Credentials> ofFile(ClassLoader loader) {
-    Properties file = new Properties();
-    try (InputStream in = loader == null ? null : loader.getResourceAsStream(FILE)) {
-      if (in != null) {
-        file.load(new ByteArrayInputStream(Text.read(in)));
-      }
-    } catch (IOException | IllegalArgumentException e) {
-      Log.LOGGER.warning(
-          FILE + " cannot be read, so it logs nobody in: " + Quoting.reason(e) + ".");
-      return Optional.empty();
-    }
-    return of(file::getProperty);
+  private static Optional<Credentials> ofFile(CredentialsFile file) {
+    String finding = file.dependsOnEncoding() ? "credentials-not-latin1" : null;
+    return of(file.asSaved()::getProperty)
+        .map(found -> new Credentials(found.user, found.password, finding));
   }
 
   private static Optional<Credentials> of(UnaryOperator<String> source) {
@@ -96,7 +80,7 @@ public final class Credentials implements AutoCloseable {
   private Credentials orFromRawEnvironment() {
     return password != null
         ? this
-        : new Credentials(user, SystemText.bytes(PASSWORD, System.getenv(PASSWORD)));
+        : new Credentials(user, SystemText.bytes(PASSWORD, System.getenv(PASSWORD)), null);
   }
 
   /** Splits {@code user:password} at the first colon; empty if there is none. */
@@ -131,6 +115,10 @@ public final class Credentials implements AutoCloseable {
 
   String user() {
     return user;
+  }
+
+  Optional<String> finding() {
+    return Optional.ofNullable(finding);
   }
 
   /**

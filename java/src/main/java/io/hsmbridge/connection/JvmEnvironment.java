@@ -56,6 +56,7 @@ public final class JvmEnvironment {
     if (!system().matches("amzn|rhel|ubuntu|Windows Server.*")) {
       use.accept("other-system", system());
     }
+    TemporaryFolder.obstacle().ifPresent(reason -> use.accept("temporary-folder", reason));
   }
 
   /** Returns the identifier of a distribution of Linux, or the name of another system. */

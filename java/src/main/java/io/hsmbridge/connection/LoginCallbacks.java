@@ -4,8 +4,12 @@ import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import com.amazonaws.cloudhsm.jce.jni.UserType;
 import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
 import io.hsmbridge.engine.ExceptionMapping;
+import io.hsmbridge.text.Quoting;
 import java.io.IOException;
+import java.security.AuthProvider;
+import java.security.Security;
 import java.util.Arrays;
+import java.util.Objects;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.PasswordCallback;
@@ -15,21 +19,53 @@ import javax.security.auth.login.LoginException;
 /** Asks a program's {@code CallbackHandler} for credentials. */
 public final class LoginCallbacks {
 
+  private static final String DEFAULT_HANDLER = "auth.login.defaultCallbackHandler";
+
   private static final String HOW_TO =
       " Answer the PasswordCallback with \"user:password\", or the AuthenticationStrategyCallback with a strategy.";
 
   private LoginCallbacks() {}
 
   /**
-   * Offers a {@code PasswordCallback} and an {@code AuthenticationStrategyCallback}; one answer is
-   * enough.
+   * Creates the handler for a login without one, as {@link AuthProvider#login} specifies: the class
+   * that a security property names.
    */
-  public static Credentials ask(CallbackHandler handler) throws LoginException {
-    if (handler == null) {
+  public static CallbackHandler defaultHandler(Connection connection) throws LoginException {
+    String name = Objects.requireNonNullElse(Security.getProperty(DEFAULT_HANDLER), "").strip();
+    if (name.isEmpty()) {
       throw new LoginException(
           "No callback handler: give login() one, call setCallbackHandler before, or set HSM_USER and HSM_PASSWORD"
               + " before the provider is made.");
     }
+
+    connection.recordFinding("default-callback-handler", "");
+    ClassLoader loader =
+        Objects.requireNonNullElseGet(
+            Thread.currentThread().getContextClassLoader(), ClassLoader::getSystemClassLoader);
+    try {
+      return loader
+          .loadClass(name)
+          .asSubclass(CallbackHandler.class)
+          .getConstructor()
+          .newInstance();
+    } catch (ReflectiveOperationException | ClassCastException e) {
+      throw ExceptionMapping.withCause(
+          new LoginException(
+              "The handler "
+                  + Quoting.printable(name)
+                  + " of the security property "
+                  + DEFAULT_HANDLER
+                  + " cannot be created. Name a public CallbackHandler on the class path, whose"
+                  + " constructor has no parameters."),
+          e);
+    }
+  }
+
+  /**
+   * Offers a {@code PasswordCallback} and an {@code AuthenticationStrategyCallback}; one answer is
+   * enough.
+   */
+  public static Credentials ask(CallbackHandler handler) throws LoginException {
     PasswordCallback pin = new PasswordCallback("HSM user:password", false);
     AuthenticationStrategyCallback strategy = new AuthenticationStrategyCallback();
     try {

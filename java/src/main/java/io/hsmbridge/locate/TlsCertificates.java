@@ -160,7 +160,7 @@ final class TlsCertificates {
     // In variables, lines are joined, or end in \n as two characters.
     String pem =
         CERTIFICATES
-            .matcher(text(content).replaceAll("\\\\[rn]", "\n"))
+            .matcher(Text.decodeOrLatin1(content).replaceAll("\\\\[rn]", "\n"))
             .results()
             .map(
                 block ->
@@ -178,18 +178,9 @@ final class TlsCertificates {
     return found.stream().map(X509Certificate.class::cast).toList();
   }
 
-  /** Returns the text of a PEM file, whose comments may be in an old encoding. */
-  private static String text(byte[] content) {
-    try {
-      return Text.decode(content);
-    } catch (IOException e) {
-      return new String(content, StandardCharsets.ISO_8859_1);
-    }
-  }
-
   private static PrivateKey privateKey(Path file) throws IOException {
     byte[] content = read("client_key_path", file);
-    Matcher found = KEY.matcher(text(content));
+    Matcher found = KEY.matcher(Text.decodeOrLatin1(content));
     Arrays.fill(content, (byte) 0);
     if (!found.find()) {
       throw error("client_key_path", file, "it holds no PRIVATE KEY in PEM", null);

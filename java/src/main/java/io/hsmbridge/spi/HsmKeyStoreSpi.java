@@ -24,6 +24,7 @@ import java.util.Date;
 import java.util.Enumeration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -354,14 +355,26 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     return others.isEmpty() && certificates.chain(alias).isEmpty() ? all : others;
   }
 
-  /** Finds a key's chain under its label or, since keys can be renamed, under any other alias. */
+  /**
+   * Finds a key's chain under its label, as AWS's keystore does. Failing that, it takes the key's
+   * chain under another alias, so that a renamed key goes on signing, and records the difference.
+   */
   private List<Certificate> chainOf(String alias, List<KeyStoreEntry> found) {
     List<Certificate> own = certificates.chain(alias);
-    return found.stream()
-        .map(key -> key.isCertifiedBy(own) ? own : certificates.chainOf(key))
-        .filter(chain -> !chain.isEmpty())
-        .findFirst()
-        .orElse(List.of());
+    if (found.stream().anyMatch(key -> key.isCertifiedBy(own))) {
+      return own;
+    }
+
+    Optional<String> other =
+        found.stream().flatMap(key -> certificates.aliasOf(key).stream()).findFirst();
+    if (other.isEmpty()) {
+      return List.of();
+    }
+    // PKCS#12 keystores ignore the case of an alias, and the JDK's writes it in lower case.
+    if (!other.get().equalsIgnoreCase(alias)) {
+      connection.recordFinding("certificate-of-other-alias", Quoting.printable(alias));
+    }
+    return certificates.chain(other.get());
   }
 
   private static <T> T unchecked(Supplier<T> call) {

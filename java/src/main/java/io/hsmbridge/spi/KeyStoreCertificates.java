@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -21,8 +22,8 @@ public final class KeyStoreCertificates {
   /** The aliases that were set or removed since the file was last read or written. */
   final Set<String> changed = new HashSet<>();
 
-  /** The chains by their public keys; null after a change, until it is needed. */
-  private Map<ByteBuffer, List<Certificate>> byKey;
+  /** The aliases by their public keys; null after a change, until it is needed. */
+  private Map<ByteBuffer, String> byKey;
 
   /** Replaces all entries. */
   synchronized void reset(Map<String, List<Certificate>> newChains, Set<String> newKeyAliases) {
@@ -48,16 +49,16 @@ public final class KeyStoreCertificates {
     return keyAliases.contains(alias);
   }
 
-  /** Returns the first chain for a private key, under any alias; empty if there is none. */
-  synchronized List<Certificate> chainOf(KeyStoreEntry key) {
+  /** Returns the first alias whose chain is for a private key; empty if there is none. */
+  synchronized Optional<String> aliasOf(KeyStoreEntry key) {
     if (!key.isPrivateKey()) {
-      return List.of();
+      return Optional.empty();
     }
     if (byKey == null) {
       byKey = new HashMap<>();
-      chains.values().forEach(chain -> byKey.putIfAbsent(KeyStoreEntry.publicKeyOf(chain), chain));
+      chains.forEach((alias, chain) -> byKey.putIfAbsent(KeyStoreEntry.publicKeyOf(chain), alias));
     }
-    return byKey.getOrDefault(key.publicKey(), List.of());
+    return Optional.ofNullable(byKey.get(key.publicKey()));
   }
 
   /** Sets the chain of a key, or a trusted certificate; an empty chain removes the entry. */

@@ -67,6 +67,15 @@ public final class Text {
     return withoutMark(out.flip().toString());
   }
 
+  /** Decodes as {@link #decode} does, and anything else as Latin-1. */
+  public static String decodeOrLatin1(byte[] data) {
+    try {
+      return decode(data);
+    } catch (IOException e) {
+      return new String(data, StandardCharsets.ISO_8859_1);
+    }
+  }
+
   private static Charset charset(byte[] data) {
     for (Charset charset : CHARSETS_WITH_MARK) {
       byte[] mark = MARK.getBytes(charset);

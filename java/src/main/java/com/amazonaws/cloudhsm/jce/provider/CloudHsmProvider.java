@@ -135,7 +135,8 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
    *
    * @param subject ignored, may be null
    * @param handler answers a {@code PasswordCallback} with {@code user:password}, or an {@code
-   *     AuthenticationStrategyCallback}; null for the handler of {@link #setCallbackHandler}
+   *     AuthenticationStrategyCallback}; null for the handler of {@link #setCallbackHandler}, or
+   *     else that of the security property {@code auth.login.defaultCallbackHandler}
    * @throws IllegalStateException if the provider uses system credentials
    * @throws LoginException if the credentials are missing or wrong, the account is locked, or a
    *     user is logged in
@@ -143,8 +144,11 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   @Override
   public void login(Subject subject, CallbackHandler handler) throws LoginException {
     connection.requireExplicitLogin();
-    try (Credentials credentials =
-        LoginCallbacks.ask(handler == null ? callbackHandler : handler)) {
+    CallbackHandler chosen = handler == null ? callbackHandler : handler;
+    if (chosen == null) {
+      chosen = LoginCallbacks.defaultHandler(connection);
+    }
+    try (Credentials credentials = LoginCallbacks.ask(chosen)) {
       connection.login(credentials);
     }
   }
