@@ -8,6 +8,7 @@ import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
 import java.lang.StackWalker.StackFrame;
 import java.util.List;
+import java.util.logging.Level;
 
 /**
  * Logs refusals under the name of the call that the program made, such as {@code Signature.sign}.
@@ -21,10 +22,13 @@ final class RefusalLog {
 
   static void log(Method method, HsmException refusal) {
     // A signature that does not match is a result.
-    if (refusal.code() != ReturnCodes.SIGNATURE_INVALID) {
-      Log.LOGGER.severe(
-          "%s: 0x%08x %s".formatted(programCall(method), refusal.code(), textOf(refusal)));
+    if (refusal.code() == ReturnCodes.SIGNATURE_INVALID) {
+      return;
     }
+    // A refused export makes getEncoded() return null, which Tomcat and the JDK take as an answer.
+    Level level = method == Method.EXPORT ? Level.WARNING : Level.SEVERE;
+    Log.LOGGER.log(
+        level, "%s: 0x%08x %s".formatted(programCall(method), refusal.code(), textOf(refusal)));
   }
 
   /** A test that is judged gets the remedy with its failure. */
