@@ -168,6 +168,8 @@ def _is_in_doubt(call: Call, kind: Kind, number: int, value: object) -> bool:
     """Return whether AWS's pages leave it open that an attribute is refused."""
     if number == A.DERIVE and kind in (Kind.EC_PUBLIC, Kind.RSA_PUBLIC):
         return value != CK_FALSE  # the tables allow it, and the page "modify-attr" does not
+    if number == A.EXTRACTABLE and number not in _SUPPORTED[call][kind]:
+        return True  # cloudhsm-cli shows it on public keys, and a vendor's walkthrough sets it
     if number == A.VALUE_LEN and kind is Kind.DES3:
         return True  # a published probe generated such keys with their length
     if number in _UNLISTED[call]:

@@ -60,7 +60,7 @@ TABLES = {
         PAIRS,
         """LOCAL:rrrrrr ENCRYPT:-+-+-- DECRYPT:+-+--- DERIVE:++++-- SIGN:+-+-+- VERIFY:-+-+-+ WRAP:-+-+--
         WRAP_TEMPLATE:-+-+-- TRUSTED:?+?+?+ WRAP_WITH_TRUSTED:+-+-+- UNWRAP:+-+--- UNWRAP_TEMPLATE:+-+---
-        SENSITIVE:+-+-+- ALWAYS_SENSITIVE:r-r--- EXTRACTABLE:+-+-+- NEVER_EXTRACTABLE:r-r--- MODULUS_BITS:---+--
+        SENSITIVE:+-+-+- ALWAYS_SENSITIVE:r-r--- EXTRACTABLE:+?+?+? NEVER_EXTRACTABLE:r-r--- MODULUS_BITS:---+--
         PUBLIC_EXPONENT:---+-- EC_PARAMS:-+---- CHECK_VALUE:rrrr-- PARAMETER_SET:----++""",
     ),
     "generate": Table(
@@ -73,7 +73,7 @@ TABLES = {
         (*PAIRS[:4], *SECRETS),
         """LOCAL:rrrrrrr ENCRYPT:---+++- DECRYPT:--+-++- DERIVE:+++++++ SIGN:+-+-+++ VERIFY:-+-++++ WRAP:---+++-
         WRAP_TEMPLATE:-+-+++- TRUSTED:?+?+++? WRAP_WITH_TRUSTED:+-+-+++ UNWRAP:--+-++- UNWRAP_TEMPLATE:+-+-++-
-        SENSITIVE:+-+-+++ ALWAYS_SENSITIVE:r-r-rrr EXTRACTABLE:+-+-+++ NEVER_EXTRACTABLE:r-r-rrr MODULUS:--++---
+        SENSITIVE:+-+-+++ ALWAYS_SENSITIVE:r-r-rrr EXTRACTABLE:+?+?+++ NEVER_EXTRACTABLE:r-r-rrr MODULUS:--++---
         PRIME_1:--+---- PRIME_2:--+---- COEFFICIENT:--+---- EXPONENT_1:--+---- EXPONENT_2:--+----
         PRIVATE_EXPONENT:--+---- PUBLIC_EXPONENT:--++--- EC_PARAMS:++----- EC_POINT:-+----- VALUE:+---+++
         VALUE_LEN:-----?- CHECK_VALUE:rrrrrrr""",
@@ -292,6 +292,20 @@ def test_the_default_mode_accepts_and_names_what_the_tables_lack(module, program
         ("missing-attribute", "CKA_CLASS of derived keys"),
         ("secret-usage", "no CKA_SIGN"),
     }
+
+
+@pytest.mark.parametrize("call", ["generate pair", "create"])
+@pytest.mark.parametrize("kind", [EC_PUBLIC, RSA_PUBLIC], ids=name_of)
+@pytest.mark.parametrize(
+    ("name", "value"), [("EXTRACTABLE", True), ("EXTRACTABLE", False), ("SENSITIVE", False), ("SIGN", False)]
+)
+def test_a_public_key_takes_the_flags_that_cloudhsm_cli_shows(module, strict, call, kind, name, value):
+    make, least = maker(strict, call, kind)
+    make({**least, NUMBERS[name]: value})
+
+    ((row, detail),) = findings(module)
+    assert row == "doubtful-attribute"
+    assert detail.startswith(f"CKA_{name} of ")
 
 
 def test_a_template_that_is_refused_anyway_is_no_finding(module, program):

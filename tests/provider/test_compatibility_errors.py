@@ -59,7 +59,7 @@ SITUATIONS: dict[str, list[Callable[[], Any]]] = {
     ],
     "FIPS mode forbids to encrypt": [encrypt_in_fips_mode],
     "an attribute map for generation with a part of a key": [lambda: new_secret(VALUE=ZEROS)],
-    "an attribute map for generation with a value that the engine refuses": [lambda: new_secret(PRIVATE=False)],
+    "an attribute map for generation with a value that the engine refuses": [lambda: new_secret(LABEL="x" * 128)],
     "an attribute map for import that lacks the private exponent": [
         lambda: instance("KeyFactory", "RSA").generatePrivate(attributes(MODULUS=bytes(256)))
     ],

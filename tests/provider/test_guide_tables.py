@@ -131,6 +131,15 @@ def test_imported_ed25519_keys_only_sign(provider):
     assert has(provider, "PUBLIC_KEY", "WRAP", False)
 
 
+def test_each_half_ignores_the_flags_of_the_other(provider):
+    public = attributes(EC_PARAMS=curve("EC_CURVE_PRIME256"), SIGN=False, EXTRACTABLE=True)
+    private = attributes(VERIFY=False, WRAP=False)
+    generator = instance("KeyPairGenerator", "EC", provider)
+    generator.initialize(pair_attributes(public, private))
+
+    assert works(provider, "SHA256withECDSA", generator.generateKeyPair())
+
+
 def import_pair(provider: Any, algorithm: str, key: Any) -> None:
     factory = instance("KeyFactory", algorithm, provider)
     factory.generatePrivate(java("java.security.spec.PKCS8EncodedKeySpec")(private_info(key)))

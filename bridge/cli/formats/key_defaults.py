@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from bridge.engine import Attribute, KeyType, ObjectClass
+from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.keys.attribute_rules import RULES
 from bridge.engine.keys.attributes import Attributes
+from bridge.engine.model.templates import class_name
 
 _DEFAULTS: Attributes = {
     Attribute.TOKEN: True,
@@ -23,28 +24,31 @@ _DEFAULTS: Attributes = {
 }
 """``TRUSTED`` is false too, but callers cannot set it."""
 
-_SHOWN_ON_EVERY_KEY = {
-    Attribute.ENCRYPT: False,
-    Attribute.DECRYPT: False,
-    Attribute.SIGN: False,
-    Attribute.VERIFY: False,
-    Attribute.WRAP_WITH_TRUSTED: False,
-    Attribute.EXTRACTABLE: True,
+_NOT_SETTABLE = {
+    ObjectClass.PUBLIC_KEY: (Attribute.SENSITIVE, Attribute.UNWRAP),
+    ObjectClass.PRIVATE_KEY: (Attribute.WRAP,),
 }
-"""cloudhsm-cli can set these on every key. A key of a class that lacks one shows this value, and accepts it."""
+"""The flags that cloudhsm-cli does not take for a class, not even as false."""
 
 
 def template(kind: ObjectClass, key_type: KeyType, label: str, attributes: Attributes, *, session: bool) -> Attributes:
-    """Return the template of a new token or ``session`` key: the defaults, overridden by ``attributes``."""
+    """Return the template of a new token or ``session`` key: the defaults, overridden by ``attributes``.
+
+    Raises:
+        HsmError: ``TEMPLATE_INCONSISTENT`` for a flag that cloudhsm-cli does not take for this class.
+    """
+    for name in _NOT_SETTABLE.get(kind, ()):
+        if name in attributes:
+            raise HsmError(
+                ReturnCode.TEMPLATE_INCONSISTENT,
+                f"Attribute {name.name} does not exist on a {class_name(kind)}; leave it out.",
+            )
+
     defaults = {name: value for name, value in _DEFAULTS.items() if kind in RULES[name].classes}
     if key_type in (KeyType.AES, KeyType.GENERIC_SECRET):
         defaults |= {Attribute.SIGN: True, Attribute.VERIFY: True}
 
     result = {**defaults, Attribute.LABEL: label, **attributes}
-    for name, shown in _SHOWN_ON_EVERY_KEY.items():
-        if kind not in RULES[name].classes and result.get(name) is shown:
-            del result[name]
-
     if session:
         result[Attribute.TOKEN] = False
     return result

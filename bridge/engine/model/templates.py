@@ -46,16 +46,17 @@ def complete(
     """Return all attributes of a new key except its secret value.
 
     Args:
-        given: the caller's template.
+        given: the caller's template; see :func:`_is_ignored` for the flags that have no effect.
         facts: the attributes that follow from the key's value.
         defaults: the session's, which replace those of the table.
 
     Raises:
         HsmError: ``TEMPLATE_INCONSISTENT`` if a given attribute contradicts the facts, or this kind of key lacks it.
         HsmError: ``ATTRIBUTE_READ_ONLY`` if only the HSM sets a given attribute.
-        HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid label, flag or inner template.
+        HsmError: ``ATTRIBUTE_VALUE_INVALID`` for an invalid label or inner template.
     """
     object_class = ObjectClass(number(facts, Attribute.CLASS))
+    given = {name: value for name, value in given.items() if not _is_ignored(name, value, object_class)}
     for attribute, value in given.items():
         if attribute in SECRET_VALUES and not provenance.in_template:
             raise HsmError(
@@ -78,6 +79,23 @@ def complete(
         attributes[Attribute.NEVER_EXTRACTABLE] = provenance.never_extractable and not attributes[Attribute.EXTRACTABLE]
         attributes[Attribute.ALWAYS_SENSITIVE] = provenance.always_sensitive and attributes[Attribute.SENSITIVE] is True
     return attributes
+
+
+def _is_ignored(attribute: Attribute, value: Value, object_class: ObjectClass) -> bool:
+    """Return whether a new key accepts a flag that has no effect on it, because AWS's pages disagree about refusing it.
+
+    cloudhsm-cli shows every flag on every key, and the JCE's page advises ``SIGN`` false for public keys. A flag that
+    is true and would promise what the key's class cannot do is not among these.
+    """
+    rule = RULES[attribute]
+    if rule.origin is not Origin.CALLER or rule.kind is not bool:
+        return False
+
+    if object_class not in rule.classes:
+        return value is False or attribute is Attribute.EXTRACTABLE
+    if attribute is Attribute.DERIVE:
+        return object_class is ObjectClass.PUBLIC_KEY
+    return attribute is Attribute.PRIVATE
 
 
 def apply_template(given: Attributes, obj: HsmObject, name: Attribute) -> dict[Attribute, Value]:
@@ -121,14 +139,9 @@ def _check_given(attribute: Attribute, value: Value, object_class: ObjectClass, 
 
 
 def _check_value(attribute: Attribute, value: Value, object_class: ObjectClass) -> None:
-    """Refuse invalid labels, and the two flags that not every class of keys may have."""
+    """Refuse an invalid label, and a public key that derives."""
     if attribute is Attribute.LABEL:
         check_label(str(value))
-    if attribute is Attribute.PRIVATE and value is False:
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"PRIVATE is always true on a {class_name(object_class)}; leave it out.",
-        )
     if attribute is Attribute.DERIVE and value is True and object_class is ObjectClass.PUBLIC_KEY:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID, "DERIVE is always false on a public key: nothing is derived from it."

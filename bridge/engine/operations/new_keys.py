@@ -60,10 +60,21 @@ def new_key(
         provenance=provenance,
         now_ms=context.hsm.now_ms(),
     )
+    _record_doubtful_flags(context, template, attributes)
 
     if not handle:
         handle = context.hsm.next_handle()
     return HsmObject(handle, user, attributes, encode(key))
+
+
+def _record_doubtful_flags(context: Context, template: Attributes, attributes: Attributes) -> None:
+    """Record the flags of a new key that AWS's guide allows, and that other sources say are refused."""
+    if attributes.get(Attribute.SENSITIVE) is False:
+        context.record_finding("not-sensitive")
+
+    for flag in (Attribute.PRIVATE, Attribute.DERIVE):
+        if flag in template and template[flag] != attributes[flag]:
+            context.record_finding("fixed-attribute", flag.name)
 
 
 def _ed25519_template(given: Attributes, facts: Attributes, provenance: Provenance) -> Attributes:

@@ -90,7 +90,8 @@ def test_a_template_is_set_once(cli, name):
 def test_not_settable_at_creation(cli):
     for term in (*SET_BY_THE_HSM, "wrap=true", "modulus-size-bits=2048", "public-exponent=0x010001"):
         assert cli.refused(f"{EC} --private-attributes {term}"), term
-    for term in ("unwrap=true", "sensitive=true", "curve=secp256r1"):
+    assert "leave it out" in cli.refused(f"{EC} --private-attributes wrap=false")
+    for term in ("unwrap=true", "unwrap=false", "sensitive=true", "sensitive=false", "curve=secp256r1"):
         assert cli.refused(f"{RSA} --public-attributes {term}"), term
 
 
@@ -98,3 +99,8 @@ def test_both_halves_take_the_values_that_they_show(cli):
     public = "class=public-key key-type=ec private=true sign=false decrypt=false extractable=true"
     private = "class=private-key key-type=ec private=true verify=false encrypt=false sensitive=true"
     assert cli.ok(f"{EC} --public-attributes {public} --private-attributes {private}")
+
+
+def test_a_public_key_ignores_the_flags_that_it_cannot_have(cli):
+    pair = cli.ok(f"{EC} --public-attributes extractable=false private=false derive=true")
+    assert true_flags(pair["public_key"]) == TRUE

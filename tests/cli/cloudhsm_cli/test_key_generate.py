@@ -64,7 +64,7 @@ def test_template_is_set_at_creation(cli, name):
         (f"{NEW_AES} --attributes key-type=rsa", "Attribute key-type contradicts"),
         (f"{NEW_AES} --share-crypto-users bob nobody", "no crypto-user 'nobody'"),
         (NEW_PAIR.format("rsa --modulus-size-bits 2048 --public-exponent 0"), "public-exponent of a new RSA key"),
-        (NEW_PAIR.format("ec --curve secp256r1 --public-attributes derive=true"), "derive is always false"),
+        (NEW_PAIR.format("ec --curve secp256r1 --public-attributes sensitive=false"), "sensitive does not exist"),
     ],
 )
 def test_refusal_names_attributes_as_the_options_do(cli, session, line, why):

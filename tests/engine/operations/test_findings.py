@@ -98,6 +98,44 @@ def test_ordinary_work_is_counted_and_needs_no_finding(session, counts):
         assert counts.of(operation) == 1, operation
 
 
+NOT_SENSITIVE = {Attribute.SENSITIVE: False}
+KDF = M.SP800_108_COUNTER_KDF
+
+WAYS_TO_A_KEY = {
+    "generate": lambda session, _: new_aes(session, SENSITIVE=False),
+    "generate a pair": lambda session, _: new_pair(session, SENSITIVE=False)[1],
+    "import": lambda session, _: new_key(session, KeyType.GENERIC_SECRET, SECRET, NOT_SENSITIVE),
+    "import a private key": lambda session, _: new_key(session, KeyType.RSA, PRIVATE, NOT_SENSITIVE),
+    "unwrap": lambda session, by: session.unwrap(by, ZERO_PAD, session.wrap(by, ZERO_PAD, by), AES_KEY | NOT_SENSITIVE),
+    "derive": lambda session, by: session.derive(by, KDF, derived_template(NOT_SENSITIVE), parameter_of(KDF)),
+}
+
+
+@pytest.mark.parametrize("way", WAYS_TO_A_KEY)
+def test_key_that_is_not_sensitive_is_made_and_named_in_the_strict_mode(hsm, counts, way):
+    session = log_in(hsm, "alice", SessionRules(as_aws=Strictness.ON))
+    key = WAYS_TO_A_KEY[way](session, new_aes(session, DERIVE=True))
+    assert session.attributes(key)[Attribute.SENSITIVE] is False
+    assert counts.of("not-sensitive") == 1
+
+
+def test_key_that_is_not_sensitive_is_used_without_a_finding(hsm, counts):
+    key = new_aes(log_in(hsm, "alice", SessionRules(internal=True)), SENSITIVE=False, TOKEN=True)
+    assert log_in(hsm, "alice").sign(key, M.AES_CMAC, b"data")
+    assert counts.of("not-sensitive") == 0
+
+
+def test_ignored_value_of_a_flag_is_named(session, counts):
+    new_pair(session, PRIVATE=True, DERIVE=False, EXTRACTABLE=True)
+    assert counts.findings() == set()
+
+    new_aes(session, PRIVATE=False, DERIVE=True)
+    assert counts.details("fixed-attribute") == {"PRIVATE"}
+
+    new_pair(session, DERIVE=True)
+    assert counts.details("fixed-attribute") == {"PRIVATE", "DERIVE"}
+
+
 def test_searches_of_a_client_that_notes_its_own_are_not_counted(hsm, counts):
     log_in(hsm, "alice", SessionRules(program="a program")).find({})
     assert counts.of("find") == 0

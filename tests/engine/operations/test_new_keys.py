@@ -93,6 +93,10 @@ def test_every_given_attribute_is_applied_or_refused(session, attribute, object_
         pair = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, public, private)
         return pair[CLASSES.index(object_class) - 1]
 
+    if (attribute, object_class) == (Attribute.EXTRACTABLE, PUBLIC):
+        assert attribute not in session.attributes(make(True))
+        return
+
     if rule.origin is Origin.ENGINE:
         code = ReturnCode.ATTRIBUTE_READ_ONLY
     elif object_class not in rule.classes or (attribute not in right and rule.kind is not bool):
@@ -100,8 +104,7 @@ def test_every_given_attribute_is_applied_or_refused(session, attribute, object_
     else:
         if attribute is Attribute.DERIVE and object_class is ObjectClass.PUBLIC_KEY:
             right[attribute] = False
-            with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "DERIVE"):
-                make(True)
+            assert session.attributes(make(True))[attribute] is False
         for value in [right[attribute]] if attribute in right else [True, False]:
             assert session.attributes(make(value))[attribute] == value
         return
@@ -164,8 +167,17 @@ def test_long_or_malformed_label_is_refused(session, label, text):
 
 
 def test_every_key_is_private(session):
-    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PRIVATE is always true"):
-        new_aes(session, PRIVATE=False)
+    assert session.attributes(new_aes(session, PRIVATE=False))[Attribute.PRIVATE] is True
+
+
+@pytest.mark.parametrize(
+    ("half", "names"),
+    [(PUBLIC, "SIGN DECRYPT UNWRAP SENSITIVE EXTRACTABLE WRAP_WITH_TRUSTED"), (PRIVATE, "VERIFY ENCRYPT WRAP")],
+)
+def test_flags_that_a_half_lacks_may_be_false(session, half, names):
+    flags = {Attribute[name]: False for name in names.split()}
+    key = new_key(session, KeyType.RSA, half, flags)
+    assert flags.keys().isdisjoint(session.attributes(key))
 
 
 @pytest.mark.parametrize("label", [chr(0xD800), chr(0xDFFF)], ids=["first", "last"])

@@ -1,6 +1,6 @@
-// PRIVATE is always true.
-// Source: inferred from AWS's PKCS#11 library, which refuses public keys with false
-// Prints: AttributeException…
+// A key may be generated with PRIVATE false, although AWS's PKCS#11 library refuses that.
+// Source: inferred, https://docs.aws.amazon.com/cloudhsm/latest/userguide/java-lib-attributes_5.html
+// Prints: AES
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import javax.crypto.KeyGenerator;
@@ -12,6 +12,6 @@ class KeyThatIsNotPrivate {
     attributes.put(KeyAttribute.PRIVATE, false);
     KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
     generator.init(attributes);
-    generator.generateKey();
+    System.out.println(generator.generateKey().getAlgorithm());
   }
 }

@@ -3,7 +3,7 @@
 from bridge.engine import limits
 from bridge.engine.errors import ReturnCode
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
-from bridge.engine.findings.rules.sources import guide
+from bridge.engine.findings.rules.sources import COSMIAN, guide
 
 _NON_FIPS = "a cluster that was created in NON_FIPS mode"
 
@@ -87,6 +87,28 @@ RULES = (
         remedy="Give each key or pair its own ID, or delete the old key first",
         source="https://github.com/aws-samples/aws-cloudhsm-pkcs11-examples/issues/65",
         fact="pkcs11/two_keys_with_one_id.c",
+    ),
+    FindingRule(
+        name="not-sensitive",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="makes a private or secret key with `SENSITIVE` false",
+        at_aws="the guide allows it for most keys, but two projects avoid it, and one reports ATTRIBUTE_VALUE_INVALID",
+        remedy="Leave it out, and wrap a key that must leave the HSM",
+        source=COSMIAN,
+        fact="pkcs11/aes_key_not_sensitive.c",
+        code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
+    ),
+    FindingRule(
+        name="fixed-attribute",
+        effect=Effect.REFUSE,
+        evidence=Evidence.INFERRED,
+        use="gives a new key `PRIVATE` false, or a public key `DERIVE` true, which hsmbridge ignores",
+        at_aws="the pages of the JCE and `cloudhsm-cli` allow both, and those of PKCS#11 do not",
+        remedy="Leave it out",
+        source=guide("cloudhsm_cli-key-attributes-table"),
+        fact="java/KeyThatIsNotPrivate.java",
+        code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
     ),
     FindingRule(
         name="many-shares",

@@ -3,7 +3,7 @@
 from bridge.engine import limits
 from bridge.engine.errors import ReturnCode
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
-from bridge.engine.findings.rules.sources import guide
+from bridge.engine.findings.rules.sources import COSMIAN, guide
 
 _TABLES = guide("pkcs11-attributes-interpreting")
 # What a probe measured on hsm2m.medium with client SDK 5.18.
@@ -37,7 +37,7 @@ RULES = (
         use="passes OAEP an empty label whose pointer is not NULL",
         at_aws="one project reports a refusal when it unwraps, without the return code",
         remedy="Set `pSourceData` to NULL",
-        source="https://github.com/Cosmian/kms/blob/03668a30c95c84b0da428aed6d04c0d9396cf8fa/crate/hsm/base_hsm/src/hsm_capabilities.rs",
+        source=COSMIAN,
         code=ReturnCode.MECHANISM_PARAM_INVALID,
     ),
     FindingRule(
@@ -146,7 +146,8 @@ RULES = (
         name="doubtful-attribute",
         effect=Effect.REFUSE,
         evidence=Evidence.INFERRED,
-        use="gives a new key a doubtful attribute, such as an unsupported flag set to false",
+        use="gives a new key a doubtful attribute, such as an unsupported flag set to false, "
+        "or `CKA_EXTRACTABLE` of a public key",
         at_aws="TEMPLATE_INCONSISTENT",
         remedy="Leave it out",
         source=_TABLES,

@@ -1,4 +1,9 @@
-"""The addresses of AWS's guides."""
+"""The addresses of AWS's guides, and of other sources that several rules share."""
+
+COSMIAN = (
+    "https://github.com/Cosmian/kms/blob/03668a30c95c84b0da428aed6d04c0d9396cf8fa"
+    "/crate/hsm/base_hsm/src/hsm_capabilities.rs"
+)
 
 
 def guide(page: str) -> str:
