@@ -10,7 +10,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from bridge.engine import Attribute, KeyType, ObjectClass, ReturnCode
-from bridge.pkcs11.attributes import RSA_SECRETS, attribute_name
+from bridge.pkcs11.attributes import RECOVER, RSA_SECRETS, attribute_name
 from bridge.pkcs11.constants import CK_FALSE, Cka
 
 A = Attribute
@@ -136,6 +136,9 @@ _READABLE: Mapping[Kind, _Numbers] = {
     Kind.GENERIC: _GENERIC | {A.VALUE, A.VALUE_LEN, A.TRUSTED},
 }
 
+DOUBTFUL_READS: _Numbers = {A.WRAP_TEMPLATE, A.UNWRAP_TEMPLATE, A.DERIVE_TEMPLATE}
+"""The attributes that two libraries do not read from AWS's, although its table or its sample does."""
+
 
 def kind_of(object_class: object, key_type: object) -> Kind | None:
     """Return the column for a class and a type of key; None if the tables have none."""
@@ -170,12 +173,14 @@ def _is_in_doubt(call: Call, kind: Kind, number: int, value: object) -> bool:
         return value != CK_FALSE  # the tables allow it, and the page "modify-attr" does not
     if number == A.EXTRACTABLE and number not in _SUPPORTED[call][kind]:
         return True  # cloudhsm-cli shows it on public keys, and a vendor's walkthrough sets it
+    if number in RECOVER:
+        return False  # Mastercard's pkcs11-tools had to remove them, although they were false
     if number == A.VALUE_LEN and kind is Kind.DES3:
         return True  # a published probe generated such keys with their length
     if number in _UNLISTED[call]:
         return not (number == A.TRUSTED and value == CK_FALSE)
 
-    # Libraries set every flag, and no report shows that client SDK 5 refuses one that is false.
+    # Libraries set every flag, and no report shows that client SDK 5 refuses another that is false.
     return value == CK_FALSE and number not in _OF_ALL | _COMPUTED | _SUPPORTED[call][kind]
 
 

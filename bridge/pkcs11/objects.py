@@ -16,8 +16,8 @@ from bridge.engine.model.objects import Certificate
 from bridge.engine.operations.marks import operation
 from bridge.engine.operations.new_keys import work_of
 from bridge.pkcs11 import certificates
-from bridge.pkcs11.attribute_tables import Call, findings_in, is_readable, kind_of
-from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute
+from bridge.pkcs11.attribute_tables import DOUBTFUL_READS, Call, findings_in, is_readable, kind_of
+from bridge.pkcs11.attributes import attribute_name, engine_template, long_bytes, parse_long, read_attribute
 from bridge.pkcs11.key_components import import_template
 from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.program_state import active_error, inactive_error, map_codes
@@ -168,6 +168,9 @@ class ObjectCalls(KeyCalls):
     def _key_attribute(self, handle: int, number: int, attributes: Attributes) -> object:
         if self._is_hidden(number, attributes):
             return int(ReturnCode.ATTRIBUTE_TYPE_INVALID)
+
+        if number in DOUBTFUL_READS and number in attributes:
+            self._session.record_finding("template-read", attribute_name(number))
 
         is_secret = attributes[Attribute.CLASS] == ObjectClass.SECRET_KEY
         if is_secret and number == Attribute.VALUE and not attributes[Attribute.SENSITIVE]:

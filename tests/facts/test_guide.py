@@ -1,4 +1,4 @@
-"""The table of AWS's guide names only rows and proofs that exist."""
+"""The tables of AWS's guide and of other projects' workarounds name only findings and proofs that exist."""
 
 import re
 from typing import NamedTuple
@@ -38,12 +38,12 @@ class Line(NamedTuple):
     proof: str
 
 
-def read_lines() -> list[Line]:
-    table = (HERE / "guide.md").read_text(encoding="utf-8").partition("| --- " * 5 + "|\n")[2]
+def read_lines(file: str) -> list[Line]:
+    table = (HERE / file).read_text(encoding="utf-8").partition("| --- " * 5 + "|\n")[2]
     return [Line(*line.strip("| ").split(" | ")) for line in table.splitlines()]
 
 
-LINES = read_lines()
+LINES = [*read_lines("guide.md"), *read_lines("adapters.md")]
 
 
 def test_every_page_of_known_issues_has_lines() -> None:

@@ -187,6 +187,16 @@ RULES = (
         code=ReturnCode.ATTRIBUTE_TYPE_INVALID,
     ),
     FindingRule(
+        name="template-read",
+        effect=Effect.TELL,
+        evidence=Evidence.INFERRED,
+        use="reads `CKA_WRAP_TEMPLATE`, `CKA_UNWRAP_TEMPLATE` or `CKA_DERIVE_TEMPLATE`",
+        at_aws="the guide lists the first two as readable, but two projects avoid all three",
+        remedy="Read it in a call of its own, and go on if that fails",
+        source="https://github.com/Mastercard/pkcs11-tools/blob/2ad9340da6b3dbb7195b785b8a6d47913f6ef4be/lib/pkcs11_ls.c",
+        fact="pkcs11/read_wrap_template.c",
+    ),
+    FindingRule(
         name="refused-request",
         effect=Effect.TELL,
         evidence=Evidence.DOCUMENTED,
