@@ -10,14 +10,12 @@ import click
 
 from bridge.cli.formats.json import parse_assignments, parse_value
 from bridge.cli.formats.token_files import read_approval
-from bridge.cli.session.findings import note_finding
 from bridge.cli.session.selection import tree_cli
 from bridge.cli.terminal.options import Decorator, VariadicOption, file_option, options
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
 from bridge.engine.keys.attributes import Attributes, Value
 from bridge.engine.model.objects import describe
 from bridge.engine.model.quorum import Approval
-from bridge.engine.operations.search import describe_keys
 
 _MAX_LISTED = 5
 
@@ -86,34 +84,23 @@ class KeyFilter(NamedTuple):
     handles: Sequence[int]
     template: Attributes
 
-    def all(self, session: Session, *, session_keys_by_reference: bool = False) -> list[int]:
-        """Return the handles of the keys that match, in ascending order.
-
-        Args:
-            session_keys_by_reference: true in the one command with which clients before 5.18.0 can select a session
-                key by its reference (user guide, "ki-cli-sdk"). In other commands that is a note.
-        """
+    def all(self, session: Session) -> list[int]:
+        """Return the handles of the keys that match, in ascending order."""
         found = session.find(self.template)
         if self.template.get(Attribute.KEY_TYPE) == KeyType.EC:  # for AWS, Ed25519 keys have this type too
             edwards = session.find({**self.template, Attribute.KEY_TYPE: KeyType.EC_EDWARDS})
             found = sorted({*found, *edwards})
         if not self.handles:
             return found
+        return [handle for handle in found if handle in self.handles]
 
-        matching = [handle for handle in found if handle in self.handles]
-        if not session_keys_by_reference:
-            for key in describe_keys(session, matching):
-                if not key.attributes[Attribute.TOKEN]:
-                    note_finding(session, "session-key-reference")
-        return matching
-
-    def one(self, session: Session, *, session_keys_by_reference: bool = False) -> int:
+    def one(self, session: Session) -> int:
         """Return the handle of the only matching key, as :meth:`all` finds it.
 
         Raises:
             HsmError: ``OBJECT_HANDLE_INVALID`` if no key matches; ``ARGUMENTS_BAD`` if several do.
         """
-        matching = self.all(session, session_keys_by_reference=session_keys_by_reference)
+        matching = self.all(session)
         if len(matching) == 1:
             return matching[0]
 
@@ -127,7 +114,7 @@ class KeyFilter(NamedTuple):
             ReturnCode.ARGUMENTS_BAD,
             f"Key selection criteria matched {len(matching)} keys. Refine selection criteria to select a single key. "
             f"{wanted} matches {_key_names(session, matching)}: "
-            "add a term, such as attr.class=private-key, or give the key-reference of a persistent key.",
+            "add a term, such as attr.class=private-key, or give a key-reference.",
         )
 
 

@@ -118,7 +118,7 @@ def set_attribute(
     role = Role.ADMIN if as_admin else Role.CRYPTO_USER
 
     with session_with_login(role, only=as_admin) as session:
-        handle = filter.one(session, session_keys_by_reference=True)
+        handle = filter.one(session)
         session.set_attributes(handle, {attribute: new}, approval=approval)
     return {"message": "Attribute set successfully"}
 

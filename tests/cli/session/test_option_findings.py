@@ -127,7 +127,7 @@ def test_a_daemon_refuses_with_aws_text_before_a_key_is_made(cli, endpoint):
     assert cli.ok("key list --verbose", HSMBRIDGE_ENDPOINT=endpoint)["total_key_count"] == 0
 
 
-def test_a_session_key_by_reference_is_a_note_for_older_clients(home):
+def test_a_session_key_is_selected_by_reference(home):
     with dialogue(home) as interactive:
 
         def ok(line: str) -> Any:
@@ -139,11 +139,10 @@ def test_a_session_key_by_reference_is_a_note_for_older_clients(home):
         ok(f"login --username alice --role crypto-user --password {PASSWORDS['alice'].decode()}")
         key = ok(f"{AES} --session")["key"]["key-reference"]
         ok(f"key set-attribute --filter key-reference={key} --name label --value other")
-        ok("key list --filter attr.label=other")
-        assert recorded(home) == set()
-
         ok(f"key delete --filter key-reference={key}")
-        assert recorded(home) == {"session-key-reference"}
+
+        assert ok("key list")["total_key_count"] == 0
+        assert recorded(home) == set()
 
 
 def test_a_persistent_key_is_selected_by_reference(cli):
