@@ -27,15 +27,19 @@ class ConfigFile:
     """A configuration file, which need not exist. Its values may be wrong until :meth:`check` has passed."""
 
     def __init__(self, path: Path) -> None:
-        """Read the file.
+        """Read the file; see :meth:`read`."""
+        self.path = path
+        self.read()
+
+    def read(self) -> None:
+        """Replace the content with what the file has now.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if it exists and cannot be read, or is not JSON of the right shape.
         """
-        self.path = path
         self.exists = True
         try:
-            data = file_bytes(path, int(RULES["config.max_bytes"]))
+            data = file_bytes(self.path, int(RULES["config.max_bytes"]))
             self.content: Entry = json_value(data, _normalize_keys)
             check_structure(self.content)
         except FileNotFoundError:

@@ -1,9 +1,12 @@
 """The configure tools of a tree."""
 
 import os
+import shutil
 
 import pytest
 
+from bridge.cli.client.configure import unless_aws
+from support.cli.command import run
 from support.client_trees import COMPONENTS
 
 
@@ -103,8 +106,95 @@ def test_several_clusters_are_changed_with_subcommands(new_tree):
     new_tree.configure("cli", "add-cluster", "--cluster-id", "green", "-a", "10.0.0.2")
     assert [entry["cluster"]["cluster_id"] for entry in new_tree.content("cli")["clusters"]] == ["blue", "green"]
     assert "has several clusters" in new_tree.run("configure-cli", "-a", "10.0.0.3").stderr
-    assert "has the cluster blue already" in new_tree.run("configure-cli", "add-cluster", "--cluster-id", "blue").stderr
 
     new_tree.configure("cli", "remove-cluster", "--cluster-id", "blue")
     assert new_tree.cluster("cli")["hsm_ca_file"] == str(new_tree.ca)
     assert new_tree.cluster("cli")["servers"] == [server("10.0.0.2")]
+
+
+def clusters_in(tree, name: str) -> list[str | None]:
+    return [entry["cluster"].get("cluster_id") for entry in tree.content(name)["clusters"]]
+
+
+def aws_variables(cluster) -> dict[str, str]:
+    return {name: value for name, value in cluster.variables.items() if name.startswith("AWS_")}
+
+
+@pytest.mark.parametrize("name", COMPONENTS)
+def test_adding_the_cluster_that_a_tree_came_with_applies_only_the_options(tree, cluster, tmp_path, name):
+    ca = shutil.copy(cluster.ca, tmp_path / "own.crt")
+    tree.configure(name, "--disable-key-availability-check")
+    expected = tree.cluster(name) | {"hsm_ca_file": str(ca)}
+
+    tree.configure(name, "add-cluster", "--cluster-id", cluster.identifier, "--hsm-ca-cert", ca)
+
+    assert tree.cluster(name) == expected
+
+
+def test_adding_a_cluster_again_looks_it_up_again(tree, cluster):
+    add = ("add-cluster", "--cluster-id", cluster.identifier, "--endpoint", cluster.url, "--region")
+    tree.configure("cli", "-a", "127.0.0.1:9")
+
+    elsewhere = tree.run("configure-cli", *add, "ap-south-1", **aws_variables(cluster))
+    tree.configure("cli", *add, "us-east-1", **aws_variables(cluster))
+
+    assert "knows no HSM of the cluster" in elsewhere.stderr
+    assert "alice" in str(tree.cli("user list"))
+
+
+@pytest.mark.parametrize("has_endpoint", [True, False])
+def test_a_tree_from_a_login_learns_the_identifier_of_its_cluster(new_tree, cluster, has_endpoint):
+    """Testcontainers and Kubernetes make the tree in this way."""
+    login = dict(line.split("=", 1) for line in cluster.run_here("aws", "login", "--format", "env").splitlines())
+    run(new_tree.root.with_name("no-home"), login, "install-client", "--prefix", new_tree.root, "--configure")
+    assert new_tree.cluster("cli")["servers"] == [server("localhost", cluster.port)]
+    variables = aws_variables(cluster) if has_endpoint else {}
+
+    new_tree.configure("cli", "add-cluster", "--cluster-id", cluster.identifier, **variables)
+
+    assert clusters_in(new_tree, "cli") == [cluster.identifier]
+    assert "alice" in str(new_tree.cli("user list"))
+
+
+def test_a_cluster_at_another_address_is_added_beside_one_without_identifier(new_tree):
+    new_tree.configure("pkcs11", "-a", "10.0.0.1")
+    new_tree.configure("pkcs11", "add-cluster", "--cluster-id", "green", "-a", "10.0.0.2")
+    assert clusters_in(new_tree, "pkcs11") == [None, "green"]
+
+
+def test_an_added_cluster_does_not_get_the_addresses_of_another(tree):
+    before = tree.content("jce")
+    ran = tree.run("configure-jce", "add-cluster", "--cluster-id", "cluster-bbbbbbbbbbb")
+    assert "are not known" in ran.stderr
+    assert tree.content("jce") == before
+
+
+@pytest.mark.parametrize("first", [(), ("add-cluster",)], ids=["configured", "added"])
+def test_an_entrypoint_with_two_clusters_runs_at_every_start(tree, cluster, strict, first):
+    def start() -> None:
+        tree.configure("cli", *first, "--cluster-id", cluster.identifier, "--hsm-ca-cert", cluster.ca)
+        second = ("--cluster-id", strict.identifier, "--hsm-ca-cert", strict.ca)
+        tree.configure("cli", "add-cluster", *second, **aws_variables(strict))
+
+    start()
+    tree.use(cluster)  # as the HSM's container does at its start
+    start()
+
+    assert clusters_in(tree, "cli") == [cluster.identifier, strict.identifier]
+    for each in (cluster, strict):
+        assert "alice" in str(tree.cli(f"user list --cluster-id {each.identifier}"))
+
+
+@pytest.mark.parametrize(
+    ("endpoint", "is_asked"),
+    [
+        ("https://cloudhsmv2.us-east-1.amazonaws.com", False),
+        ("https://cloudhsmv2.cn-north-1.amazonaws.com.cn:443/", False),
+        ("https://vpce-0a1b-2c3d.cloudhsmv2.eu-west-1.vpce.amazonaws.com", False),
+        ("https://cloudhsmv2.eu-west-1.api.aws", False),
+        ("http://hsm:4566", True),
+        ("http://cloudhsmv2.us-east-1.amazonaws.com:4566", True),  # an alias of the container
+    ],
+)
+def test_an_endpoint_of_aws_is_left_out(endpoint, is_asked):
+    assert unless_aws(endpoint) == (endpoint if is_asked else None)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
+from copy import deepcopy
 from typing import Any
 
 import click
@@ -39,6 +41,8 @@ Example:
   configure-{name} --cluster-id cluster-abcdefghijk --endpoint http://localhost:4566
   configure-{name} --disable-key-availability-check
 """
+
+_AWS_ENDPOINT = re.compile(r"(?i)(https://)?[\w.-]+\.(amazonaws\.com(\.cn)?|api\.aws)(:443)?/?")
 
 _Values = Mapping[str, Any]  # of the options, by name
 
@@ -91,17 +95,14 @@ def _tool(component: Component) -> click.Group:
     @_cluster_option("The cluster, whose addresses are looked up unless -a gives them.", required=True)
     @own
     def add_cluster(**values: Any) -> None:
-        editor = Editor(component)
-        cluster = editor.new_cluster(values["cluster_id"])
-        _change(cluster, values)
-        editor.write()
+        changes = _changes(values)
+        servers = changes.get("servers", [])
+        Editor(component).update(lambda file: _apply(file.added_cluster(values["cluster_id"], servers), changes))
 
     @tool.command("remove-cluster", help="Remove a cluster from the file. Its HSMs and its keys stay.")
     @_cluster_option("The cluster; by default the one without identifier.", required=False)
     def remove_cluster(cluster_id: str | None) -> None:
-        editor = Editor(component)
-        editor.remove_cluster(cluster_id)
-        editor.write()
+        Editor(component).update(lambda file: file.remove_cluster(cluster_id))
 
     return tool
 
@@ -120,46 +121,59 @@ def _further_options(component: Component) -> list[Decorator]:
 
 
 def _configure(component: Component, values: _Values) -> None:
-    editor = Editor(component)
-    if component.name == "cli" and len(editor.clusters()) > 1:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD,
-            f"{editor.path} has several clusters, so only add-cluster and remove-cluster change it, as with AWS. "
-            f"It has {editor.names()}.",
-        )
+    changes = _changes(values)
 
-    cluster = editor.chosen_cluster(values["cluster_id"])
-    _change(cluster, values)
-    editor.content.setdefault("logging", {}).update(logging_changes(values))
-    editor.write()
+    def change(file: Editor) -> None:
+        before = deepcopy(file.content)
+        _apply(file.chosen_cluster(values["cluster_id"]), changes)
+        file.content.setdefault("logging", {}).update(logging_changes(values))
+
+        # A mounted tree outlives its container, so a second start repeats the calls that came before add-cluster.
+        if component.name == "cli" and len(file.clusters()) > 1 and file.content != before:
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD,
+                f"{file.path} has several clusters, so only add-cluster and remove-cluster change it, as with AWS. "
+                f"It has {file.names()}.",
+            )
+
+    Editor(component).update(change)
 
 
-def _change(cluster: Entry, values: _Values) -> None:
-    """Apply the options to a cluster's entry."""
+def _changes(values: _Values) -> Entry:
+    """Translate the options into changes to a cluster's entry, with the servers that DescribeClusters names."""
     changes = cluster_changes(values)
     for name in SWITCHES:
         key = name.replace("-", "_")
         if values.get(key) is not None:
             changes.setdefault("options", {})[f"enable_{key}"] = values[key]
 
-    if identifier := values["cluster_id"]:
+    identifier = values["cluster_id"]
+    if identifier:
         changes["cluster_id"] = identifier
-        if "servers" not in changes:
-            changes["servers"] = _servers_of(identifier, cluster, values)
+    if identifier and "servers" not in changes:
+        addresses = describe_addresses(identifier, unless_aws(values["endpoint"]), values["region"])
+        if addresses:
+            changes["servers"] = [server_entry(address) for address in addresses]
+    return changes
+
+
+def unless_aws(endpoint: str | None) -> str | None:
+    """Return an endpoint; None for one of AWS's own, which a script for production names and a test must not call."""
+    if endpoint and _AWS_ENDPOINT.fullmatch(endpoint.strip()):
+        return None
+    return endpoint
+
+
+def _apply(cluster: Entry, changes: Entry) -> None:
+    """Change a cluster's entry. If there was no endpoint to ask for its servers, it must have them already."""
+    identifier = changes.get("cluster_id")
+    is_known = has_address(cluster) and cluster.get("cluster_id", identifier) == identifier
+    if identifier and "servers" not in changes and not is_known:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"The addresses of the cluster {identifier} are not known, and hsmbridge never asks the real AWS. "
+            "Name its server in AWS_ENDPOINT_URL or with --endpoint, as in http://localhost:4566, "
+            "or give the addresses with -a.",
+        )
 
     apply_changes(cluster, changes)
-
-
-def _servers_of(identifier: str, cluster: Entry, values: _Values) -> list[Entry]:
-    """Ask DescribeClusters. Without an endpoint that would go to AWS, so the entry must have the servers already."""
-    if addresses := describe_addresses(identifier, values["endpoint"], values["region"]):
-        return [server_entry(address) for address in addresses]
-    if has_address(cluster) and cluster.get("cluster_id", identifier) == identifier:
-        return list(cluster["servers"])
-
-    raise HsmError(
-        ReturnCode.ARGUMENTS_BAD,
-        f"The addresses of the cluster {identifier} are not known, and hsmbridge never asks the real AWS. "
-        "Name its server in AWS_ENDPOINT_URL or with --endpoint, as in http://localhost:4566, "
-        "or give the addresses with -a.",
-    )

@@ -100,17 +100,21 @@ def configure_for(installation: Installation, hsm: FirstHsm) -> None:
     with installation.writing():
         installation.write_setting(tree.ca, hsm.ca)
 
+    changes: Entry = {"servers": [server_entry(address) for address in hsm.addresses]}
+    if hsm.identifier:
+        changes["cluster_id"] = hsm.identifier
+
+    def change(file: Editor) -> None:
+        cluster = file.find(hsm.identifier) or file.chosen_cluster(None)
+        previous = cluster.pop("cluster_id", None)
+        if previous is None or previous != hsm.identifier:
+            # For the same cluster, the CA's file that an entrypoint has named stays.
+            cluster["hsm_ca_file"] = str(tree.ca)
+        apply_changes(cluster, changes)
+
     for name in COMPONENTS:
         component = Component(tree, name)
-        editor = Editor(component, _written_path(installation, component.config))
-        cluster = editor.find(hsm.identifier) or editor.chosen_cluster(None)
-        cluster.pop("cluster_id", None)
-
-        changes: Entry = {"hsm_ca_file": str(tree.ca), "servers": [server_entry(address) for address in hsm.addresses]}
-        if hsm.identifier:
-            changes["cluster_id"] = hsm.identifier
-        apply_changes(cluster, changes)
-        editor.write()
+        Editor(component, _written_path(installation, component.config)).update(change)
 
 
 def _written_path(installation: Installation, path: Path) -> Path:

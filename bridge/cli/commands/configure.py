@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Any
@@ -30,7 +31,6 @@ from bridge.cli.terminal.help import environment
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.model.settings import Settings
-from bridge.locate.config_check import Entry
 from bridge.locate.default_hsm import c_config_path, config_path, default_hsm
 from bridge.store import default_home, require_home
 from bridge.store.disk.layout import C_FILE
@@ -43,6 +43,9 @@ _SETTINGS = {
     "ecdsa-with-weak-hash-function": "weak_hash",
 }
 """The engine's name for each setting of the HSM."""
+
+_Update = tuple[ConfigEditor, Callable[[ConfigEditor], object]]
+"""A file, and the change to make in it."""
 
 _FILE_VARIABLES = environment("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG")
 _config_option = click.option(
@@ -133,46 +136,53 @@ def configure(
         extraction = {"enable_clear_key_extraction_in_software": settings["clear_extraction"]}
         changes["options"] = changes.get("options", {}) | extraction
 
-    files = []
+    def change(edited: ConfigEditor) -> None:
+        if changes or cluster_id:
+            apply_changes(edited.cluster(cluster_id), changes)
+        if logging:
+            edited.content.setdefault("logging", {}).update(logging)
+
+    # Refuse what either file cannot take before anything is saved, or a password is asked for.
+    updates: list[_Update] = []
     if changes or in_file:
-        files.append(file)
-    if changes or cluster_id:
-        entry = file.cluster(cluster_id)
-        apply_changes(entry, changes)
-        if cluster_id and config is None:
-            files += _update_c_config(file, entry)
-    if logging:
-        file.content.setdefault("logging", {}).update(logging)
+        change(file)
+        updates.append((file, change))
+    if cluster_id and config is None:
+        updates += _c_config_updates(file, cluster_id)
 
     if not in_hsm:
-        _save(files)
+        _save(updates)
         return _file_json(file)
 
     # The HSM changes last: a file that cannot be written must not leave it less protected.
     with login_session(Role.ADMIN, DEFAULT_HSM) as (session, _):
-        _save(files)
+        _save(updates)
         changed = session.configure(**settings)
     return _settings_json(changed) | _file_json(file)
 
 
-def _save(files: list[ConfigEditor]) -> None:
-    if not files:
+def _save(updates: list[_Update]) -> None:
+    if not updates:
         return
 
     with warn_if_hsm_changes():
-        for file in files:
-            file.write()
+        for file, change in updates:
+            file.update(change)
 
 
-def _update_c_config(file: ConfigEditor, entry: Entry) -> list[ConfigEditor]:
-    """Copy a cluster's entry to the C programs' file, if it is the first entry or that file has the cluster."""
+def _c_config_updates(file: ConfigEditor, identifier: str) -> list[_Update]:
+    """Plan to copy a cluster's entry to the C programs' file, if it is the first entry or that file has the cluster."""
     own = ConfigEditor(default_home() / C_FILE)
-    if file.find(None) is not entry and own.find(entry["cluster_id"]) is None:
+    if file.first_identifier() != identifier and own.find(identifier) is None:
         return []
+    own.cluster(identifier)  # it refuses a file whose clusters are all others
 
-    copy = own.cluster(entry["cluster_id"])
-    apply_changes(copy, {name: entry[name] for name in entry if name != "options"})
-    return [own]
+    def copy(edited: ConfigEditor) -> None:
+        file.read()  # a parallel run may have saved a newer entry
+        if entry := file.find(identifier):
+            apply_changes(edited.cluster(identifier), {name: entry[name] for name in entry if name != "options"})
+
+    return [(own, copy)]
 
 
 @configure.command("add-cluster", epilog=_FILE_VARIABLES)
@@ -194,11 +204,10 @@ def add_cluster(group_config: Path | None, /, config: Path | None, cluster_id: s
     warn_of_wrong_files(values)
 
     file = ConfigEditor(_path(config or group_config))
-    entry = file.add_cluster(cluster_id)
+    file.add_cluster(cluster_id)  # refuse a second entry before the look-up
     find_addresses(file, cluster_id, changes, values)
-    apply_changes(entry, changes)
 
-    _save([file])
+    _save([(file, lambda edited: apply_changes(edited.add_cluster(cluster_id), changes))])
     return _file_json(file)
 
 
@@ -219,13 +228,11 @@ def remove_cluster(group_config: Path | None, /, config: Path | None, cluster_id
     """
     file = ConfigEditor(_path(config or group_config))
     c_file = ConfigEditor(default_home() / C_FILE)
-    file.remove_cluster(cluster_id)
+    files = [file]
+    if cluster_id and not (config or group_config) and c_file.find(cluster_id):
+        files.append(c_file)
 
-    with warn_if_hsm_changes():
-        file.write()
-        if cluster_id and not (config or group_config) and c_file.find(cluster_id):
-            c_file.remove_cluster(cluster_id)
-            c_file.write()
+    _save([(each, lambda edited: edited.remove_cluster(cluster_id)) for each in files])
     return _file_json(file)
 
 

@@ -3,7 +3,13 @@
 from __future__ import annotations
 
 import json
+import os
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from typing import Self
 
+from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
 from bridge.locate.config_file import ConfigFile
@@ -12,7 +18,7 @@ from bridge.store.disk.private_files import replace_file
 
 
 class ConfigEditor(ConfigFile):
-    """A configuration file whose entries can be changed in place; :meth:`write` saves it."""
+    """A configuration file whose entries can be changed in place; :meth:`update` changes and saves it."""
 
     def cluster(self, identifier: str | None) -> Entry:
         """Return the entry of a cluster, or for None the first entry.
@@ -77,19 +83,41 @@ class ConfigEditor(ConfigFile):
 
         self.content["clusters"] = others
 
+    def update(self, change: Callable[[Self], object]) -> None:
+        """Read the file again, change it and save it, while other processes that update it wait.
+
+        Args:
+            change: changes the content in place. It may be called twice, and must not ask a user or a server.
+
+        Raises:
+            HsmError: what ``change`` raises; ``FUNCTION_FAILED`` if another process keeps the file for 30 seconds;
+                and as :meth:`write`.
+        """
+        path = self.path.resolve()
+        if not os.path.isdir(path.parent):
+            # Try the change first, so that a refusal leaves no folder behind.
+            self.read()
+            change(self)
+            self.encoded()
+            with self._writing():
+                self._make_folder(path.parent)
+
+        with _locked(path):
+            self.read()
+            change(self)
+            self.write()
+
     def write(self) -> None:
-        """Check the content and save it, readable only by its owner.
+        """Check the content and save it, readable only by its owner. It replaces what others have saved meanwhile.
 
         Raises:
             HsmError: ``FUNCTION_FAILED`` if the file cannot be written, and as :meth:`encoded`.
         """
         content = self.encoded()
         path = self.path.resolve()
-        try:
-            path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-            replace_file(path, content)
-        except OSError as error:
-            raise self.error(f"cannot be written ({error.strerror})") from None
+        with self._writing():
+            self._make_folder(path.parent)
+            self._save(path, content)
         self.exists = True
 
     def encoded(self) -> bytes:
@@ -103,3 +131,34 @@ class ConfigEditor(ConfigFile):
             return json.dumps(self.content, indent=2, ensure_ascii=False).encode() + b"\n"
         except UnicodeEncodeError:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, "All names in a configuration file must be valid UTF-8.") from None
+
+    def _make_folder(self, folder: Path) -> None:
+        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+
+    def _save(self, path: Path, content: bytes) -> None:
+        replace_file(path, content)
+
+    def _write_error(self, error: OSError) -> HsmError:
+        return self.error(f"cannot be written ({error.strerror})")
+
+    @contextmanager
+    def _writing(self) -> Iterator[None]:
+        try:
+            yield
+        except OSError as error:
+            raise self._write_error(error) from None
+
+
+@contextmanager
+def _locked(path: Path) -> Iterator[None]:
+    """Lock a file that may be missing or get replaced. The locks need no right to write, and end with the process.
+
+    The folder's lock does that. The file's own is for containers that have mounted only the file.
+    """
+    with ExitStack() as locks:
+        with suppress(OSError):  # NFS locks only what is open for writing
+            if os.access(path.parent, os.R_OK):
+                locks.enter_context(InterProcessLock(path.parent))
+            if os.path.isfile(path) and os.access(path, os.R_OK):
+                locks.enter_context(InterProcessLock(path))
+        yield
