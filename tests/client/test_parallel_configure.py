@@ -21,12 +21,10 @@ USERS = (65533, 65534)
 
 # It loads the tool, which another user may not be able to read, and waits until all runs have come this far.
 PREPARED = """
-import contextlib, os, sys
+import difflib, os, sys  # click imports difflib late
 import bridge.cli.client.__main__, bridge.cli.client.configure, bridge.cli.commands.configure
 
 if user := int(os.environ.get("AS_USER", 0)):
-    with contextlib.suppress(SystemExit):  # a refused run loads the rest
-        bridge.cli.client.__main__.main(*sys.argv[1:3], "remove-cluster", "--cluster-id", "none")
     os.setgroups([])
     os.setgid(user)
     os.setuid(user)
