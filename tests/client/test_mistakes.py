@@ -76,7 +76,9 @@ def test_a_missing_ca(tree, component, start):
 
 def test_a_foreign_ca(tree, component, start, strict):
     shutil.copy(strict.ca, tree.ca)
-    assert f"The HSM's certificate is not from the CA in {tree.ca}. Copy" in failure(start(tree))
+    message = failure(start(tree))
+    assert f"The HSM's certificate is not from the CA in {tree.ca}. Copy" in message
+    assert "a new container of hsmbridge in HSMBRIDGE_CA_CERT and HSMBRIDGE_CA_KEY" in message
 
 
 def test_a_cut_file(tree, component, start):
