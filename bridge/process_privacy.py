@@ -15,7 +15,7 @@ if sys.platform != "win32":
     import resource
 
 _HOME_KEY_VARIABLE = "HSMBRIDGE_PASSPHRASE"
-_SECRET = re.compile(r"PASS|SECRET|TOKEN|HSM_(?:PIN|USER)$", re.IGNORECASE)
+_SECRET = re.compile(r"PASS|SECRET|TOKEN|^HSMBRIDGE_CA_|HSM_(?:PIN|USER)$", re.IGNORECASE)
 """Matches the names of secret variables, also of other programs: the user's shell may hold anything."""
 
 # For prctl(2).

@@ -55,6 +55,7 @@ def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch):
         "CLOUDHSM_PIN",
         "DESTINATION_CLOUDHSM_PIN",
         "HSMBRIDGE_BACKUP_PASSPHRASE",
+        "HSMBRIDGE_CA_KEY",
         "AWS_SECRET_ACCESS_KEY",
         "AWS_SESSION_TOKEN",
         "GITHUB_TOKEN",

@@ -91,13 +91,29 @@ def certificate_files(folder: Path, certificates: ClusterCertificates) -> Mappin
     }
 
 
-def sign_with_new_ca(request: str) -> tuple[str, str]:
-    """Sign a cluster's CSR with a throwaway CA, and return the certificate and the CA's."""
-    customer = _Authority.new("customer")
-    csr = x509.load_pem_x509_csr(request.encode())
-    certificate = customer.issue(csr.subject, csr.public_key(), ca=False)
-    anchor = customer.issue(customer.name, customer.key.public_key(), ca=True)
-    return certificate, anchor
+class CustomerCa(NamedTuple):
+    """The CA that issues a cluster's certificate. ``chain`` is in PEM, and begins with the certificate of ``key``."""
+
+    chain: str
+    key: CertificateIssuerPrivateKeyTypes
+
+    @classmethod
+    def new(cls) -> CustomerCa:
+        """Create a throwaway CA."""
+        customer = _Authority.new("customer")
+        return cls(customer.issue(customer.name, customer.key.public_key(), ca=True), customer.key)
+
+    def fingerprint(self) -> str:
+        """Return the SHA-256 hash of its certificate, in hexadecimal digits."""
+        return self._certificate().fingerprint(SHA256()).hex()
+
+    def sign(self, request: str) -> str:
+        """Return the certificate for a cluster's CSR; both are in PEM."""
+        csr = x509.load_pem_x509_csr(request.encode())
+        return _Authority(self._certificate().subject, self.key).issue(csr.subject, csr.public_key(), ca=False)
+
+    def _certificate(self) -> x509.Certificate:
+        return x509.load_pem_x509_certificates(self.chain.encode())[0]
 
 
 def _load_or_create_root(path: Path) -> _Authority:

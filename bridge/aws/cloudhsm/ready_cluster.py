@@ -12,7 +12,7 @@ from itertools import cycle
 from botocore import xform_name
 
 from bridge.aws.cloudhsm.backup_retention import DEFAULT_RETENTION
-from bridge.aws.cloudhsm.certificates import sign_with_new_ca
+from bridge.aws.cloudhsm.certificates import CustomerCa
 from bridge.aws.cloudhsm.delays import AT_ONCE
 from bridge.aws.cloudhsm.resource_records import CLUSTER, new_cluster
 from bridge.aws.cloudhsm.service import CloudHsm
@@ -55,8 +55,15 @@ def begin_cluster(clusters: CloudHsm, now: float, plan: Plan = _DEFAULT_PLAN, id
     return identifier
 
 
-def finish_cluster(clusters: CloudHsm, now: float, cluster: str, users: Users, plan: Plan = _DEFAULT_PLAN) -> None:
-    """Make a new cluster ACTIVE with its users and the plan's contents, ignoring delays and the HSM quota."""
+def finish_cluster(
+    clusters: CloudHsm, now: float, cluster: str, users: Users, plan: Plan = _DEFAULT_PLAN, ca: CustomerCa | None = None
+) -> None:
+    """Make a new cluster ACTIVE with its users and the plan's contents, ignoring delays and the HSM quota.
+
+    Args:
+        ca: issues the cluster's certificate; by default a throwaway CA does.
+    """
+    ca = ca or CustomerCa.new()
     clusters = copy(clusters)  # the copy shares the lock
     clusters.delays = AT_ONCE
     clusters.max_hsms = sys.maxsize
@@ -65,8 +72,8 @@ def finish_cluster(clusters: CloudHsm, now: float, cluster: str, users: Users, p
 
     zones = cycle(sorted(record()["SubnetMapping"]))
     call("CreateHsm", AvailabilityZone=next(zones))
-    certificate, authority = sign_with_new_ca(record()["Certificates"]["ClusterCsr"])
-    call("InitializeCluster", SignedCert=certificate, TrustAnchor=authority)
+    certificate = ca.sign(record()["Certificates"]["ClusterCsr"])
+    call("InitializeCluster", SignedCert=certificate, TrustAnchor=ca.chain)
 
     with closing(clusters.homes.open(cluster)) as opened:
         with closing(opened.open_session(SessionRules(internal=True))) as session:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import socket
 import ssl
@@ -20,9 +21,11 @@ from bridge.client.installation import Installation
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
+from bridge.pem import certificates
+from bridge.quoting import printable
 from bridge.server.endpoint import CA_DATA, UNIX, ca_data
 from bridge.server.listeners import Address, parse_address
-from bridge.text import path_setting, setting
+from bridge.text import file_bytes, path_setting, setting
 
 
 class FirstHsm(NamedTuple):
@@ -97,8 +100,7 @@ def _own_host() -> str:
 def configure_for(installation: Installation, hsm: FirstHsm) -> None:
     """Write an HSM's CA into a tree, and its addresses into the file of each component; other settings stay."""
     tree = Tree(installation.prefix)
-    with installation.writing():
-        installation.write_setting(tree.ca, hsm.ca)
+    _write_ca(installation, tree.ca, hsm.ca)
 
     changes: Entry = {"servers": [server_entry(address) for address in hsm.addresses]}
     if hsm.identifier:
@@ -115,6 +117,27 @@ def configure_for(installation: Installation, hsm: FirstHsm) -> None:
     for name in COMPONENTS:
         component = Component(tree, name)
         Editor(component, _written_path(installation, component.config)).update(change)
+
+
+def _write_ca(installation: Installation, path: Path, ca: bytes) -> None:
+    """Write the CA, unless the file has it already: it may be a team's own, mounted there."""
+    file = _written_path(installation, path)
+    with suppress(OSError):
+        present = certificates(file_bytes(file))
+        if present and present == certificates(ca):
+            return
+
+    with installation.writing():
+        try:
+            installation.write_setting(path, ca)
+        except OSError as error:
+            if error.errno != errno.EBUSY:
+                raise
+            raise HsmError(
+                ReturnCode.ACTION_PROHIBITED,
+                f"The file that is mounted at {printable(file)} is not the cluster's CA. Remove that mount, or create "
+                "the cluster with that CA: name it in HSMBRIDGE_CA_CERT and HSMBRIDGE_CA_KEY, and use an empty volume.",
+            ) from None
 
 
 def _written_path(installation: Installation, path: Path) -> Path:

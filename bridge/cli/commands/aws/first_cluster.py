@@ -19,6 +19,7 @@ from bridge.aws.core.records import Records
 from bridge.aws.http.server_files import DATABASE, aws_folder
 from bridge.aws.iam.credentials_file import first_place
 from bridge.aws.kms.twin_keys import add_twin_keys, require_fitting_files
+from bridge.cli.commands.aws.customer_ca import read_customer_ca
 from bridge.cli.commands.aws.model import FirstCluster, Shape, load_first_cluster, save_first_cluster
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.session.prompts import encode_password
@@ -38,7 +39,14 @@ _DEFAULT_SHAPE = Shape(twin=None, hsm_type="hsm2m.medium", mode="non-fips", hsms
 
 
 def make_ready(
-    home: Path, twin: Sequence[str] = (), *, strict: bool = False, cluster_id: str | None = None, **options: Any
+    home: Path,
+    twin: Sequence[str] = (),
+    *,
+    strict: bool = False,
+    cluster_id: str | None = None,
+    ca_cert: str | None = None,
+    ca_key: str | None = None,
+    **options: Any,
 ) -> None:
     """Create an active cluster with a crypto user in a home that never had one, or redo an unfinished one.
 
@@ -47,6 +55,7 @@ def make_ready(
     Args:
         twin: the files and folders that describe production.
         strict: by default, create as many HSMs as strict mode needs, not one.
+        ca_cert, ca_key: the CA that issues the cluster's certificate; see :func:`read_customer_ca`.
         options: those of :func:`plan_of`.
 
     Raises:
@@ -61,6 +70,11 @@ def make_ready(
     hsms = plan.hsms or default_hsms
     plan = replace(plan, hsms=hsms)
     shape = Shape(twin=_digest(plan), hsm_type=plan.hsm_type, mode=plan.mode, hsms=hsms)
+
+    ca = read_customer_ca(ca_cert, ca_key)
+    if ca:
+        shape["ca_cert"] = f"of SHA-256 fingerprint {ca.fingerprint()[:12]}"
+        specified.add("ca_cert")
 
     database = aws_folder(home) / DATABASE
     homes = Homes(home)
@@ -88,7 +102,7 @@ def make_ready(
             cluster = begin_cluster(clusters, now, plan, cluster_id)
             save_first_cluster(records, {"cluster": cluster, "ready": False, "shape": shape})
 
-        finish_cluster(clusters, now, cluster, users, plan)
+        finish_cluster(clusters, now, cluster, users, plan, ca)
         with translate_errors(home):
             write_login(homes.folder(cluster) / LOGIN, saved)
         save_first_cluster(records, {"cluster": cluster, "ready": True, "shape": shape})
