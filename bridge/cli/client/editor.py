@@ -103,8 +103,13 @@ class Editor(Configuration, ConfigEditor):
 
 def _addresses(servers: list[Entry]) -> set[tuple[str, int]]:
     """Return hosts and ports to compare. A login says localhost where DescribeClusters says 127.0.0.1."""
-    hosts = {"localhost": "127.0.0.1"}
-    return {(hosts.get(each["hostname"], each["hostname"]), each.get("port", DEFAULT_PORT)) for each in servers}
+    found = set()
+    for server in servers:
+        host = server["hostname"]
+        if host == "localhost":
+            host = "127.0.0.1"
+        found.add((host, server.get("port", DEFAULT_PORT)))
+    return found
 
 
 def _mode_for_all(path: Path) -> int:

@@ -81,9 +81,9 @@ def read_customer_ca(certificate: str | None, key: str | None) -> CustomerCa | N
 
 def _read(option: str, value: str) -> _Input:
     value = strip_bom_and_newline(value)
-    if "-----" in value or "\n" in value.strip() or _BASE64.fullmatch(value):
-        if not os.path.lexists(value):
-            return _Input(f"The value of {option}", _decode(value))
+    is_content = "-----" in value or "\n" in value.strip() or _BASE64.fullmatch(value)
+    if is_content and not os.path.lexists(value):
+        return _Input(f"The value of {option}", _decode(value))
 
     path = absolute_path(value)
     name = f"The file {printable(path)} of {option}"
