@@ -11,19 +11,16 @@ import io.hsmbridge.testing.TestHsm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Provider;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
-import org.testcontainers.utility.MountableFile;
 
 /**
  * AWS's API with CloudHSM and KMS, and an active cluster with a crypto user.
@@ -53,12 +50,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
 
   private static final int API = 4566;
   private static final int HSM = 2223;
-  private static final Pattern CERTIFICATE =
-      Pattern.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----\n", Pattern.DOTALL);
   private static final Pattern FAILING = Pattern.compile("\"verdict\": ?\"(fails|may-fail)\"");
-  private static final Pattern USER = Pattern.compile("(?m)^export HSM_USER='?(\\w+)");
-  private static final Pattern ADMIN_PASSWORD =
-      Pattern.compile("(?m)^export HSMBRIDGE_ADMIN_PASSWORD=(.+)$");
   private static final String TWIN = "HSMBRIDGE_TWIN";
   private static final String AS_AWS = "HSMBRIDGE_AS_AWS";
 
@@ -169,17 +161,27 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
    */
   public HsmBridgeContainer withTwin(Path... files) {
     for (Path file : files) {
-      if (!Files.exists(file)) {
-        throw new IllegalArgumentException(
-            "There is no file or folder " + file.toAbsolutePath() + " for the twin.");
-      }
-      // Keep the file's name for messages, and make the file readable for any container user.
+      // Keep the file's name for messages.
       String inside =
           "/twin-" + twin.size() + "-" + String.valueOf(file.getFileName()).replace(':', '-');
-      withCopyFileToContainer(MountableFile.forHostPath(file, 0555), inside);
+      withCopyFileToContainer(HostFiles.readableByAll(file, "the twin"), inside);
       twin.add(inside);
     }
     return twin.isEmpty() ? this : withEnv(TWIN, String.join(":", twin));
+  }
+
+  /**
+   * Lets a test CA issue the cluster's certificate, for an application that brings its CA.
+   *
+   * @param certificate the CA's certificate, on this computer
+   * @param key its private key, without a password
+   * @return this container
+   * @throws IllegalArgumentException if a file does not exist
+   */
+  public HsmBridgeContainer withCertificateAuthority(Path certificate, Path key) {
+    withCopyFileToContainer(HostFiles.readableByAll(certificate, "the CA"), "/test-ca.crt");
+    withCopyFileToContainer(HostFiles.readableByAll(key, "the CA's key"), "/test-ca.key");
+    return withEnv("HSMBRIDGE_CA_CERT", "/test-ca.crt").withEnv("HSMBRIDGE_CA_KEY", "/test-ca.key");
   }
 
   /**
@@ -227,17 +229,10 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
 
   @Override
   protected void containerIsStarted(InspectContainerResponse info) {
-    String login = runInContainer("hsmbridge", "aws", "login");
-    Matcher certificate = CERTIFICATE.matcher(login);
-    Matcher name = USER.matcher(login);
-    if (!certificate.find() || !name.find()) {
-      throw new IllegalStateException("The container has no cluster.");
-    }
-    authority = certificate.group();
-    user = name.group(1);
-    Matcher admin = ADMIN_PASSWORD.matcher(login);
-    adminPassword =
-        admin.find() ? admin.group(1).replaceAll("^'|'$", "").replace("'\"'\"'", "'") : null;
+    ContainerLogin login = ContainerLogin.parse(runInContainer("hsmbridge", "aws", "login"));
+    authority = login.authority;
+    user = login.user;
+    adminPassword = login.adminPassword;
     getLogs().lines().forEach(TwinLog::show);
 
     ContainerControl started = new ContainerControl(getDockerClient(), getContainerId());

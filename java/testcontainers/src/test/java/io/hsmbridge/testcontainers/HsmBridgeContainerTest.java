@@ -12,7 +12,9 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -49,6 +51,33 @@ class HsmBridgeContainerTest {
     hsm.withEnv("HSM_PASSWORD", "chosen-by-the-test");
 
     assertEquals("chosen-by-the-test", hsm.password());
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // without an engine, nothing else shows the copies
+  void variablesNameTheCopiesOfTheTestCa(@TempDir Path folder) throws IOException {
+    Path certificate = Files.createFile(folder.resolve("ca.crt"));
+    Path key = Files.createFile(folder.resolve("ca.key"));
+
+    hsm.withCertificateAuthority(certificate, key);
+
+    Map<String, Path> copies = new HashMap<>();
+    hsm.getCopyToFileContainerPathMap()
+        .forEach((file, inside) -> copies.put(inside, Path.of(file.getResolvedPath())));
+    assertEquals(certificate, copies.get(hsm.getEnvMap().get("HSMBRIDGE_CA_CERT")));
+    assertEquals(key, copies.get(hsm.getEnvMap().get("HSMBRIDGE_CA_KEY")));
+  }
+
+  @Test
+  void missingKeyOfTheTestCaIsRefused(@TempDir Path folder) throws IOException {
+    Path certificate = Files.createFile(folder.resolve("ca.crt"));
+    Path key = folder.resolve("ca.key");
+
+    Executable use = () -> hsm.withCertificateAuthority(certificate, key);
+
+    assertEquals(
+        "There is no file or folder " + key + " for the CA's key.",
+        assertThrows(IllegalArgumentException.class, use).getMessage());
   }
 
   @Test
