@@ -5,39 +5,24 @@ import shlex
 import shutil
 import subprocess
 import zipfile
-from collections.abc import Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-import yaml
 
 from bridge.jvm import find_jdk
-from support.aws.container import Container
+from examples.compose import Project, Volume, run_with_volumes
 from support.cli.command import run
 from support.docs.pages import block
 from support.examples.findings import objections
 from support.examples.projects import EXAMPLES, SIGNATURE_IN_REPORT, SIGNED, copy_of, maven
-from support.mounting import mount_namespace
 from support.needs import needs
-from support.short_lived import QUICK_START
 
 EXAMPLE = EXAMPLES / "production-image"
-SERVICES = yaml.safe_load((EXAMPLE / "compose.yaml").read_text())["services"]
 PASSWORD = "password-of-signer"
 
-# /opt/cloudhsm cannot be created here, so another folder covers /opt. The JDK and Python may be below it.
-WITH_THE_TREE = """
-for each in /opt/*; do
-  if [ -d "$each" ] && [ "$each" != /opt/cloudhsm ]; then
-    mkdir -p "$1/${each##*/}"
-    mount --rbind "$each" "$1/${each##*/}"
-  fi
-done
-mount --rbind "$1" /opt
-exec ./entrypoint.sh
-"""
+CA = "/opt/cloudhsm/etc/customerCA.crt"
+ADD_CLUSTER = '/opt/cloudhsm/bin/configure-cli add-cluster --cluster-id "$CLUSTER_ID"'
+LIST_USERS = "/opt/cloudhsm/bin/cloudhsm-cli user list"
 
 
 @pytest.fixture(scope="module")
@@ -57,41 +42,23 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return tmp_path_factory.mktemp("hsm")
 
 
-@dataclass(frozen=True)
-class Deployment:
-    """The server of compose.yaml, and the variables of its application."""
-
-    server: Container
-    opt: Path
-    variables: dict[str, str]
-
-    def start(self, application: Path, without: str = "") -> subprocess.CompletedProcess[str]:
-        """Run the entrypoint; ``without`` names a variable to leave out."""
-        variables = {name: value for name, value in self.variables.items() if name != without}
-        command = [*mount_namespace(), "sh", "-euc", WITH_THE_TREE, "sh", self.opt]
-        return subprocess.run(command, cwd=application, env=variables, capture_output=True, text=True, check=False)
+def example(folder: Path, application: Path, strict: str = "false") -> Project:
+    shutil.copy(EXAMPLE / "compose.yaml", folder)
+    add_application(folder, application)
+    return Project(folder, HSM_PASSWORD=PASSWORD, AS_AWS=strict)
 
 
-@contextmanager
-def deployment(folder: Path, strict: str, services: dict = SERVICES) -> Iterator[Deployment]:
-    tree = folder / "opt/cloudhsm"
-    here = {"HSMBRIDGE_HOST": "127.0.0.1", "HSMBRIDGE_CLIENT": str(tree), "HSMBRIDGE_AS_AWS": strict}
-    hsm, application = services.values()
-    with Container(
-        folder / "home", *hsm["command"], **hsm["environment"] | here | {"HSM_PASSWORD": PASSWORD}
-    ) as server:
-        variables = application["environment"] | {
-            "AWS_ENDPOINT_URL": server.url,
-            "HSM_PASSWORD": PASSWORD,
-            "PATH": f"{find_jdk()}/bin:/usr/bin:/bin",
-            "JDK_JAVA_OPTIONS": " ".join(QUICK_START),
-        }
-        yield Deployment(server, tree.parent, variables)
+def add_application(folder: Path, application: Path) -> None:
+    for name in ("entrypoint.sh", "signer.jar"):
+        (folder / name).symlink_to(application / name)
 
 
-def arguments_in(commands: str) -> list[str]:
-    """Return the arguments of the command that a block runs in the container."""
-    return shlex.split(commands.partition("exec hsm hsmbridge")[2].replace("\\\n", ""))
+def manual(folder: Path, *, with_test_ca: bool = False) -> Project:
+    (folder / "compose.yaml").write_text(block("own-compose-file").text)
+    if with_test_ca:
+        subprocess.run(["sh", "-euc", block("own-test-ca").text], cwd=folder, capture_output=True, check=True)
+        (folder / "compose.override.yaml").write_text(block("own-compose-override").text)
+    return Project(folder)
 
 
 @pytest.mark.parametrize("name", ["Dockerfile", "entrypoint.sh", "signer/pom.xml"])
@@ -108,26 +75,29 @@ def test_the_jar_carries_the_stand_in_for_aws(application):
 @needs("mount", "mvn")
 @pytest.mark.parametrize("strict", ["false", "true"])
 def test_the_entrypoint_signs_and_the_report_shows_it(application, folder, strict):
-    with deployment(folder, strict) as deployed:
-        ran = deployed.start(application)
-        report = run(deployed.server.home, {}, "report", "--check")
+    project = example(folder, application, strict)
+    with project.hsm() as server:
+        ran = project.run("signer", "./entrypoint.sh")
+        report = run(server.home, {}, "report", "--check")
 
     assert ran.returncode == 0, ran.stdout + ran.stderr
     assert SIGNED.search(ran.stdout)
     assert report.exit_code == 0, report.output
     assert SIGNATURE_IN_REPORT.search(report.stdout), report.stdout
-    assert objections(deployed.server.home) == {}
+    assert objections(server.home) == {}
 
 
 @needs("mount", "mvn")
-def test_the_compose_file_of_the_manual_signs_with_the_key_of_the_reader(application, folder):
-    services = yaml.safe_load(block("own-compose-file").text)["services"]
+@pytest.mark.parametrize("with_test_ca", [False, True])
+def test_the_compose_file_of_the_manual_signs_with_the_key_of_the_reader(application, folder, with_test_ca):
+    add_application(folder, application)
+    project = manual(folder, with_test_ca=with_test_ca)
 
-    with deployment(folder, "false", services) as deployed:
-        deployed.server.run_here(*arguments_in(block("own-compose-keys").text))
-        deployed.server.run_here(*arguments_in(block("own-compose-run").text.splitlines()[0]))
-        ran = deployed.start(application)
-        report = deployed.server.run_here(*arguments_in(block("own-compose-report").text))
+    with project.hsm() as server:
+        project.exec_in_hsm(server, block("own-compose-keys").text.partition("\n")[2])
+        project.exec_in_hsm(server, block("own-compose-run").text.splitlines()[0])
+        ran = project.run("app", "./entrypoint.sh")
+        report = project.exec_in_hsm(server, block("own-compose-report").text)
 
     assert ran.returncode == 0, ran.stdout + ran.stderr
     block("own-compose-run-output").assert_shows(ran.stdout)
@@ -136,8 +106,61 @@ def test_the_compose_file_of_the_manual_signs_with_the_key_of_the_reader(applica
 
 @needs("mount", "mvn")
 def test_the_jar_of_aws_runs_unless_the_option_is_there(application, folder):
-    with deployment(folder, "false") as deployed:
-        ran = deployed.start(application, without="JAVA_TOOL_OPTIONS")
+    project = example(folder, application)
+    with project.hsm():
+        ran = project.run("signer", "./entrypoint.sh", without="JAVA_TOOL_OPTIONS")
 
     assert ran.returncode == 1
     assert "UnsatisfiedLinkError: no cloudhsm_jce in java.library.path" in ran.stdout + ran.stderr
+
+
+@needs("mount")
+def test_the_test_ca_outlives_a_clean_up(folder):
+    project = manual(folder, with_test_ca=True)
+
+    for _ in range(2):
+        with project.hsm():
+            ran = project.run("app", "sh", "-ec", f"! test -w {CA} || exit 9; {ADD_CLUSTER}; {LIST_USERS}")
+        assert '"username": "signer"' in ran.stdout, ran
+
+        for volume in ("client", "data"):
+            shutil.rmtree(folder / volume)
+
+
+@needs("mount")
+def test_an_empty_tree_shows_what_an_entrypoint_forgot(folder):
+    project = manual(folder)
+    steps = {"ca": f"cp own.crt {CA}", "address": ADD_CLUSTER}
+    *emptying, _run = block("own-compose-unconfigured").text.splitlines()
+
+    def start(*names: str) -> str:
+        for line in emptying:
+            project.exec_in_hsm(server, line)
+        ran = project.run("app", "sh", "-ec", "; ".join([*(steps[name] for name in names), LIST_USERS]))
+        return ran.stdout + ran.stderr
+
+    with project.hsm() as server:
+        shutil.copy(folder / "client/etc/customerCA.crt", folder / "own.crt")
+        assert '"username": "signer"' in project.run("app", "sh", "-ec", LIST_USERS).stdout
+        assert "Config key hostname has invalid value" in start("ca")
+        assert "Could not read configuration-referenced file hsm_ca_file" in start("address")
+        assert '"username": "signer"' in start("ca", "address")
+
+    with project.hsm():
+        assert '"username": "signer"' in project.run("app", "sh", "-ec", LIST_USERS).stdout
+
+
+@needs("mount")
+@pytest.mark.parametrize("missing", [None, "bin/configure-jce", "bin/cloudhsm-cli", "java/cloudhsm-jce-5.18.1.jar"])
+def test_a_look_without_the_mount_shows_a_missing_package(folder, missing):
+    client = Path(shutil.copytree(EXAMPLE / "aws-client/bin", folder / "client/bin")).parent
+    (client / "java").mkdir()
+    (client / "java/cloudhsm-jce-5.18.1.jar").touch()
+    if missing:
+        (client / missing).unlink()
+    *docker, option, script = shlex.split(block("own-image-packages").text.replace("\\\n", ""))
+
+    ran = run_with_volumes(folder, [Volume(client, "/opt/cloudhsm")], ["sh", option, script], {})
+
+    assert docker == ["docker", "run", "--rm", "--entrypoint", "sh", "my-app"]
+    assert (ran.returncode == 0) == (missing is None), ran

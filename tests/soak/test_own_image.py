@@ -130,12 +130,15 @@ def test_compose_mounts_the_tree(host, image, signer, strict):
 
 
 @needs("docker-compose")
-def test_the_steps_for_compose_sign_with_the_key_of_the_reader(host, signer, tmp_path):
+@pytest.mark.parametrize("with_test_ca", [False, True])
+def test_the_steps_for_compose_sign_with_the_key_of_the_reader(host, signer, tmp_path, with_test_ca):
     (tmp_path / "compose.yaml").write_text(with_test_images(block("own-compose-file").text))
+    if with_test_ca:
+        host.types(tmp_path, block("own-test-ca").text)
+        (tmp_path / "compose.override.yaml").write_text(block("own-compose-override").text)
 
     with compose_project(host, tmp_path):
         host.types(tmp_path, block("own-compose-keys").text, **PROJECT)
-        host.types(tmp_path, block("own-compose-ca").text, **PROJECT)
         printed = host.types(tmp_path, block("own-compose-run").text, **PROJECT)
         report = host.types(tmp_path, block("own-compose-report").text, **PROJECT)
         host.types(tmp_path, block("own-compose-down").text, **PROJECT)
@@ -143,7 +146,43 @@ def test_the_steps_for_compose_sign_with_the_key_of_the_reader(host, signer, tmp
     block("own-compose-run-output").assert_shows(printed)
     block("own-compose-report-output").assert_shows(report)
     assert "generate" not in report  # the application would replace a key that is gone
-    assert (tmp_path / "customerCA.crt").read_text().startswith("-----BEGIN CERTIFICATE-----")
+
+
+@needs("docker-compose")
+def test_the_image_has_its_packages_and_configures_an_empty_tree(host, signer, tmp_path):
+    (tmp_path / "compose.yaml").write_text(with_test_images(block("own-compose-file").text))
+    (tmp_path / "compose.override.yaml").write_text(block("own-compose-override").text)
+    host.types(tmp_path, block("own-test-ca").text)
+    host.types(tmp_path, with_test_images(block("own-image-packages").text))
+
+    with compose_project(host, tmp_path):
+        host.types(tmp_path, block("own-compose-keys").text, **PROJECT)
+        printed = host.types(tmp_path, block("own-compose-unconfigured").text, **PROJECT)
+
+    assert SIGNED.search(printed)
+
+
+@needs("docker-compose")
+def test_the_example_with_moto_runs_as_its_readme_says(host, image, tmp_path):
+    """The machine has no network, so the images are built first, and moto's is a stand-in."""
+    project = copy_of("secrets-manager", tmp_path)
+    install = "apt-get update && apt-get install --yes --no-install-recommends python3-venv && python3 -m venv /moto"
+    (tmp_path / "Containerfile").write_text(
+        f"FROM {BASE}\nRUN {install} && /moto/bin/pip install moto flask flask-cors\nENV PATH=/moto/bin:$PATH\n"
+    )
+    images = {"MOTO_IMAGE": build(f"{image}-moto", tmp_path), "ORDERS_IMAGE": build(f"{image}-orders", project)}
+    lines = block("secrets-manager-run").text.splitlines(keepends=True)
+    run = "".join(line for line in lines if not line.startswith("docker build"))
+    commands = block("own-test-ca").text + run + block("secrets-manager-report").text
+
+    try:
+        with compose_project(host, project), host.checking_health(f"{NAME}-moto-1"):
+            printed = host.types(project, commands, IMAGE=image, **images, **PROJECT)
+    finally:
+        podman("rmi", "--ignore", *images.values())
+
+    block("secrets-manager-output").assert_shows(printed)
+    assert SIGNATURE_IN_REPORT.search(printed), printed
 
 
 @needs("docker-compose")
