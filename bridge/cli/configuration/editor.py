@@ -20,6 +20,11 @@ from bridge.store.disk.private_files import replace_file
 class ConfigEditor(ConfigFile):
     """A configuration file whose entries can be changed in place; :meth:`update` changes and saves it."""
 
+    def __init__(self, path: Path) -> None:
+        """Read the file. A mounted one is changed in place, so this waits for a process that updates it."""
+        with _locked(path):
+            super().__init__(path)
+
     def cluster(self, identifier: str | None) -> Entry:
         """Return the entry of a cluster, or for None the first entry.
 
@@ -102,7 +107,8 @@ class ConfigEditor(ConfigFile):
             with self._writing():
                 self._make_folder(path.parent)
 
-        with _locked(path):
+        # The folder's lock holds for a file that is missing or gets replaced. Containers may share only the file.
+        with _locked(path.parent), _locked(path):
             self.read()
             change(self)
             self.write()
@@ -151,14 +157,9 @@ class ConfigEditor(ConfigFile):
 
 @contextmanager
 def _locked(path: Path) -> Iterator[None]:
-    """Lock a file that may be missing or get replaced. The locks need no right to write, and end with the process.
-
-    The folder's lock does that. The file's own is for containers that have mounted only the file.
-    """
-    with ExitStack() as locks:
-        with suppress(OSError):  # NFS locks only what is open for writing
-            if os.access(path.parent, os.R_OK):
-                locks.enter_context(InterProcessLock(path.parent))
-            if os.path.isfile(path) and os.access(path, os.R_OK):
-                locks.enter_context(InterProcessLock(path))
+    """Lock a file or folder, if it can be read. That needs no right to write, and ends with the process."""
+    with ExitStack() as lock:
+        if (os.path.isfile(path) or os.path.isdir(path)) and os.access(path, os.R_OK):
+            with suppress(OSError):  # NFS locks only what is open for writing
+                lock.enter_context(InterProcessLock(path))
         yield
