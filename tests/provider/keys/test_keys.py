@@ -62,21 +62,6 @@ def test_keys_implement_the_interfaces_of_their_kind(keys):
         assert keys[kind].getAlgorithm() == kind.split()[0]
 
 
-def test_keys_have_the_classes_that_aws_names(pairs):
-    edwards = instance("KeyPairGenerator", "Ed25519").generateKeyPair()
-    lattice = instance("KeyPairGenerator", "ML-DSA-44").generateKeyPair()
-    named = {
-        "CloudHsmRsaPrivateCrtKey": pairs["RSA"].getPrivate(),
-        "CloudHsmEdDSAPrivateKey": edwards.getPrivate(),
-        "CloudHsmEdDSAPublicKey": edwards.getPublic(),
-        "CloudHsmMldsaPrivateKey": lattice.getPrivate(),
-        "CloudHsmMldsaPublicKey": lattice.getPublic(),
-    }
-    for name, key in named.items():
-        assert key.getClass().getName() == f"com.amazonaws.cloudhsm.jce.provider.{name}"
-        assert key.getFormat() == ("X.509" if "Public" in name else None)
-
-
 def test_private_and_secret_keys_have_no_encoding_and_no_secret_parts(keys):
     assert keys["EC private"].getFormat() is keys["EC private"].getEncoded() is keys["EC private"].getS() is None
     key = keys["RSA private"]

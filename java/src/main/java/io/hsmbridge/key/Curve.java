@@ -86,7 +86,7 @@ public enum Curve {
     return first(c -> Arrays.equals(c.der(), oid));
   }
 
-  static Curve ofDer(byte[] oid) {
+  public static Curve ofDer(byte[] oid) {
     return ofEncoding(oid)
         .orElseThrow(
             () ->
@@ -115,7 +115,7 @@ public enum Curve {
    * Reads the end of a SubjectPublicKeyInfo with an uncompressed point, as the engine writes it: x,
    * y.
    */
-  ECPoint point(byte[] info) {
+  public ECPoint point(byte[] info) {
     int size = (bits + 7) / 8;
     int y = info.length - size;
     return new ECPoint(new BigInteger(1, info, y - size, size), new BigInteger(1, info, y, size));

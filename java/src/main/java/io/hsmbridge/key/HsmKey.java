@@ -142,7 +142,7 @@ public abstract class HsmKey implements Key, Destroyable {
   }
 
   /** Notes that somebody reads an attribute: AWS's provider asks the cluster for each. */
-  final void noteRead() {
+  protected final void noteRead() {
     connection.observer().readAttribute(handle);
   }
 
@@ -150,7 +150,7 @@ public abstract class HsmKey implements Key, Destroyable {
    * Reads a secret part of a private key through the interface of software keys; null if the key
    * stays inside.
    */
-  final <K extends PrivateKey, T> T secretPart(
+  protected final <K extends PrivateKey, T> T secretPart(
       String factory, Class<K> type, Function<K, T> getter) {
     byte[] encoded = getEncoded();
     if (encoded == null) {

@@ -5,42 +5,34 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Values;
 import java.util.Map;
+import javax.crypto.SecretKey;
 
 /** Creates the Java object for a key in the HSM. */
 public final class KeyObjects {
 
-  private static final Map<Long, String> SECRET_ALGORITHMS =
-      Map.of(
-          Attributes.TYPE_AES,
-          "AES",
-          Attributes.TYPE_DES3,
-          "DESede",
-          Attributes.TYPE_GENERIC_SECRET,
-          "GenericSecret");
+  private static final Map<Long, String> ALGORITHMS =
+      Map.ofEntries(
+          Map.entry(Attributes.TYPE_AES, "AES"),
+          Map.entry(Attributes.TYPE_DES3, "DESede"),
+          Map.entry(Attributes.TYPE_GENERIC_SECRET, "GenericSecret"),
+          Map.entry(Attributes.TYPE_RSA, "RSA"),
+          Map.entry(Attributes.TYPE_EC, "EC"),
+          Map.entry(Attributes.TYPE_EC_EDWARDS, "EdDSA"),
+          Map.entry(Attributes.TYPE_ML_DSA, "ML-DSA"));
 
-  /** Creates the object for one kind of key. */
-  public interface Constructor {
-    HsmKey create(Connection connection, long handle, Map<String, Object> attributes);
+  /** The classes of keys. They are in the provider's package, which this one must not import. */
+  public interface Classes {
+    HsmKey create(
+        String algorithm, Connection connection, long handle, Map<String, Object> attributes);
   }
 
-  /**
-   * The key classes that AWS names. They are in the provider's package, which this one must not
-   * import.
-   */
-  public record ClassesOfAws(
-      Constructor rsaPrivate,
-      Constructor edwardsPrivate,
-      Constructor edwardsPublic,
-      Constructor mldsaPrivate,
-      Constructor mldsaPublic) {}
-
-  private static volatile ClassesOfAws classesOfAws;
+  private static volatile Classes classes;
 
   private KeyObjects() {}
 
   /** Sets the classes; the provider's class does so when it is loaded, before there is any key. */
-  public static void use(ClassesOfAws classes) {
-    classesOfAws = classes;
+  public static void use(Classes ofProvider) {
+    classes = ofProvider;
   }
 
   /** Creates the object for a new key; asks the engine for the key's attributes. */
@@ -51,8 +43,9 @@ public final class KeyObjects {
   /**
    * Creates the object for a secret key with a specific algorithm name, such as {@code HmacSHA1}.
    */
-  public static HsmSecretKey ofSecret(Connection connection, long handle, String algorithm) {
-    return new HsmSecretKey(algorithm, connection, handle, attributesOfNew(connection, handle));
+  public static SecretKey ofSecret(Connection connection, long handle, String algorithm) {
+    Map<String, Object> attributes = attributesOfNew(connection, handle);
+    return (SecretKey) classes.create(algorithm, connection, handle, attributes);
   }
 
   private static Map<String, Object> attributesOfNew(Connection connection, long handle) {
@@ -66,33 +59,11 @@ public final class KeyObjects {
   /** Creates the object for a key whose attributes are already known. */
   public static HsmKey of(Connection connection, long handle, Map<String, Object> attributes) {
     long type = Values.number(attributes, Attributes.KEY_TYPE);
-    if (SECRET_ALGORITHMS.containsKey(type)) {
-      return new HsmSecretKey(SECRET_ALGORITHMS.get(type), connection, handle, attributes);
+    String algorithm = ALGORITHMS.get(type);
+    if (algorithm == null) {
+      throw new InternalException(
+          String.format("The provider does not know the key type 0x%x.", type), null);
     }
-
-    boolean isPrivate = Values.number(attributes, Attributes.CLASS) == Attributes.CLASS_PRIVATE_KEY;
-    if (type == Attributes.TYPE_RSA) {
-      return isPrivate
-          ? classesOfAws.rsaPrivate().create(connection, handle, attributes)
-          : new HsmRsaPublicKey(connection, handle, attributes);
-    }
-    if (type == Attributes.TYPE_EC) {
-      return isPrivate
-          ? new HsmEcPrivateKey(connection, handle, attributes)
-          : new HsmEcPublicKey(connection, handle, attributes);
-    }
-    if (type == Attributes.TYPE_EC_EDWARDS) {
-      return isPrivate
-          ? classesOfAws.edwardsPrivate().create(connection, handle, attributes)
-          : classesOfAws.edwardsPublic().create(connection, handle, attributes);
-    }
-    if (type == Attributes.TYPE_ML_DSA) {
-      return isPrivate
-          ? classesOfAws.mldsaPrivate().create(connection, handle, attributes)
-          : classesOfAws.mldsaPublic().create(connection, handle, attributes);
-    }
-
-    throw new InternalException(
-        String.format("The provider does not know the key type 0x%x.", type), null);
+    return classes.create(algorithm, connection, handle, attributes);
   }
 }

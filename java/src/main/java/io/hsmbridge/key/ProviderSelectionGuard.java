@@ -2,6 +2,7 @@ package io.hsmbridge.key;
 
 import java.lang.StackWalker.StackFrame;
 import java.security.InvalidKeyException;
+import java.security.interfaces.ECPrivateKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,14 +61,14 @@ public final class ProviderSelectionGuard {
    * InvalidKeyException}. Getters cannot declare that, so it is thrown undeclared; JCA's loop
    * always catches it.
    */
-  static void check(HsmKey key) {
+  public static void check(HsmKey key) {
     List<StackFrame> stack = callers();
     if (!blocks(key, stack)) {
       return;
     }
 
     // AWS documents TLS with EC keys, where nobody can name a provider.
-    if (key instanceof HsmEcPrivateKey
+    if (key instanceof ECPrivateKey
         && stack.stream().noneMatch(at -> at.getClassName().startsWith(JSSE))) {
       key.connection.recordFinding("provider-by-key-ec", "");
     }

@@ -50,13 +50,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   private static final String INFO = "hsmbridge: keys in an emulated AWS CloudHSM";
 
   static {
-    KeyObjects.use(
-        new KeyObjects.ClassesOfAws(
-            CloudHsmRsaPrivateCrtKey::new,
-            CloudHsmEdDSAPrivateKey::new,
-            CloudHsmEdDSAPublicKey::new,
-            CloudHsmMldsaPrivateKey::new,
-            CloudHsmMldsaPublicKey::new));
+    KeyObjects.use(KeyClasses::create);
   }
 
   private final transient Connection connection;

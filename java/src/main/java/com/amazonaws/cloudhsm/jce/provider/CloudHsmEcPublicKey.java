@@ -1,21 +1,24 @@
-package io.hsmbridge.key;
+package com.amazonaws.cloudhsm.jce.provider;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Values;
+import io.hsmbridge.key.Curve;
+import io.hsmbridge.key.HsmPublicKey;
 import java.security.interfaces.ECPublicKey;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.ECPoint;
 import java.util.Map;
 
 /** An EC public key in the HSM. */
-public final class HsmEcPublicKey extends HsmPublicKey implements ECPublicKey {
+@SuppressWarnings("exports") // Programs never need to name the internal superclass.
+public final class CloudHsmEcPublicKey extends HsmPublicKey implements ECPublicKey {
 
   private static final long serialVersionUID = 1L;
 
   private final transient Curve curve;
 
-  HsmEcPublicKey(Connection connection, long handle, Map<String, Object> attributes) {
+  CloudHsmEcPublicKey(Connection connection, long handle, Map<String, Object> attributes) {
     super("EC", connection, handle, attributes);
     curve = Curve.ofDer(Values.bytes(attributes, Attributes.EC_PARAMS));
   }

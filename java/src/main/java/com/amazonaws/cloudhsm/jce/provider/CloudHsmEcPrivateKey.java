@@ -1,21 +1,25 @@
-package io.hsmbridge.key;
+package com.amazonaws.cloudhsm.jce.provider;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Values;
+import io.hsmbridge.key.Curve;
+import io.hsmbridge.key.HsmKey;
+import io.hsmbridge.key.ProviderSelectionGuard;
 import java.math.BigInteger;
 import java.security.interfaces.ECPrivateKey;
 import java.security.spec.ECParameterSpec;
 import java.util.Map;
 
 /** An EC private key in the HSM; the scalar is null unless the HSM returns the key in clear. */
-public final class HsmEcPrivateKey extends HsmKey implements ECPrivateKey {
+@SuppressWarnings("exports") // Programs never need to name the internal superclass.
+public final class CloudHsmEcPrivateKey extends HsmKey implements ECPrivateKey {
 
   private static final long serialVersionUID = 1L;
 
   private final transient Curve curve;
 
-  HsmEcPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
+  CloudHsmEcPrivateKey(Connection connection, long handle, Map<String, Object> attributes) {
     super("EC", connection, handle, attributes);
     curve = Curve.ofDer(Values.bytes(attributes, Attributes.EC_PARAMS));
   }
