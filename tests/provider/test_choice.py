@@ -6,7 +6,6 @@ import pytest
 
 from bridge.jvm.jdk import release
 from provider.jca import DATA, HSM, INVALID_KEY, generate, instance, java, key_algorithm, refused, sign, verifies
-from provider.maps import attributes, curve, pair_attributes
 from support.engine.samples import private_info, software_rsa
 from support.jdk_choice import jdks
 from support.jvm.runner import Runner, environment_of
@@ -108,27 +107,3 @@ def test_software_keys_use_the_hsm_if_no_other_provider_has_the_algorithm(jvm, s
         wrapping = java("javax.crypto.Cipher").getInstance(transformation)
         wrapping.init(3, key)
         assert wrapping.wrap(instance("KeyGenerator", "AES").generateKey())
-
-
-@pytest.mark.parametrize("algorithm", ["RSA", "EC"])
-def test_a_generator_of_pairs_reaches_the_hsm_with_attribute_maps(jvm, algorithm):
-    public = {
-        "RSA": attributes(MODULUS_BITS=java("java.lang.Integer")(2048), PUBLIC_EXPONENT=bytes([1, 0, 1])),
-        "EC": attributes(EC_PARAMS=curve("EC_CURVE_PRIME256")),
-    }
-    generator = java("java.security.KeyPairGenerator").getInstance(algorithm)
-
-    generator.initialize(pair_attributes(public[algorithm], attributes()))
-
-    assert generator.getProvider() == jvm.registered
-    assert generator.generateKeyPair().getPrivate().getEncoded() is None
-
-
-def test_other_parameters_that_the_jdk_refuses_do_not_reach_the_hsm(jvm):
-    generator = java("java.security.KeyPairGenerator").getInstance("EC")
-
-    with refused("java.security.InvalidAlgorithmParameterException"):
-        generator.initialize(java("java.security.spec.ECGenParameterSpec")("secp256k1"))
-
-    generator.initialize(256)
-    assert generator.generateKeyPair().getPrivate().getEncoded() is not None

@@ -20,6 +20,7 @@ from bridge.jvm.jdk import OLDEST, release
 _ON_EVERY_JDK = (
     "tests/client/test_registered_provider.py::test_a_jvm_that_uses_tls_first",
     "tests/provider/test_choice.py",
+    "tests/provider/test_unnamed.py::test_attributes_reach_the_hsm",
     "tests/server/java_client/test_with_daemon.py::test_tls_works_with_this_provider_first",
     "tests/tools/test_jarsigner.py::test_missing_store_type_gets_a_remedy",
 )

@@ -255,6 +255,12 @@ public final class ExceptionMapping {
     return cause;
   }
 
+  /** Throws a checked exception from a method that cannot declare it; never returns. */
+  @SuppressWarnings("unchecked")
+  public static <E extends Exception> RuntimeException undeclared(Exception exception) throws E {
+    throw (E) exception;
+  }
+
   /** Sets the cause of an exception whose constructor has no such parameter. */
   public static <T extends Exception> T withCause(T exception, Throwable cause) {
     exception.initCause(cause);

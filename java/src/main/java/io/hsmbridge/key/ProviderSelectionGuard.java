@@ -1,5 +1,6 @@
 package io.hsmbridge.key;
 
+import io.hsmbridge.engine.ExceptionMapping;
 import java.lang.StackWalker.StackFrame;
 import java.security.InvalidKeyException;
 import java.security.interfaces.ECPrivateKey;
@@ -73,7 +74,7 @@ public final class ProviderSelectionGuard {
       key.connection.recordFinding("provider-by-key-ec", "");
     }
 
-    ProviderSelectionGuard.<RuntimeException>throwUndeclared(
+    throw ExceptionMapping.undeclared(
         new InvalidKeyException(
             "The "
                 + key
@@ -131,11 +132,6 @@ public final class ProviderSelectionGuard {
       return false;
     }
     return reads.add(read);
-  }
-
-  @SuppressWarnings("unchecked")
-  private static <E extends Exception> void throwUndeclared(Exception exception) throws E {
-    throw (E) exception;
   }
 
   private static boolean isDecisive(StackFrame frame) {

@@ -35,7 +35,7 @@ import java.util.Map;
  * Imports private and public keys into the HSM. Without attributes, they become session keys
  * without a label.
  */
-final class HsmKeyFactory extends KeyFactorySpi {
+final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
 
   /** The specifications that AWS imports (user guide, "java-lib-supported_5"). */
   private static final List<Class<? extends KeySpec>> LISTED_SPECS =
@@ -51,6 +51,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
   private final Connection connection;
   private final KeyEncoder encoder;
   private final Uses uses;
+  private volatile boolean logsRefusals;
 
   HsmKeyFactory(Connection connection, KeyEncoder encoder) {
     this.connection = connection;
@@ -59,11 +60,17 @@ final class HsmKeyFactory extends KeyFactorySpi {
   }
 
   @Override
+  public void logRefusals() {
+    logsRefusals = true;
+  }
+
+  @Override
   protected PublicKey engineGeneratePublic(KeySpec spec) throws InvalidKeySpecException {
     try {
       return importPublic(spec);
-    } catch (InvalidKeySpecException e) {
-      throw refused(e, spec, KeyFactory::generatePublic);
+    } catch (InvalidKeySpecException | RuntimeException e) {
+      noteRefusal(e, spec, KeyFactory::generatePublic);
+      throw e;
     }
   }
 
@@ -71,8 +78,9 @@ final class HsmKeyFactory extends KeyFactorySpi {
   protected PrivateKey engineGeneratePrivate(KeySpec spec) throws InvalidKeySpecException {
     try {
       return importPrivate(spec);
-    } catch (InvalidKeySpecException e) {
-      throw refused(e, spec, KeyFactory::generatePrivate);
+    } catch (InvalidKeySpecException | RuntimeException e) {
+      noteRefusal(e, spec, KeyFactory::generatePrivate);
+      throw e;
     }
   }
 
@@ -80,14 +88,17 @@ final class HsmKeyFactory extends KeyFactorySpi {
     Key apply(KeyFactory factory, KeySpec spec) throws InvalidKeySpecException;
   }
 
-  /** Records the provider's own refusal of a key that the JDK takes, and returns it. */
-  private InvalidKeySpecException refused(
-      InvalidKeySpecException refusal, KeySpec spec, Import inSoftware) {
+  /** Logs a refusal that JCA may drop, and records the provider's own of a key the JDK takes. */
+  private void noteRefusal(Exception refusal, KeySpec spec, Import inSoftware) {
+    if (logsRefusals) {
+      ProviderSearch.logRefusal(spec, refusal);
+    }
+
     // The engine's refusals have a cause, and it has recorded them.
-    if (refusal.getCause() == null && spec != null && isValid(spec, inSoftware)) {
+    boolean isOwn = refusal instanceof InvalidKeySpecException && refusal.getCause() == null;
+    if (isOwn && spec != null && isValid(spec, inSoftware)) {
       connection.observer().refused("unsupported-key", spec.getClass().getSimpleName(), Work.NONE);
     }
-    return refusal;
   }
 
   private boolean isValid(KeySpec spec, Import inSoftware) {

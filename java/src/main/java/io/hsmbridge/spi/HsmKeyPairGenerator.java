@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.ExceptionMapping;
@@ -46,6 +47,9 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
       throws InvalidAlgorithmParameterException {
     if (parameters instanceof KeyPairAttributesMap pair) {
       useAttributes(pair);
+    } else if (parameters instanceof KeyAttributesMap) {
+      throw new InvalidAlgorithmParameterException(
+          "A key pair needs a KeyPairAttributesMap, with one KeyAttributesMap for each of its keys.");
     } else {
       use(parameters);
     }

@@ -28,10 +28,11 @@ import javax.crypto.spec.DESedeKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /** Imports secret keys into the HSM, and derives them from keys in the HSM. */
-final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
+final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverFactory {
 
   private final Connection connection;
   private final SecretAlgorithm algorithm;
+  private volatile boolean logsRefusals;
 
   HsmSecretKeyFactory(Connection connection, SecretAlgorithm algorithm) {
     this.connection = connection;
@@ -39,7 +40,23 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
   }
 
   @Override
+  public void logRefusals() {
+    logsRefusals = true;
+  }
+
+  @Override
   protected SecretKey engineGenerateSecret(KeySpec spec) throws InvalidKeySpecException {
+    try {
+      return importOrDerive(spec);
+    } catch (InvalidKeySpecException | RuntimeException e) {
+      if (logsRefusals) {
+        ProviderSearch.logRefusal(spec, e);
+      }
+      throw e;
+    }
+  }
+
+  private SecretKey importOrDerive(KeySpec spec) throws InvalidKeySpecException {
     if (spec instanceof KeyAttributesMap map) {
       return importKey(map, KeyEncoder.bytes(map, KeyAttribute.VALUE));
     }

@@ -104,16 +104,20 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
 
+    if (WITHOUT_KEY.contains(row.type()) && ProviderSearch.isUnderWay(row.type(), requested)) {
+      return ProviderSearch.spi(this, requested, this::createSpi);
+    }
+    return createSpi(finding != null && isNeeded());
+  }
+
+  private Object createSpi(boolean isNeeded) throws NoSuchAlgorithmException {
     if (!connection.isOpen() && !WITHOUT_CONNECTION.contains(row.type())) {
       connect();
     }
 
     connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
-    observe(spi, finding != null && isNeeded());
-    if (spi instanceof HsmKeyPairGenerator generator && FailoverPairGenerator.isWanted()) {
-      return new FailoverPairGenerator(generator);
-    }
+    observe(spi, finding != null && isNeeded);
     return spi;
   }
 

@@ -1,0 +1,87 @@
+package io.hsmbridge.spi;
+
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import io.hsmbridge.connection.JdkProviderLoader;
+import io.hsmbridge.engine.DerivationSpec;
+import io.hsmbridge.engine.Log;
+import io.hsmbridge.software.Software;
+import java.lang.StackWalker.StackFrame;
+import java.security.KeyPairGeneratorSpi;
+import java.security.NoSuchAlgorithmException;
+import java.security.Provider;
+import java.security.spec.KeySpec;
+import java.util.List;
+import java.util.logging.Level;
+
+/**
+ * Generators and key factories for a program that names no provider.
+ *
+ * <p>After each exception, JCA moves such an object to the next provider for good. If all refuse,
+ * it throws the first exception, which is usually the JDK's complaint about AWS's attribute maps.
+ */
+final class ProviderSearch {
+
+  /** Creates the HSM's own SPI. */
+  interface OwnSpi {
+    /** {@code isNeeded} says that no other provider could do the work. */
+    Object create(boolean isNeeded) throws NoSuchAlgorithmException;
+  }
+
+  private ProviderSearch() {}
+
+  /** Returns whether JCA is asking for an SPI in such a search, and has other providers to try. */
+  static boolean isUnderWay(String type, String algorithm) {
+    // Listing the providers while the JDK is loading one would make it drop that one.
+    return callers().indexOf("nextSpi") == 0
+        && !JdkProviderLoader.isLoading()
+        && Software.has(type, algorithm);
+  }
+
+  /** Returns the SPI for such a search. */
+  static Object spi(Provider.Service service, String algorithm, OwnSpi own)
+      throws NoSuchAlgorithmException {
+    String type = service.getType();
+    if (type.equals("KeyGenerator")) {
+      return new FailoverKeyGenerator(
+          () -> (HsmKeyGenerator) own.create(false),
+          new DeferredGenerator<>(service, () -> (HsmKeyGenerator) own.create(true)));
+    }
+
+    if (type.equals("KeyPairGenerator")) {
+      Provider.Service inSoftware = Software.service(type, algorithm).orElseThrow();
+      return new FailoverPairGenerator(
+          (KeyPairGeneratorSpi) inSoftware.newInstance(null),
+          new DeferredGenerator<>(service, () -> (HsmKeyPairGenerator) own.create(true)));
+    }
+
+    Object spi = own.create(false);
+    boolean isFirstChoice = callers().contains("<init>");
+    if (spi instanceof FailoverFactory factory && !isFirstChoice) {
+      factory.logRefusals();
+    }
+    return spi;
+  }
+
+  /** Logs a factory's refusal of a specification that only AWS's provider understands. */
+  static void logRefusal(KeySpec spec, Exception refusal) {
+    if (spec instanceof KeyAttributesMap || spec instanceof DerivationSpec) {
+      Log.LOGGER.log(
+          Level.WARNING,
+          "CloudHSM has refused a key: {0} The exception may be that of another provider; pass"
+              + " CloudHSM to getInstance to get this one.",
+          refusal.getMessage());
+    }
+  }
+
+  /** Returns the names of the two nearest methods outside the provider. */
+  private static List<String> callers() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .dropWhile(frame -> frame.getClassName().startsWith("io.hsmbridge."))
+                    .limit(2)
+                    .map(StackFrame::getMethodName)
+                    .toList());
+  }
+}
