@@ -43,7 +43,7 @@ def read_lines(file: str) -> list[Line]:
     return [Line(*line.strip("| ").split(" | ")) for line in table.splitlines()]
 
 
-LINES = [*read_lines("guide.md"), *read_lines("adapters.md")]
+LINES = [*read_lines("guide.md"), *read_lines("adapters.md"), *read_lines("java_adapters.md")]
 
 
 def test_every_page_of_known_issues_has_lines() -> None:
