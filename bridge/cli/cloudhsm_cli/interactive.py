@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import itertools
+import io
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack
 
 import click
 
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
+from bridge.cli.cloudhsm_cli.continued_lines import is_continued, without_backslash
 from bridge.cli.session.login import InteractiveSession
 from bridge.cli.session.selection import connection
 from bridge.cli.terminal.help import SETTINGS
@@ -28,7 +29,8 @@ def interactive() -> None:
     explains it. `quit`, `exit` or the end of the input ends the session.
 
     On a terminal, Tab completes words, and the arrow keys recall earlier lines, except those with passwords. You can
-    also pipe in a script: one command per line, of up to 4 MiB; `#` starts a comment.
+    also pipe in a script: one command per line, of up to 4 MiB; `#` starts a comment. A backslash at the end of a line
+    continues the command on the next.
 
     Example:
       hsmbridge interactive
@@ -37,16 +39,16 @@ def interactive() -> None:
     # The connection options apply to all commands of the session.
     where = connection()
 
-    read = lines(sys.stdin.buffer).__next__
+    source = lines(sys.stdin.buffer)
     if sys.stdin.isatty():
         # Imported late: scripts do not need prompt_toolkit, which takes 100 ms to load.
-        from bridge.cli.cloudhsm_cli.line_editor import line_reader
+        from bridge.cli.cloudhsm_cli.line_editor import typed_lines
 
-        read = line_reader()
+        source = typed_lines()
 
     with ExitStack() as stack:
         shared = InteractiveSession(where, stack)
-        for line in _read_commands(read):
+        for line in _read_commands(source):
             if line[0] in _END:
                 break
             _run(line, shared)
@@ -68,21 +70,36 @@ def _run(line: list[str], shared: InteractiveSession) -> None:
         click.echo("Aborted!", err=True)
 
 
-def _read_commands(read: Callable[[], str]) -> Iterator[list[str]]:
-    """Yield the words of each non-empty line. Ctrl-C discards the current line."""
-    for number in itertools.count(1):
+def _read_commands(source: Iterator[str]) -> Iterator[list[str]]:
+    """Yield the words of each command. A mistake in one of its lines skips all of them."""
+    for number, text in _join_continued(source):
         try:
-            line = _split(read())
-        except (EOFError, StopIteration):
-            return
-        except KeyboardInterrupt:
-            continue
+            line = _split(text)
         except ValueError as error:
             click.echo(f"Error: Line {number} was skipped: {error}.", err=True)
             continue
 
         if line:
             yield line
+
+
+def _join_continued(source: Iterator[str]) -> Iterator[tuple[int, str]]:
+    """Yield the number of each command's first line, and its text, which is cut off soon after the limit."""
+    numbered = enumerate(source, 1)
+    for number, first in numbered:
+        text = io.StringIO()
+        line = first
+        while is_continued(line):
+            following = next(numbered, None)
+            if following is None:
+                # The backslash stays, so that half a command is refused and not run.
+                line = line.rstrip()
+                break
+
+            if text.tell() <= MAX_TEXT_BYTES:
+                text.write(without_backslash(line))
+            _, line = following
+        yield number, text.getvalue() + line
 
 
 def _split(text: str) -> list[str]:

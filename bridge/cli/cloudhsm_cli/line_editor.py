@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 import click
@@ -14,6 +14,7 @@ from prompt_toolkit.completion import CompleteEvent, Completer, Completion
 from prompt_toolkit.document import Document
 from prompt_toolkit.history import FileHistory, InMemoryHistory
 
+from bridge.cli.cloudhsm_cli.continued_lines import is_continued, join_lines
 from bridge.cli.session.selection import CONNECTION_OPTIONS
 from bridge.cli.terminal.options import VariadicOption
 from bridge.cli.terminal.verbs import COMMANDS, Verbs
@@ -21,6 +22,7 @@ from bridge.engine.notations import FIELDS
 from bridge.typing_override import override
 
 _PROMPT = "aws-cloudhsm > "
+_NEXT_PROMPT = "> "
 
 _BUILT_IN = {"help": "Show help.", "quit": "Leave.", "exit": "Leave."}
 _ATTRIBUTES = tuple(f"{field}=" for field in FIELDS)
@@ -41,20 +43,40 @@ _SECRET = re.compile(r"pas|pwd|pin\b|secret", re.IGNORECASE)
 """Matches the names of options that take a secret, including misspelt ones."""
 
 
-class History(FileHistory):
-    """The history of entered lines, in a private file. Lines that may hold a secret are left out."""
+class History(InMemoryHistory):
+    """The history of commands, without those that may hold a secret."""
 
-    def __init__(self, path: Path) -> None:
-        path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-        descriptor = os.open(path, os.O_CREAT | os.O_WRONLY, 0o600)
-        os.close(descriptor)
-        os.chmod(path, 0o600)
-        super().__init__(str(path))
+    def __init__(self, file: FileHistory | None) -> None:
+        """Begin with the commands of a file, which also gets the new ones; None keeps them for this session only."""
+        newest_first = list(file.load_history_strings()) if file else []
+        super().__init__(newest_first[::-1])
+        self._file = file
 
     @override
     def append_string(self, string: str) -> None:
-        if not may_hold_a_secret(string):
-            super().append_string(string)
+        """Ignore what the editor offers: a single line may be the password for an option on the line before."""
+
+    def add_command(self, command: str) -> None:
+        """Remember a whole command, unless it is empty, repeats the last one, or may hold a secret."""
+        if not command.strip() or self.get_strings()[-1:] == [command] or may_hold_a_secret(command):
+            return
+
+        super().append_string(command)
+        if self._file:
+            self._file.store_string(command)
+
+
+def history_file(path: Path) -> FileHistory:
+    """Return a file for the history that only its owner can read.
+
+    Raises:
+        OSError: if it cannot be written.
+    """
+    path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
+    descriptor = os.open(path, os.O_CREAT | os.O_WRONLY, 0o600)
+    os.close(descriptor)
+    os.chmod(path, 0o600)
+    return FileHistory(path)
 
 
 def may_hold_a_secret(line: str) -> bool:
@@ -63,23 +85,44 @@ def may_hold_a_secret(line: str) -> bool:
 
 
 class _Completer(Completer):
+    def __init__(self, earlier_lines: str) -> None:
+        self._earlier_lines = earlier_lines
+
     @override
     def get_completions(self, document: Document, complete_event: CompleteEvent) -> Iterable[Completion]:
-        before = document.text_before_cursor
+        before = join_lines(self._earlier_lines + document.text_before_cursor)
         _, word = _split_at_cursor(before)
         for text, meaning in completions(before):
             yield Completion(text, start_position=-len(word), display_meta=meaning)
 
 
-def line_reader() -> Callable[[], str]:
-    """Return a function that reads a line. It raises EOFError at the end, and KeyboardInterrupt on Ctrl-C."""
-    history: FileHistory | InMemoryHistory
+def typed_lines() -> Iterator[str]:
+    """Yield the lines that the user types or pastes, until Ctrl-D. Ctrl-C discards all lines of a command."""
     try:
-        history = History(platformdirs.user_state_path("hsmbridge", appauthor=False) / "history")
+        history = History(history_file(platformdirs.user_state_path("hsmbridge", appauthor=False) / "history"))
     except (OSError, RuntimeError):  # a user without a home, or a read-only one
-        history = InMemoryHistory()
+        history = History(None)
+    editor = PromptSession[str](history=history, complete_while_typing=False)
 
-    return PromptSession[str](_PROMPT, history=history, completer=_Completer(), complete_while_typing=False).prompt
+    while True:
+        try:
+            text = _read_command(editor)
+        except KeyboardInterrupt:
+            continue
+        except EOFError:
+            return
+
+        history.add_command(join_lines(text))
+        yield from text.split("\n")
+
+
+def _read_command(editor: PromptSession[str]) -> str:
+    """Prompt until a line is not continued. A paste can bring several lines, and several commands, at once."""
+    text = editor.prompt(_PROMPT, completer=_Completer(""))
+    while is_continued(text.rpartition("\n")[2]):
+        text += "\n"
+        text += editor.prompt(_NEXT_PROMPT, completer=_Completer(text))
+    return text
 
 
 def completions(line: str) -> list[tuple[str, str]]:

@@ -1,6 +1,7 @@
 """``interactive``: scripted, and on a terminal."""
 
 import json
+import re
 import stat
 from collections.abc import Mapping
 from pathlib import Path
@@ -9,7 +10,7 @@ from typing import Any
 import pytest
 from click.testing import Result
 
-from bridge.cli.cloudhsm_cli.line_editor import History, completions, may_hold_a_secret
+from bridge.cli.cloudhsm_cli.line_editor import History, completions, history_file, may_hold_a_secret
 from support.cli.command import ALICE, refusal, run
 from support.cli.pseudo_terminal import converse
 from support.users import PASSWORDS
@@ -67,6 +68,40 @@ def test_script_may_have_a_bom_or_utf16(home):
     )
     assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
     assert "Line 2 was skipped: it is not text in UTF-8: save it as UTF-8" in result.stderr
+
+
+@pytest.mark.parametrize("end", ["\\\n", "\\\r\n", "\\ \t\n", "\\\u00a0 \r\n"], ids=repr)
+def test_a_backslash_continues_a_command(home, end):
+    command = f'key generate-symmetric aes {end}    --label "my {end}key" {end}--key-length-bytes 1{end}6'
+    result = script(home, LOGIN, command, "key list")
+    assert result.stderr == ""
+
+    _, made, listed = envelopes(result.stdout)
+    assert made["data"]["key"]["attributes"]["label"] == "my key"
+    assert made["data"]["key"]["attributes"]["key-length-bytes"] == 16
+    assert listed["data"]["total_key_count"] == 1
+
+
+@pytest.mark.parametrize("line", ["key list # why \\", "key list --filter attr.label=a\\\\"])
+def test_a_backslash_that_is_escaped_or_in_a_comment_continues_nothing(home, line):
+    result = script(home, LOGIN, line, "key list")
+    assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0, 0]
+
+
+@pytest.mark.parametrize("end", ["\\", "\\\n", "\\ \r\n"], ids=repr)
+def test_a_command_that_the_end_of_input_cuts_off_is_not_run(home, session, end):
+    text = f"{LOGIN}\nkey generate-symmetric aes \\\n--label k --key-length-bytes 16 {end}"
+    result = run(home, {}, "interactive", stdin=text.encode())
+    assert result.stderr == "Error: Line 2 was skipped: nothing follows its last backslash.\n"
+    assert session.find({}) == []
+
+
+@pytest.mark.parametrize("mistake", ["'open", "\0", "x" * 5_000_000], ids=["quote", "binary", "long"])
+def test_a_mistake_skips_all_lines_of_its_command_and_shows_none(home, mistake):
+    result = script(home, f"login --username {mistake} \\", "--password \\", "my-secret", LOGIN, "'")
+    assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0]
+    assert re.findall(r"(?m)^Error: Line (\d) was skipped", result.stderr) == ["1", "5"]
+    assert "my-secret" not in result.output
 
 
 @pytest.mark.parametrize("end", ["quit", "exit"])
@@ -151,6 +186,44 @@ def test_a_terminal_has_a_prompt_and_hides_passwords(home, tmp_path):
     assert stat.S_IMODE(history.stat().st_mode) == 0o600
 
 
+@pytest.mark.parametrize(
+    ("paste", "term"),
+    [("{}", "xterm"), ("\x1b[200~{}\x1b[201~", "xterm"), ("{}", "dumb")],
+    ids=["typed", "pasted", "dumb"],
+)
+def test_a_terminal_takes_continued_lines_and_remembers_whole_commands(home, tmp_path, paste, term):
+    password = PASSWORDS["alice"].decode()
+    environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": term}
+    login = f"login --username alice \\\r--role crypto-user --password \\ \r{password}"
+    answers = [
+        ("aws-cloudhsm >", paste.format(login)),
+        ('"role": "crypto-user"', paste.format("key list \\\r--max-items 3")),
+        ('"returned_key_count": 0', "quit"),
+    ]
+    code, shown = converse(home, environment, ["interactive"], answers)
+    assert code == 0, shown
+
+    kept = history_file(tmp_path / "state/hsmbridge/history").load_history_strings()
+    assert list(kept) == ["quit", "key list --max-items 3"]
+
+
+def test_several_commands_may_be_pasted_at_once(home, tmp_path):
+    environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
+    pasted = f"\x1b[200~{LOGIN}\r\nkey list \\\r\n  --max-items 3\r\nquit\r\n\x1b[201~"
+    code, shown = converse(home, environment, ["interactive"], [("aws-cloudhsm >", pasted)])
+    assert code == 0, shown
+    assert '"returned_key_count": 0' in shown
+    assert (tmp_path / "state/hsmbridge/history").read_text() == ""
+
+
+def test_ctrl_c_discards_all_lines_of_a_command(home, tmp_path):
+    environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
+    answers = [("aws-cloudhsm >", "nonsense \\\rmore\x03user list"), ('"username": "alice"', "quit")]
+    code, shown = converse(home, environment, ["interactive"], answers)
+    assert code == 0, shown
+    assert "Error" not in shown
+
+
 def test_the_end_of_input_ends_a_terminal_session(home, tmp_path):
     environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
     code, shown = converse(home, environment, ["interactive"], [("aws-cloudhsm >", "\x04")])
@@ -176,11 +249,11 @@ def test_lines_with_secrets_are_detected(line, secret):
 
 def test_the_history_is_kept_between_sessions(tmp_path):
     path = tmp_path / "state" / "history"
-    history = History(path)
-    history.append_string("key list")
-    history.append_string("login --password secret-password")
+    history = History(history_file(path))
+    for command in ("user list", "key list", "key list", " ", "login --password secret-password"):
+        history.add_command(command)
     assert "secret-password" not in path.read_text()
-    assert list(History(path).load_history_strings()) == ["key list"]
+    assert list(History(history_file(path)).load_history_strings()) == ["key list", "user list"]
 
 
 @pytest.mark.parametrize(
