@@ -44,6 +44,13 @@ class RemoteSession(ForwardingSession):
         """Whether a user is logged in."""
         return self._link.logged_in
 
+    def cluster_home(self) -> str:
+        """Return the daemon's path of the cluster's home; empty for a client that can reach only one cluster."""
+        info = self._link.call("info")
+        if not isinstance(info, dict):
+            raise self._link.invalid_answer("info")
+        return str(info.get("HOME", ""))
+
     @override
     def login(self, role: Role, name: str, password: bytes, mfa_signature: bytes | None = None) -> None:
         """Log in, as :meth:`bridge.engine.Session.login`."""

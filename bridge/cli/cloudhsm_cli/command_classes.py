@@ -11,7 +11,7 @@ import click
 from bridge.cli.session.envelope import JsonCommand
 from bridge.cli.session.findings import note_refusal
 from bridge.cli.session.login import session_without_login
-from bridge.cli.session.selection import CONNECTION_OPTIONS, TREE_OPTIONS, tree_cli
+from bridge.cli.session.selection import CONNECTION_OPTIONS, FOR_ONE_COMMAND, TREE_OPTIONS, tree_cli
 from bridge.cli.terminal.help import Command, HelpGroup, environment
 from bridge.contract.remedies import for_component
 from bridge.engine import HsmError
@@ -40,7 +40,7 @@ _LIMITED_CHOICES = {"--curve": "unsupported-key", "--hash-function": "unsupporte
 
 
 class ConnectedCommand(Command):
-    """A command whose help also lists the connection options in ``where`` and the variables, unless interactive."""
+    """A command whose help also lists the connection options in ``where`` and the variables, as far as they apply."""
 
     environment = _ENVIRONMENT
     where: Collection[str] = ()
@@ -79,16 +79,16 @@ class ConnectedCommand(Command):
             if record is None:
                 continue
 
-            if parameter.name in CONNECTION_OPTIONS or parameter in TREE_OPTIONS:
-                connection.append(record)
-            else:
+            if parameter.name not in CONNECTION_OPTIONS and parameter not in TREE_OPTIONS:
                 own.append(record)
+            elif ctx.find_root().obj is None or parameter.name == FOR_ONE_COMMAND:
+                connection.append(record)
 
         with formatter.section("Options"):
             formatter.write_dl(own)
         if isinstance(self, click.Group):
             self.format_commands(ctx, formatter)
-        if connection and ctx.find_root().obj is None:
+        if connection:
             with formatter.section("Where the HSM is"):
                 formatter.write_dl(connection)
 

@@ -28,6 +28,8 @@ def interactive() -> None:
     You log in once, and session keys stay until you log out. `help` lists the commands, and `--help` after a command
     explains it. `quit`, `exit` or the end of the input ends the session.
 
+    A command with --cluster-id goes to that cluster, which has a login of its own.
+
     On a terminal, Tab completes words, and the arrow keys recall earlier lines, except those with passwords. You can
     also pipe in a script: one command per line, of up to 4 MiB; `#` starts a comment. A backslash at the end of a line
     continues the command on the next.
@@ -36,7 +38,6 @@ def interactive() -> None:
       hsmbridge interactive
       hsmbridge interactive < commands.txt
     """
-    # The connection options apply to all commands of the session.
     where = connection()
 
     source = lines(sys.stdin.buffer)

@@ -15,7 +15,7 @@ from prompt_toolkit.document import Document
 from prompt_toolkit.history import FileHistory, InMemoryHistory
 
 from bridge.cli.cloudhsm_cli.continued_lines import is_continued, join_lines
-from bridge.cli.session.selection import CONNECTION_OPTIONS
+from bridge.cli.session.selection import CONNECTION_OPTIONS, FOR_ONE_COMMAND
 from bridge.cli.terminal.options import VariadicOption
 from bridge.cli.terminal.verbs import COMMANDS, Verbs
 from bridge.engine.notations import FIELDS
@@ -159,8 +159,8 @@ def _subcommands(group: click.Group) -> Iterator[tuple[str, str]]:
 
 def _option_candidates(command: click.Command, typed: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield the values that the last option takes, and then the unused options if one of them may follow."""
-    # Connection options do not apply within a session.
-    own = (each for each in command.params if isinstance(each, click.Option) and each.name not in CONNECTION_OPTIONS)
+    for_the_session = CONNECTION_OPTIONS.keys() - {FOR_ONE_COMMAND}
+    own = (each for each in command.params if isinstance(each, click.Option) and each.name not in for_the_session)
     options = {name: known for known in own for name in known.opts}
 
     last = next((word for word in reversed(typed) if word.startswith("-")), "")

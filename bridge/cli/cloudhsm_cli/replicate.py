@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import contextmanager
 from dataclasses import replace
 
 import click
@@ -108,8 +108,7 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
     at_source = where._replace(cluster=source)
     at_destination = where._replace(cluster=destination)
     source_home = home_of(at_source)
-    destination_home = home_of(at_destination)
-    if source == destination or (source_home is not None and source_home == destination_home):
+    if source == destination or (source_home is not None and source_home == home_of(at_destination)):
         why = f"Clusters {source} and {destination} are the same home: name the home of each in HSMBRIDGE_CLUSTERS."
         raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
 
@@ -121,14 +120,13 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
                 "one must be made from a backup of the other, or both from one backup.",
             )
 
-        # The user logs in to the interactive session with `login`.
         login = None
-        if not (interactive and interactive.has(origin)):
+        if _uses_variables(origin, at_source):
             login = credentials(default)
             _log_in(source, origin, login)
             note_login(origin)
 
-        if not (interactive and interactive.has(target)):
+        if _uses_variables(target, at_destination):
             # Clones start with the same users, so reuse the login unless variables name another.
             has_own_login = any(os.environ.get(_DESTINATION + name) for name in ("CLOUDHSM_ROLE", "CLOUDHSM_PIN"))
             if not has_own_login:
@@ -140,10 +138,32 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
         yield origin, target
 
 
-def _reuse_or_open(where: Connection) -> AbstractContextManager[Session]:
+def _uses_variables(session: Session, where: Connection) -> bool:
+    """Return whether the command logs in to a cluster by itself.
+
+    AWS's interactive mode never does. hsmbridge's does where `login` has not, except in the home that it began with.
+    """
     interactive = interactive_session()
-    if interactive and where.config:
-        return nullcontext(interactive.session_at(where.cluster))
-    if interactive and interactive.home is not None and interactive.home == home_of(where):
-        return nullcontext(interactive.session)
-    return open_session(where)
+    if interactive is None:
+        return True
+    if where.config is not None or session.logged_in:
+        return False
+    return interactive.first_home is None or interactive.first_home != home_of(where)
+
+
+@contextmanager
+def _reuse_or_open(where: Connection) -> Iterator[Session]:
+    """Provide the session with a cluster. A login that the block makes ends with the block."""
+    interactive = interactive_session()
+    if interactive is None:
+        with open_session(where) as session:
+            yield session
+        return
+
+    session = interactive.session_at(where.cluster)
+    was_logged_in = session.logged_in
+    try:
+        yield session
+    finally:
+        if session.logged_in and not was_logged_in:
+            session.logout()

@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, ExitStack, closing, contextmanage
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 import click
 
@@ -31,6 +31,7 @@ from bridge.text import setting
 
 if TYPE_CHECKING:
     from bridge.client.target import Target
+    from bridge.server.client import RemoteSession
 
 _ROLE = "CLOUDHSM_ROLE"
 _PIN = "CLOUDHSM_PIN"
@@ -84,18 +85,18 @@ def _variable_of(password: bytes) -> str | None:
 
 
 class InteractiveSession:
-    """The session that the commands of interactive mode share; in a tree, one for each cluster that they name.
+    """The sessions that the commands of interactive mode share: one for each cluster, each with its own login.
 
-    ``home`` is None if a daemon has the HSM. ``role`` is that of the latest ``login``, and None after ``logout``.
+    A command's cluster is the one of its ``--cluster-id``, or else that of ``where``.
     """
 
     def __init__(self, where: Connection, stack: ExitStack) -> None:
-        """Open the session, which ends with ``stack``; unless the commands have to name their cluster."""
+        """Open the first session, unless the commands have to name their cluster. All sessions end with ``stack``."""
         self.where = where
-        self.home = home_of(where)
-        self.role: Role | None = None
+        self.first_home = home_of(where)
         self._stack = stack
-        self._sessions: dict[Target | None, Session] = {}
+        self._sessions: dict[Target | Path | str | None, Session] = {}
+        self._roles: dict[Session, Role | None] = {}
 
         if where.config is None or where.cluster is not None or len(ConfigFile(where.config).clusters()) < 2:
             self.session_at(None)
@@ -105,17 +106,53 @@ class InteractiveSession:
         """The session of the current command."""
         return self.session_at(named_cluster())
 
-    def session_at(self, cluster: str | None) -> Session:
-        """Return the session with a cluster of a tree's file, or for None with the HSM of ``where``."""
-        where = self.where._replace(cluster=cluster or self.where.cluster)
-        target = tree_target(where)
-        if target not in self._sessions:
-            self._sessions[target] = self._stack.enter_context(open_session(where))
-        return self._sessions[target]
+    @property
+    def home(self) -> Path | None:
+        """The home of the current command; None if a daemon has the HSM."""
+        return self._home_at(named_cluster())
 
-    def has(self, session: Session) -> bool:
-        """Return whether a session is one of these, to which the user logs in with ``login``."""
-        return any(session is own for own in self._sessions.values())
+    @property
+    def role(self) -> Role | None:
+        """The role of the latest ``login`` to the current command's cluster; None after ``logout``."""
+        return self._roles.get(self.session)
+
+    @role.setter
+    def role(self, role: Role | None) -> None:
+        self._roles[self.session] = role
+
+    def session_at(self, cluster: str | None) -> Session:
+        """Return the session with a cluster, or for None with the HSM of ``where``; open it on first use.
+
+        Raises:
+            HsmError: as :func:`open_session`.
+        """
+        where = self.where._replace(cluster=cluster or self.where.cluster)
+        key = tree_target(where) or self._home_at(cluster) or where.cluster
+        if key not in self._sessions:
+            self._sessions[key] = self._open(where)
+        return self._sessions[key]
+
+    def _home_at(self, cluster: str | None) -> Path | None:
+        if cluster is None:
+            return self.first_home
+        return home_of(self.where._replace(cluster=cluster))
+
+    def _open(self, where: Connection) -> Session:
+        with ExitStack() as opening:
+            session = opening.enter_context(open_session(where))
+
+            # Only the daemon knows whether an identifier names a cluster that is open already.
+            if where.endpoint is not None:
+                for known in self._sessions.values():
+                    if _home_at_daemon(known) == _home_at_daemon(session):
+                        return known
+
+            self._stack.push(opening.pop_all())
+        return session
+
+
+def _home_at_daemon(session: Session) -> str:
+    return cast("RemoteSession", session).cluster_home()
 
 
 def interactive_session() -> InteractiveSession | None:

@@ -23,6 +23,9 @@ from bridge.text import absolute_path, path_setting, setting
 HOME = "HSMBRIDGE_HOME"
 ENDPOINT = "HSMBRIDGE_ENDPOINT"
 
+FOR_ONE_COMMAND = "cluster_id"
+"""The only one of these options that a command takes inside interactive mode."""
+
 
 class Connection(NamedTuple):
     """A daemon's endpoint (``unix:PATH`` or ``HOST:PORT``) with its TLS files, or else a cluster.
@@ -70,7 +73,7 @@ def cluster_id(value: str) -> str:
 
 
 def _store_option(context: click.Context, parameter: click.Parameter, value: Any) -> None:
-    is_for_one_command = parameter.name == "cluster_id" and tree_cli() is not None
+    is_for_one_command = parameter.name == FOR_ONE_COMMAND
     is_interactive = context.find_root().obj is not None
     if value is not None and is_interactive and not is_for_one_command:
         program = "cloudhsm-cli" if tree_cli() else "hsmbridge"

@@ -11,6 +11,9 @@ import pytest
 from click.testing import Result
 
 from bridge.cli.cloudhsm_cli.line_editor import History, completions, history_file, may_hold_a_secret
+from bridge.cli.terminal.verbs import COMMANDS, Verbs
+from bridge.cluster.identifiers import cluster_identifier
+from cli.terminal.commands import commands
 from support.cli.command import ALICE, refusal, run
 from support.cli.pseudo_terminal import converse
 from support.users import PASSWORDS
@@ -160,6 +163,22 @@ def test_connection_options_are_refused_inside_a_session(home, tmp_path):
     assert "create one with `hsmbridge init --home " in refusal(run(tmp_path / "none", {}, "interactive"))
 
 
+def test_every_command_of_a_session_takes_a_cluster(home):
+    everything = commands(Verbs(COMMANDS))
+    groups = {words[:-1] for words in everything} - {("login",)}
+    lines = [" ".join(words) for words in everything if words not in {*groups, ("interactive",)}]
+
+    result = script(home, *(f"{line} --cluster-id any --help" for line in lines))
+    assert result.stderr == ""
+    assert result.stdout.count("Where the HSM is:\n  --cluster-id ID") == len(lines)
+
+
+def test_naming_the_sessions_own_cluster_keeps_the_login(home):
+    own = f"--cluster-id {cluster_identifier(home)}"
+    result = script(home, f"{LOGIN} {own}", "key list", f"key list {own}", "logout", f"key list {own}")
+    assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0, 0, 0, 1]
+
+
 def test_a_terminal_has_a_prompt_and_hides_passwords(home, tmp_path):
     password = PASSWORDS["alice"].decode()
     environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
@@ -273,6 +292,7 @@ def test_the_history_is_kept_between_sessions(tmp_path):
         ("key set-attribute --name wrap-w", ["wrap-with-trusted"]),
         ("login --role ", ["admin", "crypto-user"]),
         ("key list --home", []),
+        ("login --clu", ["--cluster-id"]),
         ("nonsense ", []),
     ],
 )

@@ -16,7 +16,7 @@ from bridge.store import create_home, read_audit
 from cli.cloudhsm_cli.shapes import user
 from cli.quorum_steps import PASSWORD, approvers, new_token
 from support.cli.command import ADMIN, ALICE, Cli
-from support.cli.dialogue import dialogue
+from support.cli.dialogue import Dialogue, dialogue
 from support.cli.pseudo_terminal import converse
 from support.server.daemon import Daemon, serving, short_home
 from support.users import PASSWORDS
@@ -146,6 +146,46 @@ def test_interactive_session_on_a_third_cluster_is_neither_side(both, tmp_path):
     create_home(tmp_path / "third", admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     with dialogue(tmp_path / "third", {**both, "CLOUDHSM_PIN": PIN}) as cli:
         cli.done(KEY)
+
+
+def test_interactive_session_has_a_login_for_each_cluster(both, home):
+    login = f"login --username alice --role crypto-user --password {ALICE['HSM_PASSWORD']}"
+    with dialogue(home, {**both, "HSMBRIDGE_AS_AWS": "true"}) as cli:
+        cli.done(f"{login} --cluster-id two")
+        assert "No user is logged in" in cli.refused("key list")
+        assert "(enforcement-without-login" in cli.refused("cluster mtls get-enforcement")
+        cli.done("cluster mtls get-enforcement --cluster-id two")
+        assert "There is no cluster 'three'" in cli.refused("user list --cluster-id three")
+
+
+def test_interactive_session_replicates_with_its_two_logins(both, home):
+    with dialogue(home, both) as cli:
+        replicate_with_two_logins(cli)
+
+
+def test_interactive_session_replicates_between_the_clusters_of_a_daemon(home, clone_home, tmp_path):
+    with short_home(home) as one, serving(Daemon(one, **clusters(one=one, two=clone_home))) as daemon:
+        endpoint = {"HSMBRIDGE_ENDPOINT": f"unix:{daemon.socket}"}
+        with dialogue(tmp_path / "none", endpoint) as cli:
+            replicate_with_two_logins(cli)
+
+
+def replicate_with_two_logins(cli: Dialogue) -> None:
+    login = f"login --username alice --role crypto-user --password {ALICE['HSM_PASSWORD']}"
+    cli.done(login)
+    cli.done(f"{login} --cluster-id two")
+    assert cli.done("key list --cluster-id one")["total_key_count"] == 1
+    assert cli.done("key list --cluster-id two")["total_key_count"] == 0
+
+    cli.done(KEY)
+    assert cli.done("key list --cluster-id two")["total_key_count"] == 1
+
+
+def test_a_login_from_variables_ends_with_the_replication(both, home):
+    with dialogue(home, {**both, "DESTINATION_CLOUDHSM_PIN": PIN}) as cli:
+        cli.done(f"login --username alice --role crypto-user --password {ALICE['HSM_PASSWORD']}")
+        cli.done(KEY)
+        assert "No user is logged in" in cli.refused("key list --cluster-id two")
 
 
 def test_no_password_is_shown_or_logged(cli, home, clone_home):
