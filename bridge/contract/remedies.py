@@ -24,6 +24,10 @@ _CLI_COMMANDS = (
 def for_component(component: str, text: str) -> str:
     """Reword a message or a help text for a component of the tree, such as ``jce``."""
     text = re.sub(rf"hsmbridge configure (?={_CLIENT_OPTIONS})", f"configure-{component} ", text)
+    text = text.replace(
+        "Connect over TLS with one, which the console cannot,",
+        f"Name one with `configure-{component} --client-cert-hsm-tls-file FILE --client-key-hsm-tls-file FILE`,",
+    )
     for pattern, command in _CLI_COMMANDS:
         text = re.sub(pattern, command, text)
     return text

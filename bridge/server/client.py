@@ -147,7 +147,8 @@ def connect(
     try:
         return open_session(link, cluster=cluster, min_hsms=min_hsms, rules=rules)
     except HsmError as error:
-        if error.code is ReturnCode.DEVICE_REMOVED and not has_client_identity(endpoint, certificate):
+        is_dropped = error.code is ReturnCode.DEVICE_REMOVED and isinstance(error.__context__, OSError)
+        if is_dropped and not has_client_identity(endpoint, certificate):
             raise missing_certificate_error() from None
         raise
 

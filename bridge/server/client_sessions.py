@@ -20,6 +20,7 @@ from bridge.contract.request_dispatch import RULES, Interface, RequestContext, s
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_CLIENTS, MAX_DATA_BYTES
+from bridge.engine.operations.doors import require_connection
 from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.engine.state.session import SessionState
 from bridge.locate.rules import rule_list
@@ -44,6 +45,14 @@ class Entry:
     served: RequestContext
     connections: int = 1
 
+    def require_connection(self) -> None:
+        """Refuse the client if the HSMs no longer let it connect.
+
+        Raises:
+            HsmError: ``DEVICE_REMOVED``.
+        """
+        _require_connection(self.identity, self.cluster, self.served.reword)
+
 
 @dataclass(eq=False)
 class Sessions:
@@ -65,7 +74,7 @@ class Sessions:
         Raises:
             HsmError: ``ARGUMENTS_BAD`` for invalid arguments; ``FUNCTION_FAILED`` if there is no common version;
                 ``SESSION_HANDLE_INVALID`` if the session to join has ended; ``SESSION_COUNT`` if there is no room;
-                and as :meth:`Clusters.find`.
+                ``DEVICE_REMOVED`` without the certificate that mutual TLS asks for; and as :meth:`Clusters.find`.
         """
         options = _parse_hello(arguments)
         interface = self._interface(options.get("interface"))
@@ -104,6 +113,7 @@ class Sessions:
             # Such a peer can reach only this home's cluster, whose address it called.
             identifier = None
         cluster = self.clusters.find(identifier)
+        _require_connection(identity, cluster, reword)
         state = SessionState(cluster.presence)
         session = cluster.open_session(session_rules(rules, door=door, as_aws=self.as_aws), state)
 
@@ -139,6 +149,7 @@ class Sessions:
         if entry is None or entry.identity != identity:
             raise _no_session()
         self.clusters.require_present(entry.cluster)
+        entry.require_connection()
 
         with self._lock:
             if self._entries.get(name) is not entry:
@@ -187,6 +198,13 @@ class Sessions:
         for entry in entries:
             keys[str(entry.cluster.home)].update(str(key.handle // HANDLES_PER_HSM) for key in entry.state.all())
         return {home: Tally(count, keys[home]) for home, count in sessions.items()}
+
+
+def _require_connection(identity: bytes, cluster: Cluster, reword: Callable[[str], str]) -> None:
+    try:
+        require_connection(door_of(identity), cluster.refreshed_hsms())
+    except HsmError as error:
+        raise HsmError(error.code, reword(error.message)) from None
 
 
 def _client_name(options: Mapping[str, object]) -> str:

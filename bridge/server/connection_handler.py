@@ -21,11 +21,11 @@ from bridge.contract.protocol_frames import (
     length_of,
 )
 from bridge.contract.request_dispatch import RequestContext, execute, refusal
-from bridge.engine import ReturnCode
+from bridge.engine import HsmError, ReturnCode
 from bridge.server.client_sessions import Entry, Sessions
 from bridge.server.link import HELLO
 from bridge.server.metrics import Counters, Scalar
-from bridge.server.peer_identity import identity_of_user, peer_name
+from bridge.server.peer_identity import door_of, identity_of_user, peer_name
 from bridge.server.threads import BLOCKED_SECONDS, Peer
 from bridge.server.timeouts import Timeouts
 from bridge.server.tls import handshake, wrap_socket
@@ -39,6 +39,7 @@ _SHORT_HEADERS = {LENGTH_BYTES + length: length.to_bytes(LENGTH_BYTES) for lengt
 _SLOW_NANOSECONDS = 300_000  # processor time: an RSA signature takes longer, a P-256 signature does not
 _LINGER_SECONDS = 1.0
 _LOGINS = {"login", "loginAs"}
+_LEAVING = {"logout", "close"}
 
 
 class Connection(Peer):
@@ -71,6 +72,7 @@ class Connection(Peer):
         self._on_close = on_close
 
         self._entry: Entry | None = None
+        self._may_be_shut_out = False  # by the enforcement of mutual TLS
         self._received = bytearray()
         self._has_deferred_request = False  # the reader has left a complete request for a worker
         self._slow_methods: dict[str, bool] = {}  # quick methods that were slow last time; True if that is certain
@@ -120,6 +122,7 @@ class Connection(Peer):
         connection.setblocking(True)
         self.identity = handshake(connection)
         connection.setblocking(False)
+        self._may_be_shut_out = door_of(self.identity).is_closed_by_mutual_tls
 
         self.deadline = time.monotonic() + self._timeouts.hello
 
@@ -190,6 +193,8 @@ class Connection(Peer):
             # These words are part of the protocol: see bridge.contract.released_daemons.
             self._send(encode_refusal(number, ReturnCode.ARGUMENTS_BAD, f"There is no method {name[:32]!r}."))
             return True
+        elif self._may_be_shut_out and (refused := self._shut_out(number, name, is_slow)):
+            answer, failed = refused, True
         elif is_slow:
             answer, failed = self._execute_slow(number, name, served, arguments)
         else:
@@ -207,6 +212,19 @@ class Connection(Peer):
         if sent < len(answer):
             self._send(memoryview(answer)[sent:])
         return is_slow
+
+    def _shut_out(self, number: int, name: str, is_slow: bool) -> bytes | None:
+        """Return the refusal of a request if the HSMs no longer let this client connect; it may still leave."""
+        entry = self._entry
+        # The quick operations of a user check this themselves, and twice would slow them down.
+        if entry is None or (entry.state.user and not is_slow) or name in _LEAVING:
+            return None
+
+        try:
+            entry.require_connection()
+        except HsmError as error:
+            return encode_refusal(number, error.code, error.message)
+        return None
 
     def _execute_slow(
         self, number: int, name: str, served: RequestContext, arguments: tuple[object, ...]

@@ -105,8 +105,11 @@ def test_every_door_refuses_the_same(doors, way):
         officer.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
         try:
             refusal = run("delete-user", **carol)
-            with doors.enter(way) as newcomer:
-                again = newcomer("log-in", **admin)
+            try:
+                with doors.enter(way) as newcomer:
+                    again = newcomer("log-in", **admin)
+            except HsmError as error:
+                again = error.message
         finally:
             officer.set_mtls_enforcement(MtlsEnforcement.NONE)
             if refusal:

@@ -7,7 +7,7 @@ from bridge.cluster import Cluster
 from bridge.engine.model.settings import MtlsEnforcement
 from support.cli.command import answer, run
 
-LOGIN_EXCEPTION = "javax.security.auth.login.LoginException"
+NO_CONNECTION = "com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException"
 
 
 def test_customer_ca_is_enough(place, probe, tmp_path):
@@ -25,7 +25,7 @@ def test_cluster_that_enforces_mutual_tls_requires_a_certificate(place, probe, t
         with hsm.transaction() as transaction:
             transaction.put(replace(before, mtls_enforcement=MtlsEnforcement.CLUSTER))
         try:
-            assert "Connect over TLS with one" in probe.refuses("default", kind=LOGIN_EXCEPTION)
+            assert "Connect over TLS with one" in probe.refuses("default", kind=NO_CONNECTION)
         finally:
             with hsm.transaction() as transaction:
                 transaction.put(before)

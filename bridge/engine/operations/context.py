@@ -15,6 +15,7 @@ from bridge.engine.model.objects import HsmObject, is_visible
 from bridge.engine.model.settings import Settings
 from bridge.engine.model.users import Actor, Role
 from bridge.engine.operations.availability import require_available, require_room_for_copies
+from bridge.engine.operations.doors import no_certificate
 from bridge.engine.operations.observer import Observer
 from bridge.engine.operations.session_rules import SessionRules
 from bridge.engine.state.hsm import State
@@ -170,13 +171,7 @@ class Context(Observer):
             HsmError: ``DEVICE_REMOVED``.
         """
         if self.hsm.enforces_mtls and not self.rules.door.passes_mutual_tls:
-            raise HsmError(
-                ReturnCode.DEVICE_REMOVED,
-                "HSM is disconnected: "
-                "its mutual TLS enforcement is `cluster`, and this connection shows no client certificate. "
-                "Connect over TLS with one, which the console cannot, "
-                "or have the admin set the enforcement to `none` on the home itself, without a daemon.",
-            )
+            raise no_certificate()
 
     def actor(self) -> Actor:
         """Return the user who is logged in.
