@@ -65,6 +65,8 @@ MAX_TOKEN_SECONDS = 86_400
 # Mutual TLS ("cloudhsm_cli-cluster-mtls").
 MAX_TRUST_ANCHORS = 2
 MAX_TRUST_ANCHOR_BYTES = 6980  # in PEM
+TRUST_ANCHOR_RSA_BITS = (2048, 3072, 4096)
+TRUST_ANCHOR_CURVES = ("secp256r1", "secp384r1", "secp521r1")
 
 # Certificate storage ("pkcs11-certificate-storage").
 MAX_CERTIFICATES = 60

@@ -100,3 +100,11 @@ def test_interactive_mode_has_a_login_for_each_cluster(tree, cluster, strict):
 def test_naming_the_only_cluster_keeps_the_login(tree, cluster):
     script = f"login --username alice --role crypto-user\nkey list --cluster-id {cluster.identifier}\n"
     assert "matched_keys" in answers(tree.ok("cloudhsm-cli", "interactive", stdin=script))[1]
+
+
+def test_the_strict_mode_refuses_a_second_token_on_whichever_hsm(tree):
+    login = f"login --username admin --role admin --password {ADMIN['HSMBRIDGE_ADMIN_PASSWORD']}\n"
+    script = login + "quorum token-sign generate --service user --token token.json\n" * 4
+    _, first, *others = answers(tree.ok("cloudhsm-cli", "interactive", stdin=script, HSMBRIDGE_AS_AWS="true"))
+    assert first == {"path": "token.json"}
+    assert ["(second-token, documented)" in refusal for refusal in others] == [True] * 3

@@ -113,6 +113,7 @@ class QuorumManagement(Part):
                 if key is not None:
                     self._require_key_with_quorum(actor, service, key)
 
+                self._record_active_tokens(actor, service)
                 now = self._hsm.now_ms() // 1000
                 remaining = self._make_room_for_token(transaction, actor, service, handle)
                 made = new_token(service, actor, handle, now, remaining)
@@ -137,6 +138,25 @@ class QuorumManagement(Part):
                 f"{obj} has no quorum value for {service}: it needs no approval.",
                 finding=NO_FINDING,
             )
+
+    def _record_active_tokens(self, actor: Actor, service: Service) -> None:
+        """Record a new token for a service that has an active one.
+
+        All of AWS's pages allow an admin only one for each service. They disagree about keys and about other users.
+        """
+        if service is Service.REGISTRATION:
+            return
+
+        valid = [token for token in self._hsm.tokens() if token.service == service and self._seconds_left(token) >= 0]
+        has_own = any(token.login == actor.login for token in valid)
+        if has_own and service in ADMIN_SERVICES:
+            self._context.record_finding("second-token", service.value)
+            return
+
+        # A token ends with its login.
+        owners = {Actor(token.role, token.name) for token in valid}
+        if has_own or any(map(self._context.session.is_logged_in_elsewhere, owners)):
+            self._context.record_finding("tokens-side-by-side", service.value)
 
     def _make_room_for_token(self, transaction: Transaction, actor: Actor, service: Service, key: int) -> list[Token]:
         """Delete the expired tokens and the one that a new token replaces, and return the others."""
@@ -203,6 +223,8 @@ class QuorumManagement(Part):
                 actor = self._context.require_admin("deletes the tokens of others")
             else:
                 actor = self._context.actor()
+            if actor.role is not Role.ADMIN:
+                self._context.record_finding("user-deletes-tokens")
 
             with self._context.transaction(entry) as transaction:
                 deleted = [token for token in self._hsm.tokens() if everybodys or token.belongs_to(actor)]

@@ -8,6 +8,7 @@ from dataclasses import replace
 from bridge import __version__
 from bridge.der import split_sequences, to_der
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.findings.anchors import findings_of_anchor
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_TRUST_ANCHOR_BYTES, MAX_TRUST_ANCHORS
 from bridge.engine.model.audit import Opcode
@@ -132,8 +133,8 @@ class SettingsManagement(Part):
         with self._context.audit(Opcode.CERT_AUTH_STORE_CERT) as entry:
             self._require_mtls_admin()
             text = _parse_anchor(certificate)
-            if not any(block.kind in CERTIFICATES for block in blocks(certificate)):
-                self._context.record_finding("anchor-in-der")
+            for use in findings_of_anchor(certificate, text):
+                self._context.record_finding(use.name, use.detail)
 
             with self._context.transaction(entry) as transaction:
                 anchors = self.settings.trust_anchors
@@ -193,6 +194,8 @@ class SettingsManagement(Part):
                     ReturnCode.ACTION_PROHIBITED,
                     "Failed to set the mtls enforcement. Current connection must be mtls to set this enforcement.",
                 )
+            if level is MtlsEnforcement.CLUSTER and not self.settings.trust_anchors:
+                self._context.record_finding("enforcement-without-anchor")
 
             with self._context.transaction(entry) as transaction:
                 self._put(transaction, approval, mtls_enforcement=level)

@@ -151,12 +151,44 @@ def test_a_persistent_key_is_selected_by_reference(cli):
 
 
 def test_a_trust_anchor_must_be_in_pem(cli):
-    shell("openssl req -x509 -newkey ed25519 -nodes -keyout ca.key -subj /CN=ca -outform DER -out ca.der")
+    shell("openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -subj /CN=ca -outform DER -out ca.der")
     register = "cluster mtls register-trust-anchor --path"
     assert "(anchor-in-der, documented)" in cli.refused(f"{register} ca.der", **ADMIN, **STRICT)
 
     shell("openssl x509 -inform DER -in ca.der -out ca.pem")
     assert cli.ok(f"{register} ca.pem", **ADMIN, **STRICT)
+
+
+@pytest.mark.parametrize(
+    ("key", "is_accepted"),
+    [
+        ("rsa:3072", True),
+        ("ec -pkeyopt ec_paramgen_curve:P-521", True),
+        ("rsa:2560", False),
+        ("ec -pkeyopt ec_paramgen_curve:secp256k1", False),
+        ("ed25519", False),
+    ],
+)
+def test_a_trust_anchor_needs_a_key_that_aws_lists(cli, key, is_accepted):
+    shell(f"openssl req -x509 -newkey {key} -nodes -keyout ca.key -subj /CN=ca -out ca.pem")
+    register = "cluster mtls register-trust-anchor --path ca.pem"
+    if is_accepted:
+        assert cli.ok(register, **ADMIN, **STRICT)
+    else:
+        assert "(anchor-key-type, documented)" in cli.refused(register, **ADMIN, **STRICT)
+        assert cli.ok(register, **ADMIN)
+
+
+def test_an_intermediate_anchor_needs_its_root(cli):
+    new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+    shell(f"{new} -keyout root.key -subj /CN=root -out root.pem")
+    shell(f"{new} -keyout ca.key -subj /CN=ca -CA root.pem -CAkey root.key -out ca.pem")
+    register = "cluster mtls register-trust-anchor --path"
+    assert "(anchor-without-root, documented)" in cli.refused(f"{register} ca.pem", **ADMIN, **STRICT)
+    assert cli.ok(f"{register} ca.pem", **ADMIN)
+
+    Path("chain.pem").write_text(Path("ca.pem").read_text() + Path("root.pem").read_text())
+    assert cli.ok(f"{register} chain.pem", **ADMIN, **STRICT)
 
 
 def test_the_enforcement_needs_a_login(cli, home):

@@ -7,6 +7,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from bridge.engine import ReturnCode, Role, SessionRules
+from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.quorum import Service
 from bridge.engine.model.settings import ClientSwitches, MtlsEnforcement
 from bridge.engine.operations.doors import Door
@@ -96,6 +97,17 @@ def test_enforcement_is_enabled_only_over_mutual_tls(hsm, admin):
     with refused(ReturnCode.DEVICE_REMOVED, "no client certificate"):
         log_in(hsm, "alice", SessionRules(door=Door.SOCKET))
     admin.set_mtls_enforcement(MtlsEnforcement.NONE)
+
+
+def test_the_strict_mode_enforces_mutual_tls_only_with_a_trust_anchor(hsm):
+    admin = log_in(hsm, "admin", SessionRules(door=Door.CERTIFICATE, as_aws=Strictness.ON))
+    with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, "enforcement-without-anchor"):
+        admin.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
+    admin.set_mtls_enforcement(MtlsEnforcement.NONE)
+
+    admin.register_trust_anchor(authority("one"))
+    admin.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
+    assert admin.mtls_enforcement() is MtlsEnforcement.CLUSTER
 
 
 def test_mutual_tls_changes_need_the_cluster_quorum(hsm):

@@ -143,8 +143,8 @@ def _connect_to(hsm: Hsm, number: int, cluster: Cluster, logins: SharedLogin, ha
         click.echo(f"Failed to connect to {name}: {error.message}")
         return None
 
-    # Client SDK 3 accepts a key that only one HSM has.
-    rules = SessionRules(min_hsms=1, run=named_run())
+    # Client SDK 3 accepts a key that only one HSM has, and its guide has no limit on a user's tokens.
+    rules = SessionRules(min_hsms=1, exempt_from="second-token", run=named_run())
     state = _State(logins)
     session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
     replicating_session = hsm.open_session(rules, state)
