@@ -21,6 +21,7 @@ from bridge.client.installation import Installation
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
+from bridge.locate.default_hsm import default_hsm
 from bridge.pem import certificates
 from bridge.quoting import printable
 from bridge.server.endpoint import CA_DATA, UNIX, ca_data
@@ -77,6 +78,7 @@ def hsm_of_home(first_port: int | None = None) -> FirstHsm:
                 addresses = local_addresses(identifier)
             return FirstHsm(addresses, read(ca), identifier)
 
+    default_hsm()  # a home that this user cannot enter gets its own message
     raise HsmError(
         ReturnCode.TOKEN_NOT_PRESENT,
         "There is no cluster to configure the client for. `hsmbridge aws --ready` makes one, but only in a home "
