@@ -10,6 +10,7 @@ import click
 
 from bridge import __version__
 from bridge.cli.session.selection import hsm_options, strict_options
+from bridge.cli.session.unusable_home import refusing_unusable_home
 from bridge.cli.terminal.help import SETTINGS, Help, environment
 from bridge.cli.terminal.output import readable_usage, watched_output
 from bridge.cli.terminal.verbs import Verbs
@@ -53,7 +54,7 @@ class _Command(Verbs):
     @override
     def invoke(self, ctx: click.Context) -> object:
         try:
-            with readable_usage():
+            with readable_usage(), refusing_unusable_home():
                 return super().invoke(ctx)
         except (click.ClickException, click.exceptions.Exit, click.Abort):
             raise

@@ -11,6 +11,7 @@ from typing import Any
 import click
 
 from bridge.cli.session.selection import tree_cli
+from bridge.cli.session.unusable_home import refusing_unusable_home
 from bridge.cli.terminal.help import Command
 from bridge.cli.terminal.options import VariadicOption, repeat_variadic_options
 from bridge.engine.errors import HsmError
@@ -42,7 +43,8 @@ def print_envelope(data: object, error_code: int = 0) -> None:
 def refusals_in_json(enabled: bool = True) -> Iterator[None]:
     """If ``enabled``, print a refusal inside the block as JSON, and exit with code 1."""
     try:
-        yield
+        with refusing_unusable_home():
+            yield
     except HsmError as error:
         if not enabled:
             raise
