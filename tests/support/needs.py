@@ -138,6 +138,7 @@ def _can_run_setgid_programs() -> bool:
 
 PROGRAMS = {
     "aardvark-dns": Program("aardvark-dns", Path("/usr/lib/podman/aardvark-dns").exists),
+    "apache2": Program("apache2-bin"),
     "certutil": Program("libnss3-tools"),
     "chromium": Program("chromium", lambda: find_chromium() is not None),
     "cmake": Program("cmake"),
