@@ -1,19 +1,14 @@
 """A tree's cloudhsm-cli."""
 
-import json
 import re
 
 import pytest
 
 from support.cli.command import ADMIN
-from support.client_trees import LOGIN
+from support.client_trees import LOGIN, answers
 
 _AS_ADMIN = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{ADMIN['HSMBRIDGE_ADMIN_PASSWORD']}"}
 _AES = "key generate-symmetric aes --label k --key-length-bytes 32"
-
-
-def answers(output: str) -> list[object]:
-    return [json.loads(text)["data"] for text in re.findall(r"(?ms)^\{.*?^\}", output)]
 
 
 def test_only_the_addresses_in_its_file_choose_the_cluster(tree, cluster, strict):

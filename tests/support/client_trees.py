@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -21,6 +22,11 @@ LOGIN = {**ALICE, "CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": PIN}
 COMPONENTS = ("cli", "jce", "pkcs11", "dyn")
 
 Ran = subprocess.CompletedProcess[str]
+
+
+def answers(output: str) -> list[Any]:
+    """Return the data of each answer of an interactive session."""
+    return [json.loads(text)["data"] for text in re.findall(r"(?ms)^\{.*?^\}", output)]
 
 
 class Cluster(Container):
