@@ -155,22 +155,33 @@ def connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: f
     raise refusal
 
 
-def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
-    """Return :func:`contexts_of` these files, or of those that the variables or the home name; keep the key private.
+def client_files(
+    ca: Path | bytes | None, certificate: Path | None, key: Path | None
+) -> tuple[Path | bytes, Path | None, Path | None]:
+    """Return these files; for each None, what the variables or the home name.
 
     Raises:
-        HsmError: ``ARGUMENTS_BAD`` if no file is named; and as :func:`require_private` and :func:`contexts_of`.
+        HsmError: ``ARGUMENTS_BAD`` if no file is named; and as :func:`ca_data`.
     """
     authority = ca or ca_data() or path_setting(_CA_FILE)
     certificate = certificate or path_setting("HSMBRIDGE_TLS_CERT")
     key = key or path_setting("HSMBRIDGE_TLS_KEY")
     if authority is None and certificate is None and key is None:
         raise missing_certificate_error()
+    return authority or default_home() / CERTIFICATES / CA, certificate, key
 
+
+def client_contexts(ca: Path | bytes | None, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
+    """Return :func:`contexts_of` the :func:`client_files`; keep the key private.
+
+    Raises:
+        HsmError: as those two, and :func:`require_private`.
+    """
+    authority, certificate, key = client_files(ca, certificate, key)
     if certificate and key:
         with _reading(key):
             require_private(key)
-    return contexts_of(authority or default_home() / CERTIFICATES / CA, certificate, key)
+    return contexts_of(authority, certificate, key)
 
 
 def contexts_of(ca: Path | bytes, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
@@ -319,7 +330,6 @@ def _trust_clusters(context: ssl.SSLContext) -> ssl.SSLContext:
     # Such a certificate has no extensions.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.sslsocket_class = _ClusterSocket
-    context.sslobject_class = _ClusterObject
     return context
 
 
@@ -330,20 +340,13 @@ class _ClusterSocket(ssl.SSLSocket):
         _require_cluster(self)
 
 
-class _ClusterObject(ssl.SSLObject):
-    @override
-    def do_handshake(self) -> None:
-        super().do_handshake()
-        _require_cluster(self)
-
-
 class _NoCluster(ssl.SSLCertVerificationError):
     """The server's certificate is from the CA, but is not that of a cluster."""
 
     verify_message = "not a cluster's certificate"
 
 
-def _require_cluster(connection: ssl.SSLSocket | ssl.SSLObject) -> None:
+def _require_cluster(connection: ssl.SSLSocket) -> None:
     """Refuse a server that is not a cluster: its certificate may be for another host."""
     certificate = load_der_x509_certificate(connection.getpeercert(binary_form=True) or b"")
     names = [str(name.value) for name in certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
