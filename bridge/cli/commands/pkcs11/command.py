@@ -120,7 +120,7 @@ def _slots() -> Iterator[str]:
             if identifier in here:
                 _start_daemon(here[identifier])
             home.mkdir(mode=0o700, parents=True, exist_ok=True)
-            path = relay_for(home, cluster, file.path.parent)
+            path = relay_for(home, cluster, file.path)
         else:
             chosen = default_hsm()
             if identifier in here:

@@ -1,107 +1,133 @@
-"""Relay the bytes of a local socket to a remote daemon over TLS, which the PKCS#11 module does not speak."""
+"""The relay of a home: it speaks TLS for the PKCS#11 module, which finds it at a socket in the home."""
 
 from __future__ import annotations
 
-import asyncio
-import contextlib
-import hashlib
-import json
 import os
+import secrets
 import socket
 import ssl
+import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 
+from bridge.client.carrier import Carrier
+from bridge.client.route import Route
 from bridge.locate.config_check import Entry
 from bridge.locate.config_file import enabled_servers, tls_files
+from bridge.locate.rules import RULES
 from bridge.process_privacy import forget_secrets
 from bridge.server.background import run_in_background
-from bridge.server.endpoint import client_contexts
+from bridge.server.endpoint import CA_DATA, client_contexts, client_files
+from bridge.server.listeners import Address
 from bridge.server.timeouts import IDLE_SECONDS
+from bridge.typing_override import override
 
-_CHUNK_BYTES = 64 * 1024
-_CONNECT_SECONDS = 10.0
+_CONFIGURE = "hsmbridge configure --pkcs11"
+_NAME_BYTES = 6
+_CHECK_SECONDS = 1.0
 
 
-def relay_for(home: Path, cluster: Entry, folder: Path) -> Path:
-    """Start the relay to a cluster of a configuration file in ``folder``, unless it runs, and return its socket."""
-    description = json.dumps([cluster, str(folder)], sort_keys=True)
-    digest = hashlib.sha256(description.encode()).hexdigest()
-    path = home / f"relay-{digest[:12]}.sock"
+def relay_for(home: Path, cluster: Entry, file: Path) -> Path:
+    """Start the relay to a cluster of a configuration file, unless it runs, and return its socket.
+
+    Each route has its own relay, so a program never gets the addresses or the variables of an earlier one.
+
+    Raises:
+        HsmError: as :func:`client_files` and :func:`run_in_background`.
+    """
+    servers = tuple(Address(host, port) for host, port in enabled_servers(cluster))
+    route = _HomeRoute(file, servers, *client_files(*tls_files(cluster, file.parent)))
+    path = home / f"relay-{route.digest()[: 2 * _NAME_BYTES]}.sock"
 
     if not _is_listening(path):
-        relay = _Relay(path, cluster, folder)
+        relay = _Relay(path, route)
         run_in_background(home, lambda ready, _: relay.run(ready))
     return path
 
 
 def _is_listening(path: Path) -> bool:
     with socket.socket(socket.AF_UNIX) as probe:
-        with contextlib.suppress(OSError):
+        with suppress(OSError):
             probe.connect(str(path))
             return True
         return False
 
 
-class _Relay:
-    """Runs until it has been idle for five minutes, or its socket is removed."""
+class _HomeRoute(Route):
+    """A route whose client key must be private, as for every command."""
 
-    def __init__(self, path: Path, cluster: Entry, folder: Path) -> None:
+    @override
+    def _contexts(self) -> Sequence[ssl.SSLContext]:
+        return client_contexts(self.ca, self.certificate, self.key)
+
+    @override
+    def _config_advice(self, error: str) -> str:
+        return RULES[f"error.{error}"] % (self.file, _CONFIGURE) + "."
+
+    @override
+    def _ca_advice(self, error: str) -> str:
+        if isinstance(self.ca, bytes):
+            return RULES["error.old_login"] % (self.servers[0], CA_DATA) + "."
+        return RULES[f"error.{error}"] % (self.ca, _CONFIGURE) + "."
+
+
+class _Relay:
+    """Listens until no server has been in use for five minutes, or its socket is removed; open connections go on."""
+
+    def __init__(self, path: Path, route: Route) -> None:
         self._path = path
-        self._servers = enabled_servers(cluster)
-        self._contexts = client_contexts(*tls_files(cluster, folder))
-        self._open = 0
-        self._idle_since = time.monotonic()
+        self._route = route
+        self._carrier = Carrier()
 
     def run(self, ready: Callable[[], None]) -> None:
         forget_secrets()  # the passwords of programs pass through its memory
-        asyncio.run(self._listen(ready))
 
-    async def _listen(self, ready: Callable[[], None]) -> None:
+        with socket.socket(socket.AF_UNIX) as listener:
+            identity = self._listen(listener)
+            ready()
+            while self._has_socket(identity):
+                if self._carrier.idle_seconds() >= IDLE_SECONDS:
+                    self._path.unlink(missing_ok=True)
+                self._accept(listener)
+
+        for thread in set(threading.enumerate()) - {threading.current_thread()}:
+            thread.join()
+
+    def _listen(self, listener: socket.socket) -> os.stat_result:
+        """Put the socket in its place in one step, because programs may start relays at the same time."""
+        draft = self._path.with_stem(f"draft-{secrets.token_hex(_NAME_BYTES)}")
         before = os.umask(0o177)
         try:
-            self._path.unlink(missing_ok=True)
-            server = await asyncio.start_unix_server(self._serve, self._path)
+            listener.bind(str(draft))
         finally:
             os.umask(before)
 
-        ready()
-        async with server:
-            while self._path.exists() and not self._is_idle():
-                await asyncio.sleep(1)
-        self._path.unlink(missing_ok=True)
+        listener.listen()
+        listener.settimeout(_CHECK_SECONDS)
+        identity = draft.stat()
+        draft.replace(self._path)
+        return identity
 
-    def _is_idle(self) -> bool:
-        return not self._open and time.monotonic() - self._idle_since >= IDLE_SECONDS
-
-    async def _connect(self, host: str, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        first, second = self._contexts
-        async with asyncio.timeout(_CONNECT_SECONDS):
-            try:
-                return await asyncio.open_connection(host, port, ssl=first, server_hostname=host)
-            except ssl.SSLCertVerificationError:
-                return await asyncio.open_connection(host, port, ssl=second, server_hostname=host)
-
-    async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        self._open += 1
+    def _has_socket(self, identity: os.stat_result) -> bool:
         try:
-            for host, port in self._servers:
-                with contextlib.suppress(OSError, TimeoutError):
-                    server_reader, server_writer = await self._connect(host, port)
-                    requests = asyncio.create_task(_copy(reader, server_writer))
-                    answers = asyncio.create_task(_copy(server_reader, writer))
-                    await asyncio.wait([requests, answers], return_when=asyncio.FIRST_COMPLETED)
-                    server_writer.close()
-                    break
-        finally:
-            writer.close()
-            self._open -= 1
-            self._idle_since = time.monotonic()
+            return os.path.samestat(self._path.stat(), identity)
+        except OSError:
+            return False
 
+    def _accept(self, listener: socket.socket) -> None:
+        try:
+            library, _ = listener.accept()
+        except TimeoutError:
+            return
+        except OSError:
+            time.sleep(_CHECK_SECONDS)  # there is no free descriptor until a connection ends
+            return
 
-async def _copy(source: asyncio.StreamReader, target: asyncio.StreamWriter) -> None:
-    with contextlib.suppress(OSError):
-        while data := await source.read(_CHUNK_BYTES):
-            target.write(data)
-            await target.drain()
+        threading.Thread(target=self._serve, args=(library,)).start()
+
+    def _serve(self, library: socket.socket) -> None:
+        # After an OSError one side is gone, and the other sees its connection end.
+        with library, suppress(OSError):
+            self._carrier.carry(library, self._route)
