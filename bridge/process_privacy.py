@@ -1,4 +1,4 @@
-"""Hide a process's variables and memory from other programs of the same user."""
+"""Hide a process's variables and memory from other programs of the same user, and close what it has inherited."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import os
 import re
 import sys
 from collections.abc import Collection
+from contextlib import suppress
 from typing import Any
 
 if sys.platform != "win32":
@@ -21,6 +22,9 @@ _SECRET = re.compile(r"PASS|SECRET|TOKEN|^HSMBRIDGE_CA_|HSM_(?:PIN|USER)$", re.I
 # For prctl(2).
 _PR_SET_DUMPABLE = 4
 _DUMPABLE = 0
+
+_FIRST_AFTER_STREAMS = 3
+_DESCRIPTORS_TO_TRY = 65536
 
 
 @functools.cache  # variables that are set later are never shown
@@ -69,3 +73,23 @@ def forget_secrets(*, but_passphrase: bool = False, but: Collection[str] = ()) -
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_DUMPABLE, _DUMPABLE, 0, 0, 0)
+
+
+def close_descriptors(*, but: Collection[int] = ()) -> None:
+    """Close all descriptors except the three standard streams and ``but``.
+
+    The time does not depend on the limit of open files, which is 2**30 in some containers. That of ``os.closerange``
+    does, if Python was built for an old glibc or runs on an old kernel.
+    """
+    for descriptor in _open_descriptors():
+        if descriptor >= _FIRST_AFTER_STREAMS and descriptor not in but:
+            with suppress(OSError):  # it is not open, like that of the listing itself
+                os.close(descriptor)
+
+
+def _open_descriptors() -> Collection[int]:
+    """Return the open descriptors; in a root without /proc, all the likely ones."""
+    try:
+        return [int(name) for name in os.listdir("/proc/self/fd" if sys.platform == "linux" else "/dev/fd")]
+    except OSError:
+        return range(_DESCRIPTORS_TO_TRY)

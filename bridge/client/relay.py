@@ -25,7 +25,7 @@ from bridge.client.target import Target
 from bridge.client.tree import Component, Tree
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.slot_options import SlotOptions
-from bridge.process_privacy import forget_secrets
+from bridge.process_privacy import close_descriptors, forget_secrets
 from bridge.quoting import printable
 
 _DESCRIBE = b"describe\n"
@@ -102,8 +102,7 @@ def _detach() -> socket.socket:
 
     control = socket.socket(fileno=os.dup(sys.stdin.fileno()))
     # The program's other descriptors, such as a server's listening sockets, must end with the program.
-    os.closerange(sys.stderr.fileno() + 1, control.fileno())
-    os.closerange(control.fileno() + 1, os.sysconf("SC_OPEN_MAX"))
+    close_descriptors(but=[control.fileno()])
 
     null = os.open(os.devnull, os.O_RDWR)
     for stream in (sys.stdin, sys.stdout, sys.stderr):

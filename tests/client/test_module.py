@@ -1,10 +1,12 @@
 """A tree's PKCS#11 library, and its relay."""
 
+import fcntl
 import os
 import re
 import resource
 import shutil
 import signal
+import socket
 import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -153,6 +155,22 @@ def test_a_running_program_never_moves_to_another_cluster(tree, strict, programs
 
 def test_a_program_may_close_the_descriptors_of_the_library(tree, programs):
     assert codes(tree, programs, "again sign") == ["0x0", "0x0"]
+
+
+def test_the_relay_closes_the_descriptors_that_are_open_and_not_those_up_to_the_limit(tree, programs):
+    reader, writer = os.pipe2(os.O_NONBLOCK)
+    inherited = fcntl.fcntl(writer, fcntl.F_DUPFD, 500)
+    os.close(writer)
+
+    # The descriptor is above the limit, so no loop up to the limit finds it.
+    command = ["sh", "-c", 'ulimit -n 100 && exec "$@"', "sh", tree.root / "libexec/relay", "pkcs11"]
+    control, theirs = socket.socketpair()
+    with control, theirs, open(reader, "rb", buffering=0) as pipe:
+        subprocess.run(command, env=tree.environment(), stdin=theirs, pass_fds=[inherited], check=True)
+        os.close(inherited)
+
+        until(lambda: pipe.read() == b"", "the pipe has no writer")
+        assert len(relays(tree)) == 1
 
 
 def test_a_relay_that_cannot_start_is_named(tree, programs):

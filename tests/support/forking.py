@@ -31,6 +31,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, cast
 
+from bridge.process_privacy import close_descriptors
 from support.paths import TESTS
 from support.waiting import PATIENCE
 
@@ -288,7 +289,7 @@ def _run_program(request: dict[str, Any], streams: Sequence[int]) -> None:
         signal.signal(number, signal.SIG_DFL)
     for target, stream in enumerate(streams):
         os.dup2(stream, target)
-    os.closerange(3, os.sysconf("SC_OPEN_MAX"))
+    close_descriptors()
     if os.isatty(0):
         fcntl.ioctl(0, termios.TIOCSCTTY, 0)
         cast(io.TextIOWrapper, sys.stdout).reconfigure(line_buffering=True)
