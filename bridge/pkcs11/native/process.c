@@ -12,6 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+enum { LAST_STANDARD_SIGNAL = 31 };
+
 bool make_socket_pair(int ends[2]) {
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
         return false;
@@ -67,6 +69,18 @@ static void add_stream(posix_spawn_file_actions_t *files, int descriptor, int st
     }
 }
 
+/* Returns the standard signals whose action can change. With any other, glibc 2.17 starts no program. */
+static sigset_t changeable_signals(void) {
+    sigset_t signals;
+    sigemptyset(&signals);
+    for (int number = 1; number <= LAST_STANDARD_SIGNAL; number++) {
+        if (number != SIGKILL && number != SIGSTOP) {
+            sigaddset(&signals, number);
+        }
+    }
+    return signals;
+}
+
 static bool start(const Command *command, int output, pid_t *child) {
     posix_spawn_file_actions_t files;
     posix_spawn_file_actions_init(&files);
@@ -77,9 +91,8 @@ static bool start(const Command *command, int output, pid_t *child) {
 
     /* The host program may ignore or block signals that would end the child. */
     sigset_t none;
-    sigset_t all;
     sigemptyset(&none);
-    sigfillset(&all);
+    const sigset_t all = changeable_signals();
     posix_spawnattr_t attributes;
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setsigmask(&attributes, &none);
