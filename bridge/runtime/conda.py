@@ -6,6 +6,7 @@ import asyncio
 import json
 import multiprocessing
 import sys
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -26,12 +27,18 @@ _ONLY_FOR_LINKERS = ("sysroot_", "kernel-headers_")
 
 @dataclass(frozen=True)
 class _Order:
-    """Packages to install into a new folder; ``prefix`` is the folder that their files will name."""
+    """Packages to install into a new folder.
+
+    Attributes:
+        prefix: the folder that their files will name.
+        left_out: how the names of the packages begin that are not installed, although others ask for them.
+    """
 
     specifications: tuple[str, ...]
     platform: Platform
     folder: Path
     prefix: str
+    left_out: tuple[str, ...] = ()
 
 
 def install_tools(folder: Path, target: Platform, cache: Path) -> Tools:
@@ -43,7 +50,7 @@ def install_tools(folder: Path, target: Platform, cache: Path) -> Tools:
     specifications = [_PYTHON]
     if target.is_linux:
         specifications.append(f"binutils_impl_{target.conda}")
-    _install(_Order(tuple(specifications), this_platform(), folder, str(folder)), cache)
+    _install(_Order(tuple(specifications), this_platform(), folder, str(folder), _ONLY_FOR_LINKERS), cache)
 
     triple = f"{target.machine}-conda-linux-gnu"
     return Tools(folder / PYTHON, folder / f"bin/{triple}-objdump", folder / f"bin/{triple}-strip")
@@ -64,6 +71,15 @@ def install_interpreter(runtime: Path, target: Platform, cache: Path) -> list[Pa
         if "GCC-exception" in package.licence:
             packages[place] = replace(package, licence_files=package.licence_files + gpl)
     return packages
+
+
+def install_packages(folder: Path, specifications: Sequence[str], cache: Path) -> None:
+    """Install packages that run on the oldest supported system of this platform, such as that system's own glibc.
+
+    Raises:
+        BuildError: if they cannot be fetched.
+    """
+    _install(_Order(tuple(specifications), this_platform(), folder, _COMPILED_PREFIX), cache)
 
 
 def _install(order: _Order, cache: Path) -> None:
@@ -107,7 +123,7 @@ async def _solve_and_install(order: _Order, cache: Path) -> None:
 
     # No platform is named: for macOS, rattler would run Apple's codesign. mach_o.py renews the signatures instead.
     await rattler.install(
-        [record for record in records if not record.name.normalized.startswith(_ONLY_FOR_LINKERS)],
+        [record for record in records if not record.name.normalized.startswith(order.left_out)],
         order.folder,
         cache_dir=cache / "packages",
         alternative_target_prefix=order.prefix,

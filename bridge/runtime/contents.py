@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 PYTHON_VERSION = "3.13"
-OLDEST_GLIBC = (2, 28)
+OLDEST_GLIBC = (2, 17)
 OLDEST_MACOS = (11, 0)
 
 PYTHON = Path("bin/python3")
@@ -69,7 +69,7 @@ class Needs:
 
 
 def dotted(version: tuple[int, ...]) -> str:
-    """Return a version as text, such as ``2.28``."""
+    """Return a version as text, such as ``2.17``."""
     return ".".join(map(str, version))
 
 

@@ -41,12 +41,10 @@ class Platform:
         return {"osx": dotted(OLDEST_MACOS)}
 
     def wheel_tags(self) -> list[str]:
-        """Return the tags of the wheels that run on the oldest system. For macOS, pip adds the older ones."""
+        """Return the tags of the wheels that run on the oldest system. pip adds those for even older ones."""
         if not self.is_linux:
             return [self.wheel]
-        major, minor = OLDEST_GLIBC
-        kinds = [f"manylinux_{major}_{each}" for each in range(minor, 16, -1)] + ["manylinux2014"]
-        return [f"{kind}_{self.machine}" for kind in kinds]
+        return [self.wheel, f"manylinux2014_{self.machine}"]
 
 
 PLATFORMS = (

@@ -42,13 +42,13 @@ def user_of_glibc(folder: Path, version: str) -> Path:
 
 
 @needs("objdump")
-@pytest.mark.parametrize("version", ["2.2.5", "2.9", "2.28"])
+@pytest.mark.parametrize("version", ["2.2.5", "2.9", "2.17"])
 def test_an_old_glibc_is_accepted(tmp_path, version):
     check_binaries(user_of_glibc(tmp_path, version), LINUX, TOOLS)
 
 
 @needs("objdump")
-@pytest.mark.parametrize("version", ["2.29", "2.34", "ABI_DT_RELR", "PRIVATE"])
+@pytest.mark.parametrize("version", ["2.18", "2.34", "ABI_DT_RELR", "PRIVATE"])
 def test_a_newer_glibc_is_refused(tmp_path, version):
     with pytest.raises(BuildError, match=f"user.so needs GLIBC_{version}"):
         check_binaries(user_of_glibc(tmp_path, version), LINUX, TOOLS)

@@ -47,7 +47,7 @@ def test_the_name_of_a_wheel_gives_the_platform(platform):
     assert platform_of(Path(f"hsmbridge-1.0-py3-none-{platform.wheel}.whl")) == platform
 
 
-@pytest.mark.parametrize("tag", ["any", "musllinux_1_2_x86_64", "manylinux_2_34_x86_64", "win_amd64"])
+@pytest.mark.parametrize("tag", ["any", "musllinux_1_2_x86_64", "manylinux_2_28_x86_64", "win_amd64"])
 def test_other_wheels_are_refused(tag):
     with pytest.raises(BuildError, match="is for no platform with a runtime"):
         platform_of(Path(f"hsmbridge-1.0-py3-none-{tag}.whl"))

@@ -10,6 +10,7 @@ from bridge.runtime.platforms import this_platform
 from support.paths import ROOT, TESTS
 
 JAVA = Path(find_jdk()) / "bin/java"
+BUILD_FOLDER = ROOT / "java/runtime/build"
 
 
 def compile_programs(classes: Path) -> Path:
@@ -26,4 +27,4 @@ def real_runtime() -> Path:
     """Let Gradle build this machine's runtime unless it is up to date, and return its jar."""
     command = [sys.executable, ROOT / "java/gradle.py", "--no-daemon", "--quiet", "runtimeJars"]
     subprocess.run(command, cwd=ROOT, stdin=subprocess.DEVNULL, check=True)
-    return ROOT / f"java/runtime/build/libs/hsmbridge-runtime-{__version__}-{this_platform().classifier}.jar"
+    return BUILD_FOLDER / f"libs/hsmbridge-runtime-{__version__}-{this_platform().classifier}.jar"

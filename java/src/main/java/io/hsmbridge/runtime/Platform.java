@@ -21,7 +21,7 @@ record Platform(String classifier, String libraries) {
   static final List<String> SUPPORTED =
       List.of("linux-x86_64", "linux-aarch64", "macos-x86_64", "macos-aarch64");
 
-  private static final int OLDEST_GLIBC_MINOR = 28;
+  private static final int OLDEST_GLIBC_MINOR = 17;
 
   /** Before 2.34, glibc has its version in the name of its file. */
   private static final Pattern OLD_GLIBC = Pattern.compile("/libc-2\\.(\\d{1,2})\\.so");

@@ -86,7 +86,7 @@ class ClassPathTest {
   @ParameterizedTest
   @CsvSource({
     "linux-x86_64, /lib/ld-musl-x86_64.so.1, this system has musl",
-    "linux-x86_64, /usr/lib64/libc-2.26.so, this system has 2.26",
+    "linux-x86_64, /usr/lib64/libc-2.12.so, this system has 2.12",
     "linux-s390x, /lib/libc.so.6, no runtime for linux-s390x",
     "windows-x86_64, '', no runtime for windows-x86_64"
   })
@@ -98,7 +98,7 @@ class ClassPathTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/usr/lib64/libc-2.28.so", "/usr/lib/x86_64-linux-gnu/libc.so.6"})
+  @ValueSource(strings = {"/usr/lib64/libc-2.17.so", "/usr/lib/x86_64-linux-gnu/libc.so.6"})
   void glibcFromTheOldestOnIsAccepted(String library) {
     assertNull(new Platform("linux-x86_64", library).obstacle());
   }
