@@ -1,9 +1,7 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.locate.Locator;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import io.hsmbridge.locate.OperatingSystem;
 import java.security.Provider;
 import java.security.Security;
 import java.util.Set;
@@ -53,19 +51,10 @@ public final class JvmEnvironment {
     if (!Set.of(17, 21, 25).contains(Runtime.version().feature())) {
       use.accept("other-jdk", "JDK " + Runtime.version().feature());
     }
-    if (!system().matches("amzn|rhel|ubuntu|Windows Server.*")) {
-      use.accept("other-system", system());
+    String system = OperatingSystem.name();
+    if (!OperatingSystem.hasAwsClient(system)) {
+      use.accept("other-system", system);
     }
     TemporaryFolder.obstacle().ifPresent(reason -> use.accept("temporary-folder", reason));
-  }
-
-  /** Returns the identifier of a distribution of Linux, or the name of another system. */
-  private static String system() {
-    try {
-      return Files.readString(Path.of("/etc/os-release"))
-          .replaceFirst("(?sm)\\A(.*^ID=\\W?([\\w.-]+))?.*", "$2");
-    } catch (IOException e) {
-      return System.getProperty("os.name");
-    }
   }
 }
