@@ -39,6 +39,7 @@ RULES = {
     "component": str,
     "ecdh_without_kdf": bool,
     "weak_hash": bool,
+    "system": str,
 }
 """The rules that a client can set for its session, with their types; docs/protocol.md explains them."""
 
@@ -49,6 +50,7 @@ def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
     if "extractable" in fields:
         fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
     fields["run"] = run_of_client(fields.pop("run_variables", ""))
+    fields.pop("system", None)
 
     switches = {name: fields.pop(name) for name in ClientSwitches._fields if name in fields}
     if fields.pop("component", None) is not None:

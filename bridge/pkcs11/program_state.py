@@ -80,8 +80,8 @@ class Calls:
 
         ``behavior``: ``standard`` allows what PKCS#11 has and CloudHSM's library refuses; ``certificates``;
         ``availability``. ``configuration``, which older daemons ignore: ``no-address`` (no file names the HSM),
-        ``no-check``, ``no-retry``, the key wrap mapping, and from a tree ``component=NAME`` with its switches.
-        The option ``program`` ends with the program's name, after a space.
+        ``no-check``, ``no-retry``, the key wrap mapping, and from a tree ``component=NAME`` with its switches
+        and ``system=NAME``. The option ``program`` ends with the program's name, after a space.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` for an unknown word in ``behavior``.
@@ -267,7 +267,7 @@ def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
 
     for word in words:
         name, _, value = word.partition("=")
-        if name == "component":
+        if name in ("component", "system"):
             rules[name] = value
         elif name in ClientSwitches._fields:
             rules[name] = True

@@ -159,8 +159,12 @@ def open_session(
     cluster: str | None = None,
     min_hsms: int | None = None,
     rules: Mapping[str, bool | str] | None = None,
+    system: str | None = None,
 ) -> RemoteSession:
-    """Open a session over a new connection, or close that; :func:`connect` describes the arguments.
+    """Open a session over a new connection, or close that; :func:`connect` describes the other arguments.
+
+    Args:
+        system: the client's operating system, for the report; older daemons ignore it.
 
     Raises:
         HsmError: as :meth:`Link.call`; ``FUNCTION_NOT_SUPPORTED`` if the daemon does not support one of the rules.
@@ -169,7 +173,7 @@ def open_session(
         as_aws = strictness_from_env()
         if as_aws is not Strictness.OFF:
             rules = {"as_aws": as_aws.value, **(rules or {})}
-        options = {"numbers": "threads", "cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
+        options = {"numbers": "threads", "cluster": cluster, "min_hsms": min_hsms, "system": system, **(rules or {})}
         options["run_variables"] = run_variables() or None
         chosen_options = {name: value for name, value in options.items() if value is not None}
 

@@ -23,6 +23,7 @@ from bridge.engine.limits import MAX_CLIENTS, MAX_DATA_BYTES
 from bridge.engine.operations.doors import require_connection
 from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.engine.state.session import SessionState
+from bridge.locate.operating_system import has_aws_client
 from bridge.locate.rules import rule_list
 from bridge.server.metrics import Counters, Tally
 from bridge.server.peer_identity import door_of
@@ -122,6 +123,8 @@ class Sessions:
             session.record_finding("clients")
         if client_name.startswith(_RECORDING_CLIENTS) and "program" not in rules:
             session.record_finding("older-client", client_name)
+        if "system" in rules and not has_aws_client(rules["system"]):
+            session.record_finding("other-system", rules["system"])
 
         names_threads = options.get("numbers") == "threads"
         served = RequestContext(session, str(cluster.home), client_name, reword=reword, names_threads=names_threads)
