@@ -24,6 +24,7 @@ from bridge.client.configuration import Configuration, default_log
 from bridge.client.target import Target
 from bridge.client.tree import Component, Tree
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.operating_system import system_name
 from bridge.locate.slot_options import SlotOptions
 from bridge.process_privacy import close_descriptors, forget_secrets
 from bridge.quoting import printable
@@ -90,7 +91,8 @@ class Relay:
 
         cluster = next(each for each in configuration.clusters() if each.get("cluster_id") == target.identifier)
         options = SlotOptions.of(configuration, cluster)
-        further = [*options.configuration, f"component={self._component.name}", *target.switches]
+        client = [f"component={self._component.name}", f"system={system_name()}"]
+        further = [*options.configuration, *client, *target.switches]
         return f"slot\t{name}\t{','.join(options.behavior)}\t{','.join(further)}"
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from bridge.client.route import Route
 from bridge.client.tree import Component
 from bridge.engine.errors import HsmError
+from bridge.locate.operating_system import system_name
 from bridge.server.client import TIMEOUT, RemoteSession, open_session
 from bridge.server.endpoint import contexts_of
 from bridge.server.link import Link
@@ -44,7 +45,7 @@ class Target(Route):
         rules: dict[str, bool | str] = {"component": self.component.name, **dict.fromkeys(self.switches, True)}
 
         try:
-            return open_session(link, min_hsms=self.min_hsms, rules=rules)
+            return open_session(link, min_hsms=self.min_hsms, rules=rules, system=system_name())
         except HsmError as error:
             if isinstance(error.__context__, OSError):
                 raise self.hello_error(server, error.__context__) from None
