@@ -15,6 +15,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 
 _CHUNK_BYTES = 64 * 1024  # more than a TLS record, so that nothing stays in OpenSSL's buffer unseen by poll
 _SPIN_SECONDS = 0.0003  # about as long as a quick request takes
+_SLEEPS_AFTER_MISS = 16
 _ALONE_SECONDS = 0.01
 
 
@@ -26,6 +27,7 @@ class Carrier:
         self._idle_since = time.monotonic()
         self._last: select.poll | None = None
         self._alone_from = 0.0
+        self._sleeps = 0
 
     def idle_seconds(self) -> float:
         """Return for how long no connection has been open. One that no server has answered does not count."""
@@ -78,20 +80,22 @@ class Carrier:
         """Return the descriptors of a connection that can be read, with their events.
 
         Waking up twice for each request costs an eighth of the rate, so a connection polls for a moment before it
-        sleeps. It does so only while no other connection is busy, whose thread would have to wait for it.
+        sleeps. It does so only while no other connection is busy, whose thread would have to wait for it. If
+        nothing comes, the requests are slow or the processors busy, and it sleeps at once for the next messages.
         """
         now = time.perf_counter()
         if self._last is not connection:
             self._last = connection
             self._alone_from = now + _ALONE_SECONDS
 
-        end = now
-        if now > self._alone_from:
-            end += _SPIN_SECONDS
-        while time.perf_counter() < end:
-            if ready := connection.poll(0):
-                return ready
-            os.sched_yield()
+        self._sleeps -= 1
+        if self._sleeps < 0 and now > self._alone_from:
+            end = now + _SPIN_SECONDS
+            while time.perf_counter() < end:
+                if ready := connection.poll(0):
+                    return ready
+                os.sched_yield()
+            self._sleeps = _SLEEPS_AFTER_MISS
         return connection.poll()
 
 
