@@ -83,6 +83,28 @@ def test_a_later_provider_that_probes_for_an_algorithm_stays(jvm):
     assert jvm.outcomes("providers") == ["CloudHSM Neighbour"]
 
 
+def test_a_provider_that_wraps_ours_can_use_it_in_its_constructor(jvm):
+    jvm.register(last=("Server$Wrapper",))
+
+    assert jvm.outcomes("providers", "tls") == ["Wrapper", "OK"]
+
+
+def test_a_provider_that_wraps_ours_does_not_harm_tls(jvm):
+    jvm.register(last=("Server$Wrapper",))
+
+    assert jvm.outcomes("tls", "new") == ["OK", "CloudHSM"]
+
+
+@pytest.mark.parametrize(
+    ("steps", "outcome"),
+    [(("set-login", "providers", "clear-login"), "AES"), (("providers", "set-login"), "Log in first")],
+)
+def test_the_system_properties_count_as_they_were_when_the_jdk_created_it(jvm, steps, outcome):
+    jvm.register(last=(PROVIDER,))
+
+    assert outcome in jvm.outcomes(*steps, "generate", HSM_USER="")[-1]
+
+
 def test_a_small_jre_logs_no_error(jvm):
     jvm.command += ["--limit-modules", "java.logging,jdk.crypto.ec"]
 

@@ -47,6 +47,15 @@ public class Server {
     }
   }
 
+  /** A team's own provider, which uses the HSM in its constructor. */
+  public static class Wrapper extends Provider {
+
+    public Wrapper() throws Exception {
+      super("Wrapper", "1", "");
+      KeyStore.getInstance("CloudHSM", new CloudHsmProvider());
+    }
+  }
+
   /** Answers with the login in CLOUDHSM_PIN. */
   public static class Handler implements CallbackHandler {
 
@@ -106,6 +115,14 @@ public class Server {
         Security.setProperty("auth.login.defaultCallbackHandler", System.getenv("HANDLER"));
         ((AuthProvider) Security.getProvider("CloudHSM")).login(null, null);
         return "OK";
+      case "set-login":
+        String[] login = System.getenv("CLOUDHSM_PIN").split(":");
+        System.setProperty("HSM_USER", login[0]);
+        System.setProperty("HSM_PASSWORD", login[1]);
+        return "OK";
+      case "clear-login":
+        System.clearProperty("HSM_PASSWORD");
+        return "OK";
       case "new":
         return new CloudHsmProvider().getName();
       case "plugin":
@@ -115,7 +132,7 @@ public class Server {
       case "providers":
         return Stream.of(Security.getProviders())
             .map(Provider::getName)
-            .filter(name -> name.matches("CloudHSM|Neighbour"))
+            .filter(name -> name.matches("CloudHSM|Neighbour|Wrapper"))
             .collect(Collectors.joining(" "));
       default:
         throw new IllegalArgumentException(step);

@@ -48,7 +48,7 @@ public final class Connection {
 
   private JvmEnvironment environment;
   private boolean hasLimits;
-  private String systemUser;
+  private volatile String systemUser;
   private ExplicitLogin explicitLogin;
   private volatile boolean ownLogin;
   private volatile boolean justLoggedIn;
@@ -131,7 +131,7 @@ public final class Connection {
     Connection connection = open();
     try {
       // This also checks the password if another provider is logged in already.
-      connection.loginWithSystemCredentials();
+      connection.loginWithSystemCredentials(Credentials.ofSystem());
       if (lent == null || !lent.loginAsSameUser(connection)) {
         return connection;
       }
@@ -194,7 +194,7 @@ public final class Connection {
 
   private synchronized boolean loginAsSameUser(Connection other) throws LoginException {
     if (systemUser == null && explicitLogin == null) {
-      loginWithSystemCredentials();
+      loginWithSystemCredentials(Credentials.ofSystem());
     }
     return Objects.equals(systemUser, other.systemUser);
   }
@@ -204,8 +204,12 @@ public final class Connection {
    * login fails.
    */
   public void useSystemLogin() throws LoginException {
+    useSystemLogin(Credentials.ofSystem());
+  }
+
+  void useSystemLogin(Optional<Credentials> found) throws LoginException {
     try {
-      loginWithSystemCredentials();
+      loginWithSystemCredentials(found);
     } catch (LoginException | InternalException e) {
       release();
       throw e;
@@ -310,8 +314,8 @@ public final class Connection {
     }
   }
 
-  private synchronized void loginWithSystemCredentials() throws LoginException {
-    Optional<Credentials> found = Credentials.ofSystem();
+  private synchronized void loginWithSystemCredentials(Optional<Credentials> found)
+      throws LoginException {
     if (found.isEmpty()) {
       return;
     }
@@ -346,7 +350,7 @@ public final class Connection {
    *
    * @throws LoginException if a deferred connection cannot be opened
    */
-  public synchronized void requireExplicitLogin() throws LoginException {
+  public void requireExplicitLogin() throws LoginException {
     try {
       requireOpen();
     } catch (HsmException e) {

@@ -45,9 +45,16 @@ public final class Credentials implements AutoCloseable {
    * properties, the environment, or {@code HsmCredentials.properties} on the class path.
    */
   static Optional<Credentials> ofSystem() {
-    return of(System::getProperty)
-        .or(Credentials::ofEnvironment)
-        .or(() -> CredentialsFile.find().flatMap(Credentials::ofFile));
+    return ofProperties().or(Credentials::ofEnvironmentOrFile);
+  }
+
+  /** Looks in the system properties, the only place that a running program can change. */
+  static Optional<Credentials> ofProperties() {
+    return of(System::getProperty);
+  }
+
+  static Optional<Credentials> ofEnvironmentOrFile() {
+    return ofEnvironment().or(() -> CredentialsFile.find().flatMap(Credentials::ofFile));
   }
 
   /** In a test, the environment is that of production, and not that of the developer's terminal. */

@@ -8,6 +8,7 @@ import io.hsmbridge.engine.ReturnCodes;
 import java.io.IOException;
 import java.security.Provider;
 import java.security.Security;
+import java.util.Optional;
 import java.util.logging.Level;
 import javax.security.auth.login.LoginException;
 
@@ -24,6 +25,9 @@ final class DeferredOpening {
 
   private final Provider provider;
   private final boolean asService = JdkProviderLoader.isCreatorAsService();
+
+  /** Read at once, because AWS's provider logs in from its constructor. */
+  private final Optional<Credentials> ofProperties = Credentials.ofProperties();
 
   private volatile Thread opener;
   private String failure;
@@ -59,13 +63,14 @@ final class DeferredOpening {
     opener = Thread.currentThread();
     try {
       Connection connection = Connection.open();
-      connection.useSystemLogin();
+      connection.useSystemLogin(ofProperties.or(Credentials::ofEnvironmentOrFile));
       return connection;
     } catch (IOException | ProviderInitializationException | LoginException | InternalException e) {
       failure = "There is no provider CloudHSM: " + e.getMessage();
       withdraw();
       throw new HsmException(ReturnCodes.DEVICE_REMOVED, failure);
     } finally {
+      ofProperties.ifPresent(Credentials::close);
       opener = null;
     }
   }

@@ -1,6 +1,7 @@
 package io.hsmbridge.connection;
 
 import java.lang.StackWalker.StackFrame;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -12,13 +13,22 @@ public final class JdkProviderLoader {
   /** The classes between a provider's constructor and the code that has called it. */
   private static final Pattern CONSTRUCTION =
       Pattern.compile(
-          "io\\.hsmbridge\\.connection\\..*|com\\.amazonaws\\..*\\.CloudHsmProvider|java\\.lang\\..*");
+          "io\\.hsmbridge\\.connection\\..*|com\\.amazonaws\\..*\\.CloudHsmProvider"
+              + "|java\\.lang\\..*|jdk\\.internal\\.reflect\\..*");
 
   private JdkProviderLoader() {}
 
-  /** Returns whether the JDK has called the constructor that is running in this thread. */
+  /**
+   * Returns whether the JDK has called the constructor that is running in this thread. If another
+   * provider calls it from its own, that counts only while the JDK loads it for TLS.
+   */
   public static boolean isCreator() {
-    return isCreatorAsService() || isLoading();
+    List<StackFrame> callers = callersOfConstructor();
+    boolean isForTls =
+        callers.stream().anyMatch(frame -> frame.getClassName().startsWith("sun.security.ssl."));
+    return isCreatorAsService()
+        || callers.stream().limit(1).anyMatch(JdkProviderLoader::isLoader)
+        || isForTls && isLoading();
   }
 
   /**
@@ -26,14 +36,16 @@ public final class JdkProviderLoader {
    * program's own service that creates a provider does not count.
    */
   static boolean isCreatorAsService() {
+    return callersOfConstructor().stream()
+        .limit(1)
+        .anyMatch(caller -> caller.getClassName().startsWith("java.util.ServiceLoader"));
+  }
+
+  private static List<StackFrame> callersOfConstructor() {
     return StackWalker.getInstance()
         .walk(
             frames ->
-                frames
-                    .map(StackFrame::getClassName)
-                    .dropWhile(CONSTRUCTION.asMatchPredicate())
-                    .limit(1)
-                    .anyMatch(caller -> caller.startsWith("java.util.ServiceLoader")));
+                frames.dropWhile(at -> CONSTRUCTION.matcher(at.getClassName()).matches()).toList());
   }
 
   /** Returns whether the JDK is loading any provider in this thread. */
@@ -42,7 +54,7 @@ public final class JdkProviderLoader {
   }
 
   private static boolean isLoader(StackFrame frame) {
-    return frame.getClassName().equals("sun.security.jca.ProviderConfig")
+    return frame.getClassName().startsWith("sun.security.jca.ProviderConfig")
         || frame.getClassName().equals("sun.security.tools.KeyStoreUtil")
             && frame.getMethodName().equals("loadProviderByClass");
   }
