@@ -275,6 +275,19 @@ def test_renamed_key_keeps_its_certificates_with_a_finding(jvm, account, store, 
     assert [use.name for use in uses] == findings
 
 
+def test_certificate_under_another_alias_counts_in_a_listing_only_once_its_key_signs(jvm, account, store):
+    peer = new_ec_pair(account.provider, "peer-public", LABEL="peer")
+    store.setCertificateEntry("trusted-peer", chain_for(peer.getPublic())[0])
+
+    with recording(jvm.home) as listing:
+        java("javax.net.ssl.KeyManagerFactory").getInstance("SunX509").init(store, chars("changeit"))
+    with recording(jvm.home) as signing:
+        sign("SHA256withECDSA", peer.getPrivate(), provider=account.provider)
+
+    assert listing == []
+    assert [(use.name, use.detail) for use in signing] == [("certificate-of-other-alias", "peer")]
+
+
 def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account, store):
     store.setCertificateEntry("stale", java_certificate(authority()[1]))
     new_pair(account.session, LABEL="stale", TOKEN=True)

@@ -9,6 +9,7 @@ import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Work;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +43,9 @@ public final class Observer {
 
   /** Set from a thread's failed signature to its next one. */
   private final ThreadLocal<Boolean> hasFailedSignature = new ThreadLocal<>();
+
+  /** What to record when the program next uses a key, by the key's handle. */
+  private final Map<Long, Runnable> atNextUse = new ConcurrentHashMap<>();
 
   Observer(Connection connection) {
     this.connection = connection;
@@ -108,6 +112,19 @@ public final class Observer {
     if (hasFailedSignature.get() != null) {
       hasFailedSignature.remove();
       tell(engine -> engine.noteRequest("message", fingerprint, 0, ""));
+    }
+  }
+
+  /** Keeps a finding that matters only if the program goes on to use a key. */
+  public void whenUsed(long handle, Runnable record) {
+    atNextUse.put(handle, record);
+  }
+
+  /** Notes that an operation begins with a key. */
+  public void uses(long handle) {
+    Runnable record = atNextUse.isEmpty() ? null : atNextUse.remove(handle);
+    if (record != null) {
+      record.run();
     }
   }
 

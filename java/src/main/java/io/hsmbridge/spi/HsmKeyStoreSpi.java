@@ -48,6 +48,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   private final KeyStoreFile file = new KeyStoreFile();
   private final KeyStoreCertificates certificates = file.chains();
   private final KeyStoreEntrySetter setter;
+  private volatile boolean isListed;
 
   HsmKeyStoreSpi(Connection connection) {
     this.connection = connection;
@@ -94,6 +95,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Enumeration<String> engineAliases() {
+    isListed = true;
     return Collections.enumeration(aliases());
   }
 
@@ -365,16 +367,34 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
       return own;
     }
 
-    Optional<String> other =
-        found.stream().flatMap(key -> certificates.aliasOf(key).stream()).findFirst();
-    if (other.isEmpty()) {
-      return List.of();
+    for (KeyStoreEntry key : found) {
+      Optional<String> other = certificates.aliasOf(key);
+      if (other.isPresent()) {
+        recordOtherAlias(key, other.get());
+        return certificates.chain(other.get());
+      }
     }
+    return List.of();
+  }
+
+  /**
+   * Records a chain under another alias. A program that goes through all aliases, as JSSE does,
+   * would just skip this key with AWS, so there it counts only once the key is used.
+   */
+  private void recordOtherAlias(KeyStoreEntry key, String other) {
     // PKCS#12 keystores ignore the case of an alias, and the JDK's writes it in lower case.
-    if (!other.get().equalsIgnoreCase(alias)) {
-      connection.recordFinding("certificate-of-other-alias", Quoting.printable(alias));
+    if (other.equalsIgnoreCase(key.label())) {
+      return;
     }
-    return certificates.chain(other.get());
+
+    Connection own = connection; // the observer must not keep this keystore
+    String label = Quoting.printable(key.label());
+    Runnable record = () -> own.recordFinding("certificate-of-other-alias", label);
+    if (isListed) {
+      connection.observer().whenUsed(key.handle(), record);
+    } else {
+      record.run();
+    }
   }
 
   private static <T> T unchecked(Supplier<T> call) {

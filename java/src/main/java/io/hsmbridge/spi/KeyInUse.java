@@ -78,6 +78,7 @@ final class KeyInUse {
       handle = hsmKey.handle();
       cleanup = null;
       isSoftwareSecret = false;
+      connection.observer().uses(handle);
       return;
     }
 
