@@ -94,7 +94,11 @@ def with_defaults(given: Attributes, object_class: ObjectClass) -> dict[Attribut
             continue
         if object_class in RULES[use].classes:
             uses[use] = object_class is ObjectClass.SECRET_KEY and use in (A.SIGN, A.VERIFY)
-    return {**uses, **given}
+
+    template = {**uses, **given}
+    if object_class is ObjectClass.PUBLIC_KEY:
+        template.pop(A.EXTRACTABLE, None)  # the tables have named it, so the engine need not
+    return template
 
 
 def _engine_attribute(number: int) -> Attribute:

@@ -132,7 +132,7 @@ def test_imported_ed25519_keys_only_sign(provider):
 
 
 def test_each_half_ignores_the_flags_of_the_other(provider):
-    public = attributes(EC_PARAMS=curve("EC_CURVE_PRIME256"), SIGN=False, EXTRACTABLE=True)
+    public = attributes(EC_PARAMS=curve("EC_CURVE_PRIME256"), SIGN=False)
     private = attributes(VERIFY=False, WRAP=False)
     generator = instance("KeyPairGenerator", "EC", provider)
     generator.initialize(pair_attributes(public, private))

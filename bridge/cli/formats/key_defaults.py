@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
+from bridge.engine import Attribute, KeyType, ObjectClass
 from bridge.engine.keys.attribute_rules import RULES
 from bridge.engine.keys.attributes import Attributes
-from bridge.engine.model.templates import class_name
 
 _DEFAULTS: Attributes = {
     Attribute.TOKEN: True,
@@ -32,23 +31,18 @@ _NOT_SETTABLE = {
 
 
 def template(kind: ObjectClass, key_type: KeyType, label: str, attributes: Attributes, *, session: bool) -> Attributes:
-    """Return the template of a new token or ``session`` key: the defaults, overridden by ``attributes``.
-
-    Raises:
-        HsmError: ``TEMPLATE_INCONSISTENT`` for a flag that cloudhsm-cli does not take for this class.
-    """
-    for name in _NOT_SETTABLE.get(kind, ()):
-        if name in attributes:
-            raise HsmError(
-                ReturnCode.TEMPLATE_INCONSISTENT,
-                f"Attribute {name.name} does not exist on a {class_name(kind)}; leave it out.",
-            )
-
+    """Return the template of a new token or ``session`` key: the defaults, overridden by ``attributes``."""
     defaults = {name: value for name, value in _DEFAULTS.items() if kind in RULES[name].classes}
     if key_type in (KeyType.AES, KeyType.GENERIC_SECRET):
         defaults |= {Attribute.SIGN: True, Attribute.VERIFY: True}
 
     result = {**defaults, Attribute.LABEL: label, **attributes}
+    for name in _NOT_SETTABLE.get(kind, ()):
+        if name in result:
+            result[name] = True  # the engine ignores false, but refuses and records true
+    if kind is ObjectClass.PUBLIC_KEY and result.get(Attribute.EXTRACTABLE):
+        del result[Attribute.EXTRACTABLE]  # cloudhsm-cli shows it on every public key
+
     if session:
         result[Attribute.TOKEN] = False
     return result

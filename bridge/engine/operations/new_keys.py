@@ -72,8 +72,8 @@ def _record_doubtful_flags(context: Context, template: Attributes, attributes: A
     if attributes.get(Attribute.SENSITIVE) is False:
         context.record_finding("not-sensitive")
 
-    for flag in (Attribute.PRIVATE, Attribute.DERIVE):
-        if flag in template and template[flag] != attributes[flag]:
+    for flag in (Attribute.PRIVATE, Attribute.DERIVE, Attribute.EXTRACTABLE):
+        if flag in template and template[flag] != attributes.get(flag):
             context.record_finding("fixed-attribute", flag.name)
 
 

@@ -5,6 +5,9 @@ test_option_findings.py has the cells in which hsmbridge allows more.
 
 import pytest
 
+from bridge.store.home.use_counts import read_uses
+from support.cli.command import ALICE, run
+
 AES = "key generate-symmetric aes --label key --key-length-bytes 32"
 PAIR = "key generate-asymmetric-pair {} --public-label public --private-label key"
 EC = PAIR.format("ec --curve secp256r1")
@@ -90,7 +93,7 @@ def test_a_template_is_set_once(cli, name):
 def test_not_settable_at_creation(cli):
     for term in (*SET_BY_THE_HSM, "wrap=true", "modulus-size-bits=2048", "public-exponent=0x010001"):
         assert cli.refused(f"{EC} --private-attributes {term}"), term
-    assert "leave it out" in cli.refused(f"{EC} --private-attributes wrap=false")
+    assert "wrap does not exist" in cli.refused(f"{EC} --private-attributes wrap=false")
     for term in ("unwrap=true", "unwrap=false", "sensitive=true", "sensitive=false", "curve=secp256r1"):
         assert cli.refused(f"{RSA} --public-attributes {term}"), term
 
@@ -99,6 +102,21 @@ def test_both_halves_take_the_values_that_they_show(cli):
     public = "class=public-key key-type=ec private=true sign=false decrypt=false extractable=true"
     private = "class=private-key key-type=ec private=true verify=false encrypt=false sensitive=true"
     assert cli.ok(f"{EC} --public-attributes {public} --private-attributes {private}")
+
+
+@pytest.mark.parametrize(
+    ("option", "finding"),
+    [
+        ("--private-attributes wrap=true", "refused-attribute"),
+        ("--private-attributes wrap=false", "refused-attribute"),
+        ("--public-attributes extractable=false", "fixed-attribute"),
+        ("--public-attributes extractable=true", None),
+    ],
+)
+def test_a_flag_that_a_half_lacks_reaches_the_report(home, option, finding):
+    run(home, ALICE, *f"{EC} {option}".split())
+    named = {use.name for use in read_uses(home)} & {"refused-attribute", "fixed-attribute"}
+    assert named == {finding} - {None}
 
 
 def test_a_public_key_ignores_the_flags_that_it_cannot_have(cli):

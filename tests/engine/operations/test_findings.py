@@ -126,7 +126,7 @@ def test_key_that_is_not_sensitive_is_used_without_a_finding(hsm, counts):
 
 
 def test_ignored_value_of_a_flag_is_named(session, counts):
-    new_pair(session, PRIVATE=True, DERIVE=False, EXTRACTABLE=True)
+    new_pair(session, PRIVATE=True, DERIVE=False)
     assert counts.findings() == set()
 
     new_aes(session, PRIVATE=False, DERIVE=True)
