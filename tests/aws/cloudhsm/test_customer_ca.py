@@ -112,6 +112,18 @@ def test_a_variable_may_have_the_content(encode):
     assert_issues(encode(Path("ca.crt").read_bytes()), encode(Path("ca.key").read_bytes()))
 
 
+def test_a_variable_may_have_quotes():
+    key = base64.b64encode(Path("ca.key").read_bytes()).decode()
+    assert read_customer_ca("ca.crt", f'"{key}"').chain == Path("ca.crt").read_text()
+
+
+def test_no_message_shows_a_key_in_an_unknown_form():
+    key = base64.b64encode(Path("ca.key").read_bytes()).decode()
+    with pytest.raises(HsmError, match="The value of --ca-key") as refused:
+        read_customer_ca("ca.crt", f"base64:{key}")
+    assert key[40:60] not in refused.value.message
+
+
 def test_one_file_may_have_both():
     assert_issues(joined("ca.key", "ca.crt"), None)
     assert_issues("", joined("ca.crt", "ca.key"))

@@ -32,6 +32,7 @@ _NEW_CA = (
 )
 
 _BASE64 = re.compile(r"[A-Za-z0-9+/=\s]{60,}")
+_MAX_MISSING_PATH = 150  # the shortest key, P-256 in Base64, has 164 characters
 _MIN_RSA_BITS = 2048
 _CURVES = (ec.SECP256R1, ec.SECP384R1, ec.SECP521R1)  # those that both the JDK and OpenSSL verify
 _CLOCK_SKEW = timedelta(minutes=5)  # between a container's machine and the one that has just made the CA
@@ -81,8 +82,12 @@ def read_customer_ca(certificate: str | None, key: str | None) -> CustomerCa | N
 
 def _read(option: str, value: str) -> _Input:
     value = strip_bom_and_newline(value)
+    if not os.path.lexists(value):
+        value = value.strip("\"'")  # `docker run --env-file` keeps quotes
+
     is_content = "-----" in value or "\n" in value.strip() or _BASE64.fullmatch(value)
-    if is_content and not os.path.lexists(value):
+    # A path would be shown in messages, so a long value that names no file is never taken for one.
+    if (is_content or len(value) > _MAX_MISSING_PATH) and not os.path.lexists(value):
         return _Input(f"The value of {option}", _decode(value))
 
     path = absolute_path(value)
