@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 
-from bridge.cli.client.configure import unless_aws
+from bridge.cli.session.cluster_addresses import chosen_endpoint
 from support.cli.command import run
 from support.client_trees import COMPONENTS
 
@@ -142,15 +142,13 @@ def test_adding_a_cluster_again_looks_it_up_again(tree, cluster):
     assert "alice" in str(tree.cli("user list"))
 
 
-@pytest.mark.parametrize("has_endpoint", [True, False])
-def test_a_tree_from_a_login_learns_the_identifier_of_its_cluster(new_tree, cluster, has_endpoint):
+def test_a_tree_from_a_login_learns_the_identifier_of_its_cluster(new_tree, cluster):
     """Testcontainers and Kubernetes make the tree in this way."""
     login = dict(line.split("=", 1) for line in cluster.run_here("aws", "login", "--format", "env").splitlines())
     run(new_tree.root.with_name("no-home"), login, "install-client", "--prefix", new_tree.root, "--configure")
     assert new_tree.cluster("cli")["servers"] == [server("localhost", cluster.port)]
-    variables = aws_variables(cluster) if has_endpoint else {}
 
-    new_tree.configure("cli", "add-cluster", "--cluster-id", cluster.identifier, **variables)
+    new_tree.configure("cli", "add-cluster", "--cluster-id", cluster.identifier, **aws_variables(cluster))
 
     assert clusters_in(new_tree, "cli") == [cluster.identifier]
     assert "alice" in str(new_tree.cli("user list"))
@@ -162,7 +160,10 @@ def test_a_cluster_at_another_address_is_added_beside_one_without_identifier(new
     assert clusters_in(new_tree, "pkcs11") == [None, "green"]
 
 
-def test_an_added_cluster_does_not_get_the_addresses_of_another(tree):
+@pytest.mark.parametrize("is_named", [True, False])
+def test_an_added_cluster_does_not_get_the_addresses_of_another(new_tree, cluster, is_named):
+    tree = new_tree
+    tree.configure("jce", "-a", "10.0.0.1", *(("--cluster-id", cluster.identifier) if is_named else ()))
     before = tree.content("jce")
     ran = tree.run("configure-jce", "add-cluster", "--cluster-id", "cluster-bbbbbbbbbbb")
     assert "are not known" in ran.stderr
@@ -192,9 +193,21 @@ def test_an_entrypoint_with_two_clusters_runs_at_every_start(tree, cluster, stri
         ("https://cloudhsmv2.cn-north-1.amazonaws.com.cn:443/", False),
         ("https://vpce-0a1b-2c3d.cloudhsmv2.eu-west-1.vpce.amazonaws.com", False),
         ("https://cloudhsmv2.eu-west-1.api.aws", False),
+        ("https://cloudhsmv2.eusc-de-east-1.amazonaws.eu", False),
+        ("https://cloudhsmv2.cn-north-1.api.amazonwebservices.com.cn", False),
+        ("http://cloudhsmv2.us-east-1.amazonaws.com", False),
         ("http://hsm:4566", True),
         ("http://cloudhsmv2.us-east-1.amazonaws.com:4566", True),  # an alias of the container
     ],
 )
 def test_an_endpoint_of_aws_is_left_out(endpoint, is_asked):
-    assert unless_aws(endpoint) == (endpoint if is_asked else None)
+    assert chosen_endpoint(endpoint, {}) == (endpoint if is_asked else None)
+
+    variables = {"AWS_ENDPOINT_URL_CLOUDHSM_V2": endpoint, "AWS_ENDPOINT_URL": "http://other:4566"}
+    assert chosen_endpoint(None, variables) == (endpoint if is_asked else "http://other:4566")
+
+
+def test_configuring_the_tree_again_restores_its_ca(tree, cluster, strict):
+    tree.configure("cli", "--hsm-ca-cert", strict.ca)
+    tree.use(cluster)
+    assert "alice" in str(tree.cli("user list"))

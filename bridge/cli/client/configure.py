@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from typing import Any
@@ -41,8 +40,6 @@ Example:
   configure-{name} --cluster-id cluster-abcdefghijk --endpoint http://localhost:4566
   configure-{name} --disable-key-availability-check
 """
-
-_AWS_ENDPOINT = re.compile(r"(?i)(https://)?[\w.-]+\.(amazonaws\.com(\.cn)?|api\.aws)(:443)?/?")
 
 _Values = Mapping[str, Any]  # of the options, by name
 
@@ -151,17 +148,10 @@ def _changes(values: _Values) -> Entry:
     if identifier:
         changes["cluster_id"] = identifier
     if identifier and "servers" not in changes:
-        addresses = describe_addresses(identifier, unless_aws(values["endpoint"]), values["region"])
+        addresses = describe_addresses(identifier, values["endpoint"], values["region"])
         if addresses:
             changes["servers"] = [server_entry(address) for address in addresses]
     return changes
-
-
-def unless_aws(endpoint: str | None) -> str | None:
-    """Return an endpoint; None for one of AWS's own, which a script for production names and a test must not call."""
-    if endpoint and _AWS_ENDPOINT.fullmatch(endpoint.strip()):
-        return None
-    return endpoint
 
 
 def _apply(cluster: Entry, changes: Entry) -> None:

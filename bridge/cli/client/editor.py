@@ -54,11 +54,9 @@ class Editor(Configuration, ConfigEditor):
             return named
 
         self.check()
-        clusters = self.clusters()
-        is_only_choice = len(clusters) == 1 and not servers
-        for cluster in clusters:
+        for cluster in self.clusters():
             is_same = _addresses(cluster.get("servers", [])) & _addresses(servers)
-            if "cluster_id" not in cluster and (is_same or is_only_choice or not has_address(cluster)):
+            if "cluster_id" not in cluster and (is_same or not has_address(cluster)):
                 return cluster
         return self.add_cluster(identifier)
 

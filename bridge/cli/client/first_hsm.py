@@ -111,8 +111,8 @@ def configure_for(installation: Installation, hsm: FirstHsm) -> None:
     def change(file: Editor) -> None:
         cluster = file.find(hsm.identifier) or file.chosen_cluster(None)
         previous = cluster.pop("cluster_id", None)
-        if previous is None or previous != hsm.identifier:
-            # For the same cluster, the CA's file that an entrypoint has named stays.
+        if previous is None or previous != hsm.identifier or len(file.clusters()) == 1:
+            # With several clusters, configure-cli could not name the entrypoint's CA again, so that one stays.
             cluster["hsm_ca_file"] = str(tree.ca)
         apply_changes(cluster, changes)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
@@ -20,15 +21,26 @@ if TYPE_CHECKING:  # importing this package would load the whole service
 
 _LAST_REGION = "us-east-1"  # user guide, "configure-tool-params5"
 
+# With another port, such a name is an alias of hsmbridge's container.
+_AWS_ENDPOINT = re.compile(
+    r"(?i)(https?://)?[\w.-]+\.(amazonaws\.[a-z.]+|amazonwebservices\.[a-z.]+|api\.aws\.?)(:443|:80)?(/.*)?"
+)
+
+
+def chosen_endpoint(option: str | None, environment: Mapping[str, str]) -> str | None:
+    """Return the first endpoint that is set and is not AWS's own: scripts for production name those."""
+    named = (option, environment.get("AWS_ENDPOINT_URL_CLOUDHSM_V2"), environment.get("AWS_ENDPOINT_URL"))
+    return next((each for each in named if each and not _AWS_ENDPOINT.fullmatch(each.strip())), None)
+
 
 def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -> list[str]:
-    """Ask DescribeClusters at the endpoint, by default that of the environment; empty if there is no endpoint.
+    """Ask DescribeClusters at the :func:`chosen_endpoint`; empty if there is none.
 
     Raises:
         HsmError: ``TOKEN_NOT_PRESENT`` if the cluster is unknown or has no HSM; ``FUNCTION_FAILED`` if the request
             fails, or botocore is missing.
     """
-    endpoint = endpoint or os.environ.get("AWS_ENDPOINT_URL_CLOUDHSM_V2") or os.environ.get("AWS_ENDPOINT_URL")
+    endpoint = chosen_endpoint(endpoint, os.environ)
     if not endpoint:
         return []
 
