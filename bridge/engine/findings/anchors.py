@@ -18,23 +18,24 @@ def findings_of_anchor(given: bytes, stored: str) -> Iterator[Observation]:
     if not any(block.kind in CERTIFICATES for block in blocks(given)):
         yield Observation("anchor-in-der")
 
-    pem = stored.encode()
-    if kind := _unsupported_key(pem):
-        yield Observation("anchor-key-type", kind)
-
-    chain = [certificate_fields(block.content) for block in blocks(pem)]
-    if not any(certificate.issuer == certificate.subject for certificate in chain):
+    certificates = {block.content: certificate_fields(block.content) for block in blocks(stored.encode())}
+    subjects = {each.subject for each in certificates.values()}
+    issuers = {each.issuer for each in certificates.values() if each.issuer != each.subject}
+    if not issuers <= subjects:
         yield Observation("anchor-without-root")
 
+    # The last CA of each chain signs for clients.
+    for der, fields in certificates.items():
+        if fields.subject not in issuers and (kind := _unsupported_key(der)):
+            yield Observation("anchor-key-type", kind)
 
-def _unsupported_key(pem: bytes) -> str:
-    """Return the kind of the key that signs for clients, the last of its chain, if AWS lacks it; otherwise nothing."""
+
+def _unsupported_key(der: bytes) -> str:
+    """Return the kind of a certificate's key if AWS lacks it; otherwise nothing."""
     try:
-        key = public_key(pem)
-    except UnsupportedAlgorithm:
+        key = public_key(der)
+    except (UnsupportedAlgorithm, ValueError):
         return "an unknown algorithm"
-    except ValueError:  # several CAs side by side, of which AWS says nothing
-        return ""
 
     if isinstance(key, rsa.RSAPublicKey):
         return "" if key.key_size in TRUST_ANCHOR_RSA_BITS else f"RSA {key.key_size}"

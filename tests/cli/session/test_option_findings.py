@@ -187,6 +187,10 @@ def test_an_intermediate_anchor_needs_its_root(cli):
     assert "(anchor-without-root, documented)" in cli.refused(f"{register} ca.pem", **ADMIN, **STRICT)
     assert cli.ok(f"{register} ca.pem", **ADMIN)
 
+    shell(f"{new} -keyout other.key -subj /CN=other -out other.pem")
+    Path("mixed.pem").write_text(Path("ca.pem").read_text() + Path("other.pem").read_text())
+    assert "(anchor-without-root, documented)" in cli.refused(f"{register} mixed.pem", **ADMIN, **STRICT)
+
     Path("chain.pem").write_text(Path("ca.pem").read_text() + Path("root.pem").read_text())
     assert cli.ok(f"{register} chain.pem", **ADMIN, **STRICT)
 
