@@ -91,7 +91,8 @@ def _join_continued(source: Iterator[str]) -> Iterator[tuple[int, str]]:
         text = io.StringIO()
         line = first
         while is_continued(line):
-            following = next(numbered, None)
+            # A comment between the lines must not end the command: half of it would run.
+            following = next((each for each in numbered if not each[1].lstrip().startswith("#")), None)
             if following is None:
                 # The backslash stays, so that half a command is refused and not run.
                 line = line.rstrip()

@@ -112,7 +112,9 @@ def typed_lines() -> Iterator[str]:
         except EOFError:
             return
 
-        history.add_command(join_lines(text))
+        # Joining can hide an option, if the word before it ends at the backslash.
+        if not may_hold_a_secret(text):
+            history.add_command(join_lines(text))
         yield from text.split("\n")
 
 

@@ -155,7 +155,8 @@ def _uses_variables(session: Session, where: Connection) -> bool:
 def _reuse_or_open(where: Connection) -> Iterator[Session]:
     """Provide the session with a cluster. A login that the block makes ends with the block."""
     interactive = interactive_session()
-    if interactive is None:
+    # At a daemon, the variables log in, unless the user has begun to log in to each cluster.
+    if interactive is None or (where.endpoint is not None and not interactive.logs_in_by_cluster):
         with open_session(where) as session:
             yield session
         return

@@ -94,6 +94,7 @@ class InteractiveSession:
         """Open the first session, unless the commands have to name their cluster. All sessions end with ``stack``."""
         self.where = where
         self.first_home = home_of(where)
+        self.logs_in_by_cluster = False  # whether a `login` has had --cluster-id
         self._stack = stack
         self._sessions: dict[Target | Path | str | None, Session] = {}
         self._roles: dict[Session, Role | None] = {}
@@ -119,6 +120,7 @@ class InteractiveSession:
     @role.setter
     def role(self, role: Role | None) -> None:
         self._roles[self.session] = role
+        self.logs_in_by_cluster |= named_cluster() is not None
 
     def session_at(self, cluster: str | None) -> Session:
         """Return the session with a cluster, or for None with the HSM of ``where``; open it on first use.

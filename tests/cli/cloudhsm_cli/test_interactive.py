@@ -85,6 +85,24 @@ def test_a_backslash_continues_a_command(home, end):
     assert listed["data"]["total_key_count"] == 1
 
 
+def test_a_comment_between_continued_lines_does_not_end_the_command(home):
+    lines = (
+        "key generate-symmetric aes --label k --key-length-bytes 16 \\",
+        "# --session \\",
+        "--attributes wrap=true",
+    )
+    _, made = envelopes(script(home, LOGIN, *lines).stdout)
+    assert made["data"]["key"]["attributes"]["wrap"] is True
+
+
+def test_a_password_behind_a_backslash_without_a_blank_stays_out_of_the_history(home, tmp_path):
+    environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
+    answers = [("aws-cloudhsm >", "login --username bob\\\r--password hidden"), ("Error", "quit")]
+    converse(home, environment, ["interactive"], answers)
+
+    assert list(history_file(tmp_path / "state/hsmbridge/history").load_history_strings()) == ["quit"]
+
+
 @pytest.mark.parametrize("line", ["key list # why \\", "key list --filter attr.label=a\\\\"])
 def test_a_backslash_that_is_escaped_or_in_a_comment_continues_nothing(home, line):
     result = script(home, LOGIN, line, "key list")

@@ -170,6 +170,14 @@ def test_interactive_session_replicates_between_the_clusters_of_a_daemon(home, c
             replicate_with_two_logins(cli)
 
 
+def test_at_a_daemon_the_variables_log_in_unless_a_login_has_named_a_cluster(home, clone_home, tmp_path):
+    with short_home(home) as one, serving(Daemon(one, **clusters(one=one, two=clone_home))) as daemon:
+        variables = {"HSMBRIDGE_ENDPOINT": f"unix:{daemon.socket}", "CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": PIN}
+        with dialogue(tmp_path / "none", variables) as cli:
+            cli.done(f"login --username admin --role admin --password {ADMIN['HSMBRIDGE_ADMIN_PASSWORD']}")
+            assert cli.done(KEY)
+
+
 def replicate_with_two_logins(cli: Dialogue) -> None:
     login = f"login --username alice --role crypto-user --password {ALICE['HSM_PASSWORD']}"
     cli.done(login)
