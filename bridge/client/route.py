@@ -70,6 +70,8 @@ class Route(ABC):
         In TLS 1.3, a server refuses a client's certificate only then.
         """
         remedy = self._config_advice("no_answer" if isinstance(cause, TimeoutError) else "no_certificate")
+        if self.certificate is not None and not isinstance(cause, TimeoutError):
+            remedy += f" It has {self.certificate}: register its CA with `cluster mtls register-trust-anchor`."
         return HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy} Tried {server}: {failure_reason(cause)}.")
 
     def _file_error(self, error: UnusableFile) -> HsmError:
@@ -79,6 +81,8 @@ class Route(ABC):
         else:
             key = "client_key_path" if error.path == self.key else "client_cert_path"
             remedy = f"Make it readable for this user, or name another in {self.file}."
+            if "KEY_VALUES_MISMATCH" in error.reason:
+                remedy = f"The key is not that of the certificate: name two files that belong together in {self.file}."
 
         # It begins as AWS's message does.
         problem = f"Could not read configuration-referenced file {key} at location {error.path}: {error.reason}."

@@ -232,7 +232,7 @@ def home_of(where: Connection) -> Path | None:
     from bridge.cli.session.cluster_home import find_home
 
     if where.endpoint is None and where.config is None:
-        return find_home(where.cluster).resolve()
+        return Path(os.path.realpath(find_home(where.cluster)))  # resolve() raises for a loop of links
     return None
 
 

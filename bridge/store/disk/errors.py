@@ -64,7 +64,10 @@ def _from_os(home: Path, error: OSError) -> HsmError:
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
         return _disk_full_error(home)
     path = error.filename or home
-    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The home {home} cannot be used: {error.strerror} ({path}).")
+    message = f"The home {home} cannot be used: {error.strerror} ({path})."
+    if error.errno == errno.EACCES:
+        message += " Run this as its owner, or name another home in HSMBRIDGE_HOME."
+    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
 
 
 def _disk_full_error(home: Path) -> HsmError:
