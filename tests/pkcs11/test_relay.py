@@ -90,7 +90,11 @@ def test_the_next_program_uses_the_certificates_of_a_new_server(digests, server,
     shutil.copy(successor.client / "ca.crt", server.client)
     refusal = digests(code=1)
     assert "does not accept this client" in refusal
+    assert f"It has {server.client}/client.crt: register its CA" in refusal
     assert f"Tried {server.address}: " in refusal
+
+    shutil.copy(successor.client / "client.crt", server.client)
+    assert "The key is not that of the certificate" in digests(code=1)
 
     shutil.copytree(successor.client, server.client, dirs_exist_ok=True)
     digests()
