@@ -46,7 +46,7 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The classes App and Server."""
 
     def compile_(folder: Path) -> None:
-        javac = [find_jdk() / "bin/javac", *for_tool(*QUICK_START)]
+        javac = [find_jdk() / "bin/javac", *for_tool(*QUICK_START), "--release", "17"]
         subprocess.run([*javac, "-cp", jar_path(), "-d", folder, *_HERE.glob("java/*.java")], check=True)
 
     return make_once(tmp_path_factory, "client-classes", compile_)

@@ -63,7 +63,9 @@ def test_the_default_tls_context_takes_its_keys_from_the_hsm(tree, classes, jdk)
     assert tree.log("jce").count("Connected to") == 1
 
 
-def test_a_jvm_that_never_needs_the_hsm_does_not_connect(jvm):
+@EVERY_JDK
+def test_a_jvm_that_never_needs_the_hsm_does_not_connect(tree, classes, jdk):
+    jvm = Jvm(tree, classes, jdk)
     jvm.register(first=(PROVIDER,))
 
     assert jvm.outcomes("software", "tls", "providers") == ["OK", "OK", "CloudHSM"]

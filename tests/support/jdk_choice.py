@@ -18,7 +18,7 @@ from bridge.jvm import find_jdk
 from bridge.jvm.jdk import OLDEST, release
 
 _ON_EVERY_JDK = (
-    "tests/client/test_registered_provider.py::test_a_jvm_that_uses_tls_first",
+    "tests/client/test_registered_provider.py::test_a_jvm_that_",
     "tests/provider/test_choice.py",
     "tests/provider/test_unnamed.py::test_attributes_reach_the_hsm",
     "tests/server/java_client/test_with_daemon.py::test_tls_works_with_this_provider_first",
