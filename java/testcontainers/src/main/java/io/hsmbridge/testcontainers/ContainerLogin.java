@@ -1,7 +1,9 @@
 package io.hsmbridge.testcontainers;
 
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** What {@code hsmbridge aws login} says about the cluster. A record would print the password. */
 final class ContainerLogin {
@@ -12,7 +14,7 @@ final class ContainerLogin {
   private static final Pattern ADMIN_PASSWORD =
       Pattern.compile("(?m)^export HSMBRIDGE_ADMIN_PASSWORD=(.+)$");
 
-  /** The CA's certificate in PEM. */
+  /** The CA's certificate in PEM, followed by those of its issuers. */
   final String authority;
 
   final String user;
@@ -32,9 +34,10 @@ final class ContainerLogin {
    * @throws IllegalStateException if it names no cluster
    */
   static ContainerLogin parse(String output) {
-    Matcher certificate = CERTIFICATE.matcher(output);
+    String chain =
+        CERTIFICATE.matcher(output).results().map(MatchResult::group).collect(Collectors.joining());
     Matcher name = USER.matcher(output);
-    if (!certificate.find() || !name.find()) {
+    if (chain.isEmpty() || !name.find()) {
       throw new IllegalStateException("The container has no cluster.");
     }
 
@@ -43,6 +46,6 @@ final class ContainerLogin {
     if (admin.find()) {
       password = admin.group(1).replaceAll("^'|'$", "").replace("'\"'\"'", "'");
     }
-    return new ContainerLogin(certificate.group(), name.group(1), password);
+    return new ContainerLogin(chain, name.group(1), password);
   }
 }

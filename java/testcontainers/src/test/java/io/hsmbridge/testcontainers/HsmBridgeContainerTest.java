@@ -26,6 +26,14 @@ class HsmBridgeContainerTest {
   private final HsmBridgeContainer hsm = new HsmBridgeContainer("hsmbridge");
 
   @Test
+  void loginKeepsTheIssuersOfAnIntermediateCa() {
+    String certificate = "-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n";
+    String chain = certificate.formatted("intermediate") + certificate.formatted("root");
+
+    assertEquals(chain, ContainerLogin.parse("export HSM_USER=alice\n" + chain).authority);
+  }
+
+  @Test
   void containerMustBeStartedFirst() {
     List<Executable> uses =
         List.of(
