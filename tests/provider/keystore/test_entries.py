@@ -288,6 +288,19 @@ def test_certificate_under_another_alias_counts_in_a_listing_only_once_its_key_s
     assert [(use.name, use.detail) for use in signing] == [("certificate-of-other-alias", "peer")]
 
 
+def test_a_listing_counts_nothing_against_a_key_that_has_got_the_alias_since(jvm, account, store):
+    peer = new_ec_pair(account.provider, "peer-public", LABEL="peer", TOKEN=True)
+    store.setCertificateEntry("trusted-peer", chain_for(peer.getPublic())[0])
+    java("javax.net.ssl.KeyManagerFactory").getInstance("SunX509").init(store, chars("changeit"))
+    (handle,) = account.session.find({Attribute.LABEL: "peer"})
+    account.session.set_attributes(handle, {Attribute.LABEL: "trusted-peer"})
+
+    with recording(jvm.home) as signing:
+        sign("SHA256withECDSA", peer.getPrivate(), provider=account.provider)
+
+    assert signing == []
+
+
 def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account, store):
     store.setCertificateEntry("stale", java_certificate(authority()[1]))
     new_pair(account.session, LABEL="stale", TOKEN=True)

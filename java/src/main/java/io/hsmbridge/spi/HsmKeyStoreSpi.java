@@ -370,7 +370,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     for (KeyStoreEntry key : found) {
       Optional<String> other = certificates.aliasOf(key);
       if (other.isPresent()) {
-        recordOtherAlias(key, other.get());
+        noteOtherAlias(key, other.get());
         return certificates.chain(other.get());
       }
     }
@@ -381,20 +381,33 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
    * Records a chain under another alias. A program that goes through all aliases, as JSSE does,
    * would just skip this key with AWS, so there it counts only once the key is used.
    */
-  private void recordOtherAlias(KeyStoreEntry key, String other) {
+  private void noteOtherAlias(KeyStoreEntry key, String other) {
     // PKCS#12 keystores ignore the case of an alias, and the JDK's writes it in lower case.
     if (other.equalsIgnoreCase(key.label())) {
       return;
     }
 
-    Connection own = connection; // the observer must not keep this keystore
-    String label = Quoting.printable(key.label());
-    Runnable record = () -> own.recordFinding("certificate-of-other-alias", label);
     if (isListed) {
-      connection.observer().whenUsed(key.handle(), record);
+      Connection own = connection; // the observer must not keep this keystore
+      own.observer().whenUsed(key.handle(), () -> recordIfStillLabelled(own, key));
     } else {
-      record.run();
+      recordOtherAlias(connection, key);
     }
+  }
+
+  /**
+   * The key may have got the right label since, and after a test's rollback its handle another key.
+   */
+  private static void recordIfStillLabelled(Connection connection, KeyStoreEntry listed) {
+    List<KeyStoreEntry> now =
+        unchecked(() -> KeyStoreEntry.readExisting(connection.engine(), listed.handle()));
+    if (now.stream().anyMatch(key -> key.label().equals(listed.label()))) {
+      recordOtherAlias(connection, listed);
+    }
+  }
+
+  private static void recordOtherAlias(Connection connection, KeyStoreEntry key) {
+    connection.recordFinding("certificate-of-other-alias", Quoting.printable(key.label()));
   }
 
   private static <T> T unchecked(Supplier<T> call) {
