@@ -100,7 +100,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       throw new NoSuchAlgorithmException(
           "The connection with the HSM needs algorithms of other providers.");
     }
-    if (WITHOUT_KEY.contains(row.type()) && isForTheJdk()) {
+    if (isKeptFromTheJdk() && isForTheJdk()) {
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
 
@@ -111,8 +111,12 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   }
 
   private Object createSpi(boolean isNeeded) throws NoSuchAlgorithmException {
-    if (!connection.isOpen() && !WITHOUT_CONNECTION.contains(row.type())) {
-      connect();
+    if (mustConnect()) {
+      try {
+        connection.requireOpen();
+      } catch (HsmException e) {
+        throw noSuchAlgorithm(e);
+      }
     }
 
     connection.reportEnvironment(getProvider());
@@ -121,20 +125,17 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     return spi;
   }
 
+  private boolean mustConnect() {
+    return !connection.isOpen() && !WITHOUT_CONNECTION.contains(row.type());
+  }
+
   /**
-   * Opens the connection of a provider that the JDK has created. Until then the program has no key
-   * of the HSM, so the JDK needs only the keystore, for {@code javax.net.ssl.keyStoreType}. With
-   * the other services it probes for algorithms while it initialises TLS, and must not connect.
+   * Returns whether the JDK must not get this service for its own use. It probes for algorithms
+   * while it initialises TLS, and must not connect then. It may connect for the keystore, which
+   * {@code javax.net.ssl.keyStoreType} names.
    */
-  private void connect() throws NoSuchAlgorithmException {
-    if (!row.type().equals("KeyStore") && isForTheJdk()) {
-      throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
-    }
-    try {
-      connection.requireOpen();
-    } catch (HsmException e) {
-      throw noSuchAlgorithm(e);
-    }
+  private boolean isKeptFromTheJdk() {
+    return WITHOUT_KEY.contains(row.type()) || mustConnect() && !row.type().equals("KeyStore");
   }
 
   /**
