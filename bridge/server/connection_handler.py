@@ -187,14 +187,15 @@ class Connection(Peer):
         if quick_only and is_slow:
             return True
 
+        shut_out = self._shut_out(number, name, is_slow) if self._may_be_shut_out else None
         if served is None:
             answer, failed = self._answer_hello(number, name, arguments)
         elif method is None:
             # These words are part of the protocol: see bridge.contract.released_daemons.
             self._send(encode_refusal(number, ReturnCode.ARGUMENTS_BAD, f"There is no method {name[:32]!r}."))
             return True
-        elif self._may_be_shut_out and (refused := self._shut_out(number, name, is_slow)):
-            answer, failed = refused, True
+        elif shut_out:
+            answer, failed = shut_out, True
         elif is_slow:
             answer, failed = self._execute_slow(number, name, served, arguments)
         else:

@@ -50,7 +50,8 @@ class Editor(Configuration, ConfigEditor):
         Raises:
             HsmError: ``FUNCTION_FAILED`` if the file has an invalid value.
         """
-        if (named := self.find(identifier)) is not None:
+        named = self.find(identifier)
+        if named is not None:
             return named
 
         self.check()

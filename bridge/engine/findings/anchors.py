@@ -25,8 +25,9 @@ def findings_of_anchor(given: bytes, stored: str) -> Iterator[Observation]:
         yield Observation("anchor-without-root")
 
     # The last CA of each chain signs for clients.
-    for der, fields in certificates.items():
-        if fields.subject not in issuers and (kind := _unsupported_key(der)):
+    signers = [der for der, fields in certificates.items() if fields.subject not in issuers]
+    for kind in map(_unsupported_key, signers):
+        if kind:
             yield Observation("anchor-key-type", kind)
 
 

@@ -20,6 +20,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, PublicKeyAlgorithmOID
 from bridge.aws.cloudhsm.certificates import CustomerCa
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.keys.private_keys import UnusableKey, load_key_file
+from bridge.engine.limits import MIN_RSA_BITS
 from bridge.pem import blocks, certificates
 from bridge.quoting import printable
 from bridge.text import absolute_path, base64_bytes, file_bytes, strip_bom_and_newline
@@ -33,7 +34,6 @@ _NEW_CA = (
 
 _BASE64 = re.compile(r"[A-Za-z0-9+/=\s]{60,}")
 _MAX_MISSING_PATH = 150  # the shortest key, P-256 in Base64, has 164 characters
-_MIN_RSA_BITS = 2048
 _CURVES = (ec.SECP256R1, ec.SECP384R1, ec.SECP521R1)  # those that both the JDK and OpenSSL verify
 _CLOCK_SKEW = timedelta(minutes=5)  # between a container's machine and the one that has just made the CA
 
@@ -52,7 +52,7 @@ class _Input:
 
 
 def read_customer_ca(certificate: str | None, key: str | None) -> CustomerCa | None:
-    """Return the CA that the options give; None without both.
+    """Return the CA that the options give; None if neither is set.
 
     Each is the path of a file in PEM or DER, or such a file's content in PEM or Base64. One is enough if it has both.
 
@@ -136,7 +136,7 @@ def _private_key(given: _Input) -> _Key:
     if any("ENCRYPTED" in block.kind + block.headers for block in blocks(given.data)):
         raise given.error("has a key with a password. `openssl pkey -in FILE -out test-ca.key` saves it without one.")
 
-    unsupported = f"has a key that is neither RSA of {_MIN_RSA_BITS} bits or more, nor P-256, P-384 or P-521. {_NEW_CA}"
+    unsupported = f"has a key that is neither RSA of {MIN_RSA_BITS} bits or more, nor P-256, P-384 or P-521. {_NEW_CA}"
     try:
         key = load_key_file(given.data)
         if isinstance(key, rsa.RSAPrivateKey):
@@ -151,7 +151,7 @@ def _private_key(given: _Input) -> _Key:
             f"certificate, so name its key in {_KEY_OPTION}. Never use production's. {_NEW_CA}"
         ) from None
 
-    if isinstance(key, rsa.RSAPrivateKey) and key.key_size >= _MIN_RSA_BITS:
+    if isinstance(key, rsa.RSAPrivateKey) and key.key_size >= MIN_RSA_BITS:
         return key
     if isinstance(key, ec.EllipticCurvePrivateKey) and isinstance(key.curve, _CURVES):
         return key
