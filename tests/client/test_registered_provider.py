@@ -7,7 +7,7 @@ import pytest
 
 from bridge.jvm import find_jdk
 from bridge.production.collection import collect
-from support.client_trees import Tree
+from support.client_trees import Tree, running_cluster
 from support.jdk_choice import jdks
 from support.short_lived import QUICK_START
 
@@ -54,13 +54,16 @@ def test_a_jvm_that_uses_tls_first_keeps_tls_and_the_provider(tree, classes, jdk
 
 
 @EVERY_JDK
-def test_the_default_tls_context_takes_its_keys_from_the_hsm(tree, classes, jdk):
-    jvm = Jvm(tree, classes, jdk)
+def test_the_default_tls_context_takes_its_keys_from_the_hsm(new_tree, classes, jdk):
+    jvm = Jvm(new_tree, classes, jdk)
     jvm.register(last=(PROVIDER,))
     jvm.command += ["-Djavax.net.ssl.keyStoreType=CLOUDHSM", "-Djavax.net.ssl.keyStore=NONE"]
 
-    assert jvm.outcomes("tls") == ["OK"]
-    assert tree.log("jce").count("Connected to") == 1
+    # JSSE reads every key, and in the shared cluster other tests leave several with one label.
+    with running_cluster() as own:
+        new_tree.use(own)
+        assert jvm.outcomes("tls") == ["OK"]
+    assert new_tree.log("jce").count("Connected to") == 1
 
 
 @EVERY_JDK
