@@ -91,15 +91,16 @@ record CachePlace(String path, boolean isChosen) {
     }
   }
 
+  /** Other threads and JVMs may create the folder at any moment, so the check comes last. */
   private static void createPrivately(Path folder) throws IOException {
-    if (Files.isDirectory(folder)) {
-      return;
+    if (!Files.exists(folder)) {
+      Files.createDirectories(
+          folder,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
-    if (Files.exists(folder)) {
+    if (!Files.isDirectory(folder)) {
       throw new IOException(folder + " is not a folder");
     }
-    Files.createDirectories(
-        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
   }
 
   /** A group may write there: many systems give each user a group, and the umask 002. */

@@ -1,5 +1,6 @@
 package io.hsmbridge.runtime;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,7 +12,13 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +64,29 @@ class CacheTest {
     Path runtimes = packed.unpack(cache).getParent();
     assertEquals(
         "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(runtimes)));
+  }
+
+  /** It takes many rounds, because one thread rarely acts between two calls of another. */
+  @Test
+  void threadsThatCreateItAtOnceAllGetIt() throws Exception {
+    int threads = 4;
+    CyclicBarrier start = new CyclicBarrier(threads);
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
+    try {
+      for (int round = 0; round < 1000; round++) {
+        CachePlace place = new CachePlace(folder.resolve("cache-" + round).toString(), false);
+        Callable<Cache> opening =
+            () -> {
+              start.await();
+              return place.open();
+            };
+        for (Future<Cache> opened : pool.invokeAll(Collections.nCopies(threads, opening))) {
+          assertDoesNotThrow(() -> opened.get());
+        }
+      }
+    } finally {
+      pool.shutdownNow();
+    }
   }
 
   @Test
