@@ -238,8 +238,13 @@ class Installation:
     def _make_folder(self, folder: Path, mode: int | None = None) -> None:
         """Create a folder and its parents for all users, whatever the umask; give it ``mode`` if it is this user's."""
         for each in (*reversed(folder.parents), folder):
-            if not each.is_dir():
+            try:
                 each.mkdir()
+            except OSError:
+                # Asked afterwards, because another installation may create it at any moment.
+                if not each.is_dir():
+                    raise
+            else:
                 each.chmod(_EXECUTABLE)
         if mode is not None and os.geteuid() in (0, folder.stat().st_uid):
             folder.chmod(mode)

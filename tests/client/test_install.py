@@ -4,10 +4,12 @@ import json
 import os
 import shutil
 import socket
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
+from bridge.client.installation import Installation
 from support.aws.container import Container
 from support.aws.served import Served
 from support.cli.command import process, run
@@ -41,6 +43,15 @@ def test_the_tree_has_the_names_of_aws_and_all_can_read_it(tmp_path):
     assert found["etc"] == 0o755
     assert found["run"] == 0o1777
     assert modes(tmp_path)["opt"] == 0o755
+
+
+def test_trees_are_written_at_once_below_the_same_new_folder(tmp_path):
+    # Each level is one more chance for a thread to create a folder that another has just found missing.
+    parent = tmp_path.joinpath(*"d" * 200)
+    prefixes = [parent / f"job-{number}" for number in range(4)]
+    with ThreadPoolExecutor(len(prefixes)) as pool:
+        list(pool.map(lambda prefix: Installation(prefix, prefix).run(), prefixes))
+    assert sorted(parent.glob("*/bin/cloudhsm-cli")) == [prefix / "bin/cloudhsm-cli" for prefix in prefixes]
 
 
 def test_a_second_run_updates_the_programs_and_keeps_etc(new_tree):
