@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 
 from support.client_trees import PIN, Ran, Tree
 from support.needs import needs
-from support.server.tls_server import free_port
+from support.ports import free_port
 from support.waiting import until
 
 _KINDS = {

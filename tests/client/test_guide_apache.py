@@ -15,7 +15,7 @@ import pytest
 
 from support.client_trees import Cluster, Tree, answers, running_cluster
 from support.needs import needs
-from support.server.tls_server import free_port
+from support.ports import free_port
 from support.waiting import PATIENCE, until
 
 pytestmark = needs("apache2")

@@ -6,7 +6,7 @@ from collections.abc import Callable
 import pytest
 
 from support.client_trees import COMPONENTS, PIN, Ran, Tree
-from support.server.tls_server import free_port
+from support.ports import free_port
 
 
 @pytest.fixture(params=COMPONENTS)

@@ -18,8 +18,9 @@ import pytest
 from support.client_trees import PIN, Tree, running_cluster
 from support.mounting import mount_namespace
 from support.needs import needs
+from support.ports import free_port
 from support.server.daemon import is_alive, short_home
-from support.server.tls_server import Server, free_port
+from support.server.tls_server import Server
 from support.waiting import until
 
 FUNCTION_FAILED = "0x6"

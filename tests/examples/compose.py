@@ -17,9 +17,10 @@ from urllib.parse import urlsplit
 import yaml
 
 from bridge.jvm import find_jdk
-from support.aws.container import Container, free_ports
+from support.aws.container import Container
 from support.cli.command import clean_environment
 from support.mounting import mount_namespace
+from support.ports import free_port
 from support.short_lived import QUICK_START
 from support.waiting import until
 
@@ -87,7 +88,7 @@ class Project:
         """Run the service moto during a block, with the programs of a folder, once its health check passes."""
         service = self.services["moto"]
         own_port = service["entrypoint"][-1]
-        port = str(free_ports())
+        port = str(free_port())
 
         def here(words: list[str]) -> list[str]:
             return [word.replace("0.0.0.0", "127.0.0.1").replace(own_port, port) for word in words]  # noqa: S104

@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from support.jvm.probe import IO_EXCEPTION, short_copy
-from support.server.tls_server import Server, free_port
+from support.ports import free_port
+from support.server.tls_server import Server
 
 
 def test_server_of_the_configuration_file_is_used(server, tmp_path, probe):

@@ -13,8 +13,9 @@ import pytest
 from bridge.engine import HsmError, Role
 from bridge.server.client import connect
 from support.cli.command import clean_environment
+from support.ports import free_port
 from support.server.daemon import short_home
-from support.server.tls_server import Server, free_port
+from support.server.tls_server import Server
 from support.users import PASSWORDS
 from support.waiting import PATIENCE, until
 

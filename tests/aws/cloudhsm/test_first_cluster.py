@@ -26,10 +26,11 @@ from bridge.engine import Role
 from bridge.server.home_lock import is_served
 from bridge.server.listeners import Address
 from support import forking
-from support.aws.container import Container, free_ports
+from support.aws.container import Container
 from support.aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer
 from support.aws.served import REGION
 from support.cli.command import answer, clean_environment, process, run
+from support.ports import free_port
 from support.waiting import PATIENCE, until
 
 pytestmark = pytest.mark.programs
@@ -171,7 +172,7 @@ def test_foreground_server_is_awaited_by_commands_and_logs_for_its_clusters(tmp_
     folder = tmp_path_factory.mktemp("shown")
     home = folder / "home"
     errors = folder / "errors"
-    options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_ports()))
+    options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_port()))
     with errors.open("wb") as log:
         server = forking.start(["-m", "bridge.cli", "aws", *options], clean_environment(home, {}), stderr=log.fileno())
     try:

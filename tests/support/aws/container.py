@@ -1,30 +1,20 @@
 """The server of a container, and a shell on another machine."""
 
-import random
 import re
-import socket
 import subprocess
 import sys
-from contextlib import suppress
 from pathlib import Path
 
 from support.aws.served import Served
 from support.cli.command import clean_environment, process
-
-
-def free_ports() -> int:
-    """Return a free port whose successor is free too, outside the range of client ports."""
-    while True:
-        port = random.randrange(10_000, 32_000)
-        with suppress(OSError), socket.create_server(("", port)), socket.create_server(("", port + 1)):
-            return port
+from support.ports import free_port
 
 
 class Container(Served):
     """The server that a container runs, but without the container."""
 
     def __init__(self, home: Path, *options: str, **variables: str) -> None:
-        self.port = free_ports()
+        self.port = free_port()
         self.environment_variables = variables
         ready = ("--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(self.port))
         super().__init__(home, *ready, *options, **variables)

@@ -1,15 +1,9 @@
 """A daemon on TLS, and the configuration of its client."""
 
-import socket
 from pathlib import Path
 
 from support.cli.command import answer, process, run
-
-
-def free_port() -> int:
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
+from support.ports import free_port
 
 
 class Server:
