@@ -301,6 +301,23 @@ def test_a_listing_counts_nothing_against_a_key_that_has_got_the_alias_since(jvm
     assert signing == []
 
 
+def _busy(*_: object) -> None:
+    raise HsmError(ReturnCode.DEVICE_BUSY, "The HSM is busy.")
+
+
+@pytest.mark.in_process("the engine is patched to fail when a key is read")
+def test_a_listing_counts_against_a_key_whose_label_cannot_be_read_again(jvm, account, store, monkeypatch):
+    peer = new_ec_pair(account.provider, "peer-public", LABEL="peer")
+    store.setCertificateEntry("trusted-peer", chain_for(peer.getPublic())[0])
+    java("javax.net.ssl.KeyManagerFactory").getInstance("SunX509").init(store, chars("changeit"))
+    monkeypatch.setattr(Session, "_visible_key", _busy)  # a cluster's session keeps the public methods as they were
+
+    with recording(jvm.home) as signing:
+        sign("SHA256withECDSA", peer.getPrivate(), provider=account.provider)
+
+    assert [(use.name, use.detail) for use in signing] == [("certificate-of-other-alias", "peer")]
+
+
 def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account, store):
     store.setCertificateEntry("stale", java_certificate(authority()[1]))
     new_pair(account.session, LABEL="stale", TOKEN=True)

@@ -395,14 +395,20 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     }
   }
 
-  /**
-   * The key may have got the right label since, and after a test's rollback its handle another key.
-   */
+  /** The key may have got the right label since. */
   private static void recordIfStillLabelled(Connection connection, KeyStoreEntry listed) {
-    List<KeyStoreEntry> now =
-        unchecked(() -> KeyStoreEntry.readExisting(connection.engine(), listed.handle()));
-    if (now.stream().anyMatch(key -> key.label().equals(listed.label()))) {
+    if (mayHaveSameLabel(connection, listed)) {
       recordOtherAlias(connection, listed);
+    }
+  }
+
+  private static boolean mayHaveSameLabel(Connection connection, KeyStoreEntry listed) {
+    try {
+      return KeyStoreEntry.readExisting(connection.engine(), listed.handle()).stream()
+          .anyMatch(key -> key.label().equals(listed.label()));
+    } catch (HsmException e) {
+      // The program has not asked for this read, so it must not fail by it. The finding stays.
+      return true;
     }
   }
 
