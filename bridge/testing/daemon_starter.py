@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.process_privacy import close_descriptors
 from bridge.server.background import run_in_background
 from bridge.server.daemon_startup import serve_detached
 from bridge.testing.folder_cleanup import is_in_use, remove_hsm
@@ -95,13 +96,9 @@ def _leave_parent(kept: int) -> None:
     gc.freeze()
 
     null = os.open(os.devnull, os.O_RDWR)
-    for descriptor in map(int, os.listdir("/dev/fd")):
-        if descriptor <= _STDERR:
-            os.dup2(null, descriptor)
-        elif descriptor not in (kept, null):
-            with suppress(OSError):  # that of the listing itself
-                os.close(descriptor)
-    os.close(null)
+    for stream in range(_STDERR + 1):
+        os.dup2(null, stream)
+    close_descriptors(but=[kept])
 
 
 class _Starter:

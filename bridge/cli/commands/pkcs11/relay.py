@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import secrets
 import socket
 import ssl
 import threading
@@ -22,10 +21,11 @@ from bridge.server.background import run_in_background
 from bridge.server.endpoint import CA_DATA, client_contexts, client_files
 from bridge.server.listeners import Address
 from bridge.server.timeouts import IDLE_SECONDS
+from bridge.store.disk.private_files import draft_of
 from bridge.typing_override import override
 
 _CONFIGURE = "hsmbridge configure --pkcs11"
-_NAME_BYTES = 6
+_NAME_DIGITS = 12
 _CHECK_SECONDS = 1.0
 
 
@@ -39,7 +39,7 @@ def relay_for(home: Path, cluster: Entry, file: Path) -> Path:
     """
     servers = tuple(Address(host, port) for host, port in enabled_servers(cluster))
     route = _HomeRoute(file, servers, *client_files(*tls_files(cluster, file.parent)))
-    path = home / f"relay-{route.digest()[: 2 * _NAME_BYTES]}.sock"
+    path = home / f"relay-{route.digest()[:_NAME_DIGITS]}.sock"
 
     if not _is_listening(path):
         relay = _Relay(path, route)
@@ -97,7 +97,7 @@ class _Relay:
 
     def _listen(self, listener: socket.socket) -> os.stat_result:
         """Put the socket in its place in one step, because programs may start relays at the same time."""
-        draft = self._path.with_stem(f"draft-{secrets.token_hex(_NAME_BYTES)}")
+        draft = draft_of(self._path)
         before = os.umask(0o177)
         try:
             listener.bind(str(draft))
