@@ -1,7 +1,7 @@
 package io.hsmbridge.connection;
 
 import java.lang.StackWalker.StackFrame;
-import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
@@ -23,12 +23,7 @@ public final class JdkProviderLoader {
    * provider calls it from its own, that counts only while the JDK loads it for TLS.
    */
   public static boolean isCreator() {
-    List<StackFrame> callers = callersOfConstructor();
-    boolean isForTls =
-        callers.stream().anyMatch(frame -> frame.getClassName().startsWith("sun.security.ssl."));
-    return isCreatorAsService()
-        || callers.stream().limit(1).anyMatch(JdkProviderLoader::isLoader)
-        || isForTls && isLoading();
+    return isCreatorAsService() || isCalledBy(JdkProviderLoader::isLoader) || isLoadingForTls();
   }
 
   /**
@@ -36,21 +31,32 @@ public final class JdkProviderLoader {
    * program's own service that creates a provider does not count.
    */
   static boolean isCreatorAsService() {
-    return callersOfConstructor().stream()
-        .limit(1)
-        .anyMatch(caller -> caller.getClassName().startsWith("java.util.ServiceLoader"));
-  }
-
-  private static List<StackFrame> callersOfConstructor() {
-    return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.dropWhile(at -> CONSTRUCTION.matcher(at.getClassName()).matches()).toList());
+    return isCalledBy(frame -> frame.getClassName().startsWith("java.util.ServiceLoader"));
   }
 
   /** Returns whether the JDK is loading any provider in this thread. */
   public static boolean isLoading() {
-    return StackWalker.getInstance().walk(frames -> frames.anyMatch(JdkProviderLoader::isLoader));
+    return isOnStack(JdkProviderLoader::isLoader);
+  }
+
+  private static boolean isLoadingForTls() {
+    return isLoading() && isOnStack(frame -> frame.getClassName().startsWith("sun.security.ssl."));
+  }
+
+  /** Tests the code that has called the provider's constructor. */
+  private static boolean isCalledBy(Predicate<StackFrame> caller) {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames.dropWhile(JdkProviderLoader::isConstruction).limit(1).anyMatch(caller));
+  }
+
+  private static boolean isOnStack(Predicate<StackFrame> wanted) {
+    return StackWalker.getInstance().walk(frames -> frames.anyMatch(wanted));
+  }
+
+  private static boolean isConstruction(StackFrame frame) {
+    return CONSTRUCTION.matcher(frame.getClassName()).matches();
   }
 
   private static boolean isLoader(StackFrame frame) {
