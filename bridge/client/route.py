@@ -69,8 +69,9 @@ class Route(ABC):
 
         In TLS 1.3, a server refuses a client's certificate only then.
         """
-        remedy = self._config_advice("no_answer" if isinstance(cause, TimeoutError) else "no_certificate")
-        if self.certificate is not None and not isinstance(cause, TimeoutError):
+        is_silent = isinstance(cause, TimeoutError)
+        remedy = self._config_advice("no_answer" if is_silent else "no_certificate")
+        if self.certificate is not None and not is_silent:
             remedy += f" It has {self.certificate}: register its CA with `cluster mtls register-trust-anchor`."
         return HsmError(ReturnCode.DEVICE_REMOVED, f"{remedy} Tried {server}: {failure_reason(cause)}.")
 

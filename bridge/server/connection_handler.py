@@ -187,15 +187,16 @@ class Connection(Peer):
         if quick_only and is_slow:
             return True
 
-        shut_out = self._shut_out(number, name, is_slow) if self._may_be_shut_out else None
+        refusal = self._refusal_if_shut_out(number, name, is_slow) if self._may_be_shut_out else None
         if served is None:
             answer, failed = self._answer_hello(number, name, arguments)
         elif method is None:
             # These words are part of the protocol: see bridge.contract.released_daemons.
             self._send(encode_refusal(number, ReturnCode.ARGUMENTS_BAD, f"There is no method {name[:32]!r}."))
             return True
-        elif shut_out:
-            answer, failed = shut_out, True
+        elif refusal:
+            answer = refusal
+            failed = True
         elif is_slow:
             answer, failed = self._execute_slow(number, name, served, arguments)
         else:
@@ -214,7 +215,7 @@ class Connection(Peer):
             self._send(memoryview(answer)[sent:])
         return is_slow
 
-    def _shut_out(self, number: int, name: str, is_slow: bool) -> bytes | None:
+    def _refusal_if_shut_out(self, number: int, name: str, is_slow: bool) -> bytes | None:
         """Return the refusal of a request if the HSMs no longer let this client connect; it may still leave."""
         entry = self._entry
         # The quick operations of a user check this themselves, and twice would slow them down.

@@ -111,8 +111,10 @@ def configure_for(installation: Installation, hsm: FirstHsm) -> None:
     def change(file: Editor) -> None:
         cluster = file.find(hsm.identifier) or file.chosen_cluster(None)
         previous = cluster.pop("cluster_id", None)
-        if previous is None or previous != hsm.identifier or len(file.clusters()) == 1:
-            # With several clusters, configure-cli could not name the entrypoint's CA again, so that one stays.
+        is_same = previous is not None and previous == hsm.identifier
+        # With several clusters, configure-cli could not name the entrypoint's CA again, so that one stays.
+        keeps_ca = is_same and len(file.clusters()) > 1
+        if not keeps_ca:
             cluster["hsm_ca_file"] = str(tree.ca)
         apply_changes(cluster, changes)
 

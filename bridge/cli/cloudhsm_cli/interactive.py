@@ -92,7 +92,7 @@ def _join_continued(source: Iterator[str]) -> Iterator[tuple[int, str]]:
         line = first
         while is_continued(line):
             # A comment between the lines must not end the command: half of it would run.
-            following = next((each for each in numbered if not each[1].lstrip().startswith("#")), None)
+            following = _skip_comments(numbered)
             if following is None:
                 # The backslash stays, so that half a command is refused and not run.
                 line = line.rstrip()
@@ -100,8 +100,16 @@ def _join_continued(source: Iterator[str]) -> Iterator[tuple[int, str]]:
 
             if text.tell() <= MAX_TEXT_BYTES:
                 text.write(without_backslash(line))
-            _, line = following
+            line = following
         yield number, text.getvalue() + line
+
+
+def _skip_comments(numbered: Iterator[tuple[int, str]]) -> str | None:
+    """Return the next line that is not a comment; None at the end."""
+    for _, line in numbered:
+        if not line.lstrip().startswith("#"):
+            return line
+    return None
 
 
 def _split(text: str) -> list[str]:
