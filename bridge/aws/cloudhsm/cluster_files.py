@@ -140,7 +140,8 @@ class Homes:
         """Delete a cluster's home atomically; the report keeps its uses.
 
         Raises:
-            HsmError: ``ACTION_PROHIBITED`` for the cluster of the default home itself.
+            HsmError: ``ACTION_PROHIBITED`` for the cluster of the default home itself; ``FUNCTION_FAILED`` if the
+                system refuses, as Windows does while a program has the cluster open.
         """
         folder = self.folder(cluster)
         if folder == self.home:
@@ -154,8 +155,7 @@ class Homes:
                 record_twin(folder)
                 retire_uses(folder)
 
-                draft = draft_of(folder)
-                rename(folder, draft)
+                draft = _move_aside(folder)
                 sync(folder.parent)
                 remove_folder(draft)
 
@@ -266,6 +266,20 @@ class Homes:
 
         found = self._logs.joinpath(*place, cluster).glob(f"*/{DATABASE}")
         return {path.parent.name: path.parent for path in found}
+
+
+def _move_aside(home: Path) -> Path:
+    """Give a cluster's home a temporary name, and return it."""
+    draft = draft_of(home)
+    try:
+        rename(home, draft)
+    except PermissionError:
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            "The system refuses to delete the cluster's home. On Windows, end the programs and daemons that use this "
+            f"cluster. Otherwise check the owner and the rights of {home.parent}.",
+        ) from None
+    return draft
 
 
 def _ignore_progress(*_: object) -> None:

@@ -242,9 +242,7 @@ class StateTransitions(BackupRetention):
                 with self.editing(CLUSTER, place, cluster) as current:
                     current["Certificates"] = {}
             else:
-                # The cluster's next HSM restores this copy, even if the backup is deleted.
-                backup = self.back_up(place, cluster, now)
-                self.homes.copy_backup(backup, identifier)
+                self._back_up_last_hsm(place, cluster, hsm, now)
 
         if name in devices:
             self.homes.save_log(place, identifier, devices[name])
@@ -254,13 +252,21 @@ class StateTransitions(BackupRetention):
         self.back_up(place, cluster, now)
         self.records.delete(HSM, place, name)
 
-    def back_up(self, place: Place, cluster: ClusterRecord, now: float) -> str:
-        """Back up a cluster, and return the backup's ID. Without HSMs, no backup with that ID is made."""
-        identifier = new_identifier("backup")
-        if not self.homes.devices(cluster["ClusterId"]):
-            return identifier
+    def _back_up_last_hsm(self, place: Place, cluster: ClusterRecord, hsm: HsmRecord, now: float) -> None:
+        """Back up a cluster before it loses its last HSM. If the deletion is repeated, replace that backup."""
+        with self.editing(HSM, place, hsm) as current:
+            backup = current.setdefault("_backup", new_identifier("backup"))
+        self._write_backup(place, cluster, backup, now)
 
+        # The cluster's next HSM restores this copy, even if the backup is deleted.
+        self.homes.copy_backup(backup, cluster["ClusterId"])
+
+    def back_up(self, place: Place, cluster: ClusterRecord, now: float) -> None:
+        """Back up a cluster, if it has an HSM."""
+        if self.homes.devices(cluster["ClusterId"]):
+            self._write_backup(place, cluster, new_identifier("backup"), now)
+
+    def _write_backup(self, place: Place, cluster: ClusterRecord, identifier: str, now: float) -> None:
         self.homes.back_up(cluster["ClusterId"], identifier)
         origin: BackupBasics = {"ClusterId": cluster["ClusterId"], "CreateTimestamp": now}
         self.save(BACKUP, place, self.new_backup(place, identifier, cluster, now, origin))
-        return identifier

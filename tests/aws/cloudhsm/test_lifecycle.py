@@ -1,5 +1,6 @@
 """The lifecycle of clusters, HSMs and backups, through boto3."""
 
+import errno
 import re
 import shutil
 from contextlib import closing
@@ -11,7 +12,7 @@ from botocore.exceptions import ClientError
 from cryptography import x509
 
 from aws.strict import recording
-from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
+from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes, cluster_files
 from bridge.aws.core.records import Place, Records
 from bridge.aws.iam.identities import FIRST_ACCOUNT
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
@@ -213,6 +214,31 @@ def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
         customer.clock.move(10)
         assert [hsm["HsmId"] for hsm in customer.described(cluster)["Hsms"]] == [remaining["HsmId"]]
         assert len(customer.backups()) == before + 1
+
+
+def test_last_hsm_waits_for_its_programs_with_one_backup_that_has_their_keys(customer, monkeypatch):
+    def rename_like_windows(folder, _target):
+        """Windows renames no folder in which a file is open."""
+        raise PermissionError(errno.EACCES, "Access is denied", str(folder))
+
+    cluster = customer.active_cluster()
+    (last,) = customer.described(cluster)["Hsms"]
+    before = len(customer.backups())
+
+    with monkeypatch.context() as patch:
+        patch.setattr(cluster_files, "rename", rename_like_windows)
+        customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=last["HsmId"])
+        (waiting,) = customer.described(cluster)["Hsms"]
+        signature = furnish(customer.home(cluster))
+    customer.clock.move(10)
+
+    assert waiting["State"] == "DELETE_IN_PROGRESS"
+    assert "On Windows, end the programs and daemons that use this cluster" in waiting["StateMessage"]
+    assert customer.described(cluster)["Hsms"] == []
+    assert len(customer.backups()) == before + 1
+
+    customer.add_hsm(cluster)
+    require_alices_key(customer.home(cluster), signature)
 
 
 def test_home_of_init_is_a_cluster_that_keeps_its_last_hsm(home):
