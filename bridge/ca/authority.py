@@ -257,7 +257,7 @@ def _write_all(folder: Path, files: Mapping[str, bytes]) -> None:
     """
     written: list[Path] = []
     try:
-        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        make_private_folder(folder, parents=True, exist_ok=True)
         for name, content in files.items():
             write_new(folder / name, content)
             written.append(folder / name)

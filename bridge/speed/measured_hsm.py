@@ -18,6 +18,7 @@ from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
 from bridge.server.control import stop
 from bridge.store import create_home, open_home
+from bridge.system.files import make_private_folder
 from bridge.system.temporary_files import scratch_folder
 
 _VARIABLE_PREFIXES = ("HSMBRIDGE_", "HSM_", "CLOUDHSM_")
@@ -113,7 +114,7 @@ def softhsm2_token() -> Iterator[tuple[Path, Mapping[str, str]]]:
     """
     library = _find_softhsm2()
     with scratch_folder("hsmbridge-softhsm2-") as folder:
-        (folder / "tokens").mkdir(mode=0o700)
+        make_private_folder(folder / "tokens")
         configuration = folder / "softhsm2.conf"
         configuration.write_text(f"directories.tokendir = {folder / 'tokens'}\nlog.level = ERROR\n", encoding="utf-8")
 

@@ -39,6 +39,17 @@ def test_a_file_keeps_its_bytes(folder):
     assert file_bytes(folder / "file") == NOT_TEXT
 
 
+def test_a_private_folder_is_created_with_its_parents_and_only_once(folder):
+    private = folder / "new/parents/private"
+    files.make_private_folder(private, parents=True)
+    files.make_private_folder(private, parents=True, exist_ok=True)
+
+    assert users.access_of_others(private) == ""
+    assert users.owner_name(private) == users.user_name()
+    with pytest.raises(FileExistsError):
+        files.make_private_folder(private, parents=True)
+
+
 def test_a_folder_is_refused_as_a_folder(folder):
     with pytest.raises(IsADirectoryError):
         file_bytes(folder)

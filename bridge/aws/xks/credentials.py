@@ -13,6 +13,7 @@ from typing import TypedDict
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import require_private, write_new
+from bridge.system.files import make_private_folder
 from bridge.text import file_bytes, json_value
 
 _KEY = re.compile(r"[A-Z2-7]{20,30}")
@@ -44,7 +45,7 @@ class Credentials:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         with translate_errors(folder):
-            folder.mkdir(mode=0o700, exist_ok=True)
+            make_private_folder(folder, exist_ok=True)
 
     def files(self) -> Mapping[str, Path]:
         """Return the files by their access keys, the oldest first."""

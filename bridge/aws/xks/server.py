@@ -30,6 +30,7 @@ from bridge.store import Passphrase, require_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CA, CERTIFICATES, SERVER, SERVER_KEY
 from bridge.store.disk.sqlite import DATABASE
+from bridge.system.files import make_private_folder
 from bridge.system.process_privacy import forget_secrets
 from bridge.typing_override import override
 
@@ -73,7 +74,7 @@ def folder_of(home: Path) -> Path:
     require_home(home)
     folder = home.resolve() / _FOLDER
     with translate_errors(home):
-        folder.mkdir(mode=0o700, exist_ok=True)
+        make_private_folder(folder, exist_ok=True)
     return folder
 
 

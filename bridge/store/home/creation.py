@@ -144,7 +144,7 @@ def staged_home(home: Path) -> Iterator[Path]:
     require_no_home(home)
     with translate_errors(home), tentative_folders(home):
         home = home.resolve()
-        home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        make_private_folder(home.parent, parents=True, exist_ok=True)
 
         with draft_folder(home) as draft:
             # Not the draft itself, which is locked: a cluster locks its folder too.
