@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import secrets
+import shutil
 import tempfile
 from contextlib import suppress
 from pathlib import Path
@@ -64,7 +65,8 @@ class TemporaryFolder(Locking):
         with suppress(OSError):
             try:
                 stop_daemons(self.path)
-                _remove_homes(self.path)
+                for home in _subfolders(self.path):
+                    remove_folder(home)
             finally:
                 unlock(lock)
                 os.close(lock)
@@ -82,17 +84,16 @@ def stop_daemons(folder: Path) -> None:
 
 
 def _remove_abandoned(parent: Path) -> None:
+    """Try once to remove the folders of ended tests. Waiting for a file that stays open would delay every test."""
     folders = [parent / name for name in os.listdir(parent) if name.startswith(PREFIX)]
     for folder in folders:
-        with suppress(OSError):  # another process removes it too
+        with suppress(OSError):  # another process removes it too, or on Windows has a file open
             # Another user could replace a folder or a link after these checks.
             if not folder.is_symlink() and is_own(folder) and (folder / MARK).exists() and is_abandoned(folder):
-                _remove_homes(folder)
-                remove_folder(folder)
+                for part in (*_subfolders(folder), folder):
+                    shutil.rmtree(part)
 
 
-def _remove_homes(folder: Path) -> None:
-    """Remove the folders in a folder. Its mark must go last, so that another process can finish the work."""
-    for entry in list(folder.iterdir()):
-        if entry.is_dir() and not entry.is_symlink():
-            remove_folder(entry)
+def _subfolders(folder: Path) -> list[Path]:
+    """Return the folders to remove before a folder's mark, so that another process can finish the work."""
+    return [entry for entry in folder.iterdir() if entry.is_dir() and not entry.is_symlink()]

@@ -4,9 +4,11 @@ import json
 import shlex
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
+from types import SimpleNamespace
 
 import botocore.session
 import pytest
@@ -14,7 +16,9 @@ import pytest
 from bridge.engine import Attribute, HsmError, MechanismType, Role
 from bridge.server.client import RemoteSession, connect
 from bridge.server.home_lock import is_served
+from bridge.system import files
 from bridge.testing.hsm import TemporaryHsm
+from bridge.testing.temporary_folder import TemporaryFolder
 from platforms.programs import PATIENCE, command, hsmbridge, run, until
 
 TWIN = """{"matched_keys": [{"attributes": {"label": "Schlüssel", "key-type": "aes", "key-length-bytes": 32},
@@ -112,6 +116,11 @@ def log_in(hsm: dict) -> closing[RemoteSession]:
 
 def left_in(folder: Path) -> list[Path]:
     return list((folder / "tmp").glob("hsm*"))
+
+
+def left_after_another_test(folder: Path) -> list[Path]:
+    TemporaryFolder().close()
+    return left_in(folder)
 
 
 def verdict(file: Path) -> str:
@@ -232,8 +241,22 @@ def test_a_killed_pytest_leaves_no_daemon_and_the_next_test_removes_its_folder(f
         process.kill()
         until(lambda: not is_served(home), "the daemon ends")
 
-    TemporaryHsm().close()
-    assert left_in(folder) == []
+    until(lambda: left_after_another_test(folder) == [], "the daemon has closed its files, and its folder is removed")
+
+
+@pytest.mark.windows
+def test_a_file_that_stays_open_in_a_home_delays_no_later_test(folder, monkeypatch):
+    earlier = TemporaryFolder()
+    (earlier.path / "home").mkdir()
+    pauses = []
+
+    with (earlier.path / "home/open").open("wb"):
+        earlier.close()
+        monkeypatch.setattr(files, "time", SimpleNamespace(monotonic=time.monotonic, sleep=pauses.append))
+        assert left_after_another_test(folder) == [earlier.path]
+        assert pauses == []
+
+    assert left_after_another_test(folder) == []
 
 
 @pytest.mark.windows
