@@ -101,7 +101,8 @@ record ClassPath(List<ClassLoader> loaders) {
               + platform.classifier()
               + (others.isEmpty() ? "" : ", only for " + String.join(" and ", others))
               + ". Add the test dependency "
-              + wanted);
+              + wanted
+              + ". If your repository lacks it, build that with `make repository PLATFORMS=all`");
     }
     return null;
   }

@@ -76,14 +76,15 @@ class ClassPathTest {
   void namesBothPlatforms() throws Exception {
     String message = refusal(LINUX, runtime(VERSION, "macos-aarch64"));
     assertTrue(message.contains("no runtime for linux-x86_64, only for macos-aarch64"), message);
-    assertTrue(message.endsWith(WANTED), message);
+    assertTrue(message.contains(WANTED), message);
+    assertTrue(message.endsWith("`make repository PLATFORMS=all`"), message);
   }
 
   @Test
   void theArtifactWithoutAClassifierIsNotEnough() throws Exception {
     Files.createFile(Files.createDirectories(folder.resolve(Archive.FOLDER)).resolve("README"));
     String message = refusal(LINUX, folder);
-    assertTrue(message.endsWith("Add the test dependency " + WANTED), message);
+    assertTrue(message.contains("Add the test dependency " + WANTED), message);
   }
 
   @ParameterizedTest
