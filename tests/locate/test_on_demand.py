@@ -78,8 +78,8 @@ def test_missing_command_is_reported(new_probe, short_home, tmp_path):
     assert message.startswith(f"Run `hsmbridge serve --home {short_home}`: no daemon serves the HSM in {short_home}.\n")
     assert message.endswith(
         "No such file or directory; to start it, `hsmbridge serve --on-demand` was tried: there is no program "
-        "hsmbridge on the PATH or beside this jar; set HSMBRIDGE_COMMAND to where it is, or add the dependency "
-        "io.hsmbridge:hsmbridge-runtime"
+        "hsmbridge on the PATH, and none beside this jar that is safe from other users; set HSMBRIDGE_COMMAND to where "
+        "it is, or add the dependency io.hsmbridge:hsmbridge-runtime"
     )
     probe("set", "hsmbridge.command", tmp_path / "nothing")
     assert f"there is no program {tmp_path}/nothing; -Dhsmbridge.command names it" in probe.refuses("default")

@@ -198,8 +198,8 @@ final class CommandFinder {
     String chosen = Variables.COMMAND.get();
     return new IOException(
         chosen == null
-            ? "there is no program hsmbridge on the PATH or beside this jar; set HSMBRIDGE_COMMAND to where it is"
-                + ", or add the dependency io.hsmbridge:hsmbridge-runtime"
+            ? "there is no program hsmbridge on the PATH, and none beside this jar that is safe from other users"
+                + "; set HSMBRIDGE_COMMAND to where it is, or add the dependency io.hsmbridge:hsmbridge-runtime"
             : "there is no program " + chosen + "; " + Variables.COMMAND + " names it",
         cause);
   }
