@@ -100,7 +100,7 @@ def _why_no_jdk() -> str:
     for (major, minor), newest in NEWEST_JDKS.items():
         if newest >= release:
             return f"{message} Or put Gradle {major}.{minor} or newer on the PATH."
-    return message
+    return f"{message} If you have a Gradle that runs on it, call that directly, as in `gradle publish`."
 
 
 def fetch(package: Package, cache: Path) -> Path:

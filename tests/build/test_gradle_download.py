@@ -119,7 +119,9 @@ def test_gradle_is_fetched_if_the_only_jdk_is_too_new_for_that_on_the_path(machi
     assert gradle.find_gradle().command.name == "fetched"
 
 
-@pytest.mark.parametrize(("release", "ending"), [(27, "Or put Gradle 9.8 or newer on the PATH."), (99, "to one.")])
+@pytest.mark.parametrize(
+    ("release", "ending"), [(27, "Or put Gradle 9.8 or newer on the PATH."), (99, "as in `gradle publish`.")]
+)
 def test_a_jdk_that_is_too_new_is_refused_with_a_remedy(machine, release, ending):
     home = install_jdk(machine, release)
 
