@@ -49,7 +49,7 @@ jobs:
 
       # These two fail if no test can act as the second user, because pytest then has none to run.
       - name: Keep a second user out, on Windows
-        if: runner.os == 'Windows'
+        if: ${{ !cancelled() && runner.os == 'Windows' }}
         shell: pwsh
         run: |
           $env:SECOND_USER = 'second'
@@ -59,7 +59,7 @@ jobs:
           Add-LocalGroupMember -Group Users -Member $env:SECOND_USER
           pytest tests/platforms -m second_user
       - name: Keep a second user out, on macOS
-        if: runner.os == 'macOS'
+        if: ${{ !cancelled() && runner.os == 'macOS' }}
         run: sudo --preserve-env=JAVA_HOME,PYTEST_ADDOPTS TMPDIR=/tmp "$(command -v pytest)" tests/platforms -m second_user
 
   return:
