@@ -1,8 +1,10 @@
-"""The manual's first test, on a machine that has only a JDK, a build tool and hsmbridge's Maven repository."""
+"""The manual's first test and ``@CloudHsmTest``, with only a JDK, a build tool and hsmbridge's Maven repository."""
 
 import json
+import locale
 import os
 import shutil
+import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -10,6 +12,7 @@ import pytest
 
 from bridge.runtime import MARKER
 from platforms import delivery
+from platforms.plain_java import SOURCES, write_twin
 from platforms.programs import jdk_tool, run
 from support.docs.first_test import REFUSED_ALGORITHM, write_project
 from support.docs.pages import block
@@ -39,27 +42,52 @@ def without_python() -> dict[str, str]:
     return {**os.environ, "PATH": path, "JAVA_HOME": str(Path(jdk_tool("javac")).resolve().parents[1])}
 
 
-def only_test_case(project: Path) -> ElementTree.Element:
+def reported_cases(project: Path) -> list[ElementTree.Element]:
     (report,) = project.rglob("TEST-*.xml")
-    (case,) = ElementTree.parse(report).iter("testcase")  # noqa: S314
-    return case
+    return list(ElementTree.parse(report).iter("testcase"))  # noqa: S314
+
+
+def has_passed(case: ElementTree.Element) -> bool:
+    return not {child.tag for child in case} & {"failure", "error", "skipped"}
 
 
 @pytest.mark.parametrize("build_file", ["pom.xml", "build.gradle"])
 def test_the_build_fails_with_its_finding_and_passes_after_the_remedy(folder, build_file):
     project = folder / "orders"
     write_project(project, build_file, delivery.FOLDER / "maven")
+    if sys.platform == "win32":
+        # Gradle's defect with umlauts: see "Build errors" in docs/builds.md.
+        (project / "gradle.properties").write_text(f"org.gradle.jvmargs=-Dfile.encoding={locale.getencoding()}\n")
     command = build_command(build_file)
 
     failed = run(*command, cwd=project, env=without_python(), exit_code=1)
 
     assert "ecdsa-p1363" in failed.stdout, failed.stdout + failed.stderr
-    block("first-test-failure").assert_part_of(only_test_case(project).findtext("failure"))
+    (case,) = reported_cases(project)
+    block("first-test-failure").assert_part_of(case.findtext("failure"))
 
     signer = project / "src/test/java/Signer.java"
     signer.write_text(signer.read_text().replace(REFUSED_ALGORITHM, "SHA256withECDSA"))
     run(*command, cwd=project, env=without_python())
 
-    assert {child.tag for child in only_test_case(project)} & {"failure", "error", "skipped"} == set()
+    (case,) = reported_cases(project)
+    assert has_passed(case)
     (marker,) = folder.rglob(MARKER)
     assert "python" in json.loads(marker.read_text())["packages"]
+
+
+def test_the_annotation_gives_a_twin_undoes_changes_runs_a_drill_and_fails_for_a_finding(folder):
+    project = folder / "orders"
+    write_project(project, "pom.xml", delivery.FOLDER / "maven")
+    shutil.rmtree(project / "src/test")
+    (project / "src/test/java").mkdir(parents=True)
+    shutil.copyfile(SOURCES / "AnnotatedTest.java", project / "src/test/java/AnnotatedTest.java")
+    write_twin(project)
+
+    built = run(*build_command("pom.xml"), cwd=project, env=without_python(), exit_code=1)
+
+    cases = reported_cases(project)
+    failed = [case for case in cases if not has_passed(case)]
+    assert len(cases) == 4, built.stdout
+    assert [case.get("name") for case in failed] == ["asksForAnAlgorithmThatAwsLacks(Provider)"], built.stdout
+    assert "ecdsa-p1363 (AWS refuses)" in failed[0].findtext("failure")

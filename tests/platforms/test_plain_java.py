@@ -12,22 +12,10 @@ import pytest
 
 from bridge.jvm import jar_path
 from bridge.store import default_home
-from platforms.plain_java import java_command
+from platforms.plain_java import java_command, write_twin
 from platforms.programs import command, hsmbridge, jdk_tool, run, until
 
 LOGIN = {"HSM_USER": "alice", "HSM_PASSWORD": "alice-password", "HSMBRIDGE_ADMIN_PASSWORD": "admin-password"}
-MAC_KEY = {
-    "key-reference": "0x0000000000040400",
-    "key-info": {"key-owners": [{"username": "alice", "key-coverage": "full"}], "shared-users": []},
-    "attributes": {
-        "key-type": "generic-secret",
-        "class": "secret-key",
-        "label": "production-mac",
-        "key-length-bytes": 32,
-        "token": True,
-        "sign": True,
-    },
-}
 
 
 @pytest.fixture(autouse=True)
@@ -47,7 +35,7 @@ def home(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 
 
 def test_a_test_has_a_twin_a_drill_and_a_report(folder):
-    (folder / "keys.json").write_text(json.dumps({"error_code": 0, "data": {"matched_keys": [MAC_KEY]}}))
+    write_twin(folder)
 
     ended = run(*java_command("TwinDrill"))
 

@@ -66,6 +66,10 @@ def test_the_first_test_fails_with_its_finding_and_then_passes(wine):
     assert " 1 passed" in wine.pytest("tests/platforms/test_first_test.py", "-k", "pom.xml")
 
 
+def test_annotated_tests_have_a_twin_a_drill_and_findings(wine):
+    assert " 1 passed" in wine.pytest("tests/platforms/test_first_test.py", "-k", "annotation")
+
+
 def test_the_class_path_that_gradle_resolves_has_a_runtime_that_signs(wine):
     """Gradle runs on Linux here. It takes the runtimes of all platforms, and the provider chooses."""
     project = wine.folder / "with Gradle"
