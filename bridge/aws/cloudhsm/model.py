@@ -96,7 +96,7 @@ class HsmBasics(TypedDict):
     _address: str  # its real address on this machine, which may differ from EniIp
     _shown: NotRequired[NetworkInterface]  # reserved for a new HSM; ignored once it has EniId and EniIp
     _due: NotRequired[float]  # when its creation or deletion ends
-    _backup: NotRequired[str]  # the ID of the backup that its deletion makes, if it is the cluster's last HSM
+    _copied: NotRequired[bool]  # it is the last HSM, and its deletion has written the copy that the next one restores
 
 
 @final

@@ -242,31 +242,31 @@ class StateTransitions(BackupRetention):
                 with self.editing(CLUSTER, place, cluster) as current:
                     current["Certificates"] = {}
             else:
-                self._back_up_last_hsm(place, cluster, hsm, now)
+                # The cluster's next HSM restores this copy, even if the backup is deleted.
+                self.homes.back_up(identifier, identifier)
+                with self.editing(HSM, place, hsm) as current_hsm:
+                    current_hsm["_copied"] = True
 
         if name in devices:
             self.homes.save_log(place, identifier, devices[name])
             self.homes.remove(identifier, name)
 
-        # Back up last: removing an HSM with the only copy of a key fails, and is retried many times.
-        self.back_up(place, cluster, now)
+        # List a backup last: the removal may be retried many times, for the only copy of a key or for an open file.
+        if self.homes.devices(identifier):
+            self.back_up(place, cluster, now)
+        elif "_copied" in self.require(HSM, place, name):
+            backup = new_identifier("backup")
+            self.homes.copy_backup(identifier, backup)
+            self._list_backup(place, cluster, backup, now)
         self.records.delete(HSM, place, name)
-
-    def _back_up_last_hsm(self, place: Place, cluster: ClusterRecord, hsm: HsmRecord, now: float) -> None:
-        """Back up a cluster before it loses its last HSM. If the deletion is repeated, replace that backup."""
-        with self.editing(HSM, place, hsm) as current:
-            backup = current.setdefault("_backup", new_identifier("backup"))
-        self._write_backup(place, cluster, backup, now)
-
-        # The cluster's next HSM restores this copy, even if the backup is deleted.
-        self.homes.copy_backup(backup, cluster["ClusterId"])
 
     def back_up(self, place: Place, cluster: ClusterRecord, now: float) -> None:
         """Back up a cluster, if it has an HSM."""
         if self.homes.devices(cluster["ClusterId"]):
-            self._write_backup(place, cluster, new_identifier("backup"), now)
+            backup = new_identifier("backup")
+            self.homes.back_up(cluster["ClusterId"], backup)
+            self._list_backup(place, cluster, backup, now)
 
-    def _write_backup(self, place: Place, cluster: ClusterRecord, identifier: str, now: float) -> None:
-        self.homes.back_up(cluster["ClusterId"], identifier)
+    def _list_backup(self, place: Place, cluster: ClusterRecord, backup: str, now: float) -> None:
         origin: BackupBasics = {"ClusterId": cluster["ClusterId"], "CreateTimestamp": now}
-        self.save(BACKUP, place, self.new_backup(place, identifier, cluster, now, origin))
+        self.save(BACKUP, place, self.new_backup(place, backup, cluster, now, origin))

@@ -216,7 +216,7 @@ def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
         assert len(customer.backups()) == before + 1
 
 
-def test_last_hsm_waits_for_its_programs_with_one_backup_that_has_their_keys(customer, monkeypatch):
+def test_last_hsm_waits_for_its_programs_and_is_backed_up_once_they_have_ended(customer, monkeypatch):
     def rename_like_windows(folder, _target):
         """Windows renames no folder in which a file is open."""
         raise PermissionError(errno.EACCES, "Access is denied", str(folder))
@@ -229,6 +229,7 @@ def test_last_hsm_waits_for_its_programs_with_one_backup_that_has_their_keys(cus
         patch.setattr(cluster_files, "rename", rename_like_windows)
         customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=last["HsmId"])
         (waiting,) = customer.described(cluster)["Hsms"]
+        assert len(customer.backups()) == before
         signature = furnish(customer.home(cluster))
     customer.clock.move(10)
 
@@ -239,6 +240,28 @@ def test_last_hsm_waits_for_its_programs_with_one_backup_that_has_their_keys(cus
 
     customer.add_hsm(cluster)
     require_alices_key(customer.home(cluster), signature)
+
+
+def test_last_backup_is_listed_if_the_deletion_is_repeated_after_the_home_is_gone(customer, monkeypatch):
+    def copy_to_a_full_disk(*_):
+        raise HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full.")
+
+    cluster = customer.active_cluster()
+    signature = furnish(customer.home(cluster))
+    (last,) = customer.described(cluster)["Hsms"]
+    earlier = {backup["BackupId"] for backup in customer.backups()}
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Homes, "copy_backup", copy_to_a_full_disk)
+        customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=last["HsmId"])
+        customer.described(cluster)
+    assert not customer.home(cluster).exists()
+    customer.clock.move(10)
+
+    (backup,) = {backup["BackupId"] for backup in customer.backups()} - earlier
+    restored = customer.new_cluster(SourceBackupId=backup)
+    customer.add_hsm(restored)
+    require_alices_key(customer.home(restored), signature)
 
 
 def test_home_of_init_is_a_cluster_that_keeps_its_last_hsm(home):
