@@ -33,7 +33,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.private_keys import load_key_file
 from bridge.pem import blocks, certificates
 from bridge.store.disk.layout import CA, REVOKED, SERVER, SERVER_KEY
-from bridge.store.disk.private_files import draft_folder, replace_file, require_private, sync, write_new
+from bridge.store.disk.private_files import draft_folder, make_folder, replace_file, require_private, sync, write_new
 from bridge.system.files import make_private_folder, replace
 
 CLIENT = "client.crt"
@@ -257,7 +257,7 @@ def _write_all(folder: Path, files: Mapping[str, bytes]) -> None:
     """
     written: list[Path] = []
     try:
-        make_private_folder(folder, parents=True, exist_ok=True)
+        make_folder(folder)
         for name, content in files.items():
             write_new(folder / name, content)
             written.append(folder / name)

@@ -52,15 +52,12 @@ def open_file(path: Path, flags: int, *, private: bool = True, follow_link: bool
     return os.open(path, flags, OWNER_ONLY if private else 0o666)
 
 
-def make_private_folder(path: Path, *, parents: bool = False, exist_ok: bool = False) -> None:
-    """Create a folder that only its owner may use. Missing ``parents`` get the usual rights.
+def make_private_folder(path: Path, *, exist_ok: bool = False) -> None:
+    """Create a folder that only its owner may use.
 
     ``Path.mkdir`` with a mode is no substitute: in an elevated shell on Windows, its folder belongs to the
     administrators, and the same user cannot open it from an ordinary shell (python/cpython#157876).
     """
-    if parents and not path.parent.exists():
-        path.parent.mkdir(parents=True, exist_ok=True)
-
     if sys.platform != "win32":
         path.mkdir(mode=0o700, exist_ok=exist_ok)
     elif not (exist_ok and path.is_dir()):

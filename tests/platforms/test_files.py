@@ -12,7 +12,7 @@ from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
 from bridge.locate.default_hsm import platform_home
 from bridge.store import create_home
-from bridge.store.disk.private_files import replace_file, write_new
+from bridge.store.disk.private_files import make_folder, replace_file, write_new
 from bridge.system import files, users
 from bridge.text import file_bytes
 from platforms import writer
@@ -39,15 +39,20 @@ def test_a_file_keeps_its_bytes(folder):
     assert file_bytes(folder / "file") == NOT_TEXT
 
 
-def test_a_private_folder_is_created_with_its_parents_and_only_once(folder):
-    private = folder / "new/parents/private"
-    files.make_private_folder(private, parents=True)
-    files.make_private_folder(private, parents=True, exist_ok=True)
+def test_a_new_folder_and_its_new_parent_belong_to_this_user_alone(folder):
+    make_folder(folder / "parent/child")
+    new = [folder / "parent", folder / "parent/child"]
 
-    assert users.access_of_others(private) == ""
-    assert users.owner_name(private) == users.user_name()
+    assert [users.access_of_others(each) for each in new] == ["", ""]
+    assert {users.owner_name(each) for each in new} == {users.user_name()}
+
+
+def test_a_private_folder_is_created_only_once(folder):
+    files.make_private_folder(folder / "private")
+    files.make_private_folder(folder / "private", exist_ok=True)
+
     with pytest.raises(FileExistsError):
-        files.make_private_folder(private, parents=True)
+        files.make_private_folder(folder / "private")
 
 
 def test_a_folder_is_refused_as_a_folder(folder):

@@ -20,7 +20,8 @@ from bridge.cli.terminal.options import VariadicOption
 from bridge.cli.terminal.verbs import COMMANDS, Verbs
 from bridge.engine.notations import FIELDS
 from bridge.store.disk.layout import HISTORY
-from bridge.system.files import make_private_folder, open_file
+from bridge.store.disk.private_files import make_folder
+from bridge.system.files import open_file
 from bridge.system.users import restrict
 from bridge.typing_override import override
 
@@ -75,7 +76,7 @@ def history_file(path: Path) -> FileHistory:
     Raises:
         OSError: if it cannot be written.
     """
-    make_private_folder(path.parent, parents=True, exist_ok=True)
+    make_folder(path.parent)
     os.close(open_file(path, os.O_CREAT | os.O_WRONLY, follow_link=True))
     restrict(path)
     return FileHistory(path)

@@ -23,7 +23,7 @@ from bridge.store.database.schema import INSERT, migrate
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import MASTER_KEY, is_free, not_empty_error, require_no_home
 from bridge.store.disk.mounts import warn_unless_local
-from bridge.store.disk.private_files import draft_folder, sync, tentative_folders, write_new
+from bridge.store.disk.private_files import draft_folder, make_folder, sync, tentative_folders, write_new
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.formats.masked_objects import MaskingKey
 from bridge.store.formats.passphrase import KEY_BYTES
@@ -144,7 +144,7 @@ def staged_home(home: Path) -> Iterator[Path]:
     require_no_home(home)
     with translate_errors(home), tentative_folders(home):
         home = home.resolve()
-        make_private_folder(home.parent, parents=True, exist_ok=True)
+        make_folder(home.parent)
 
         with draft_folder(home) as draft:
             # Not the draft itself, which is locked: a cluster locks its folder too.

@@ -18,7 +18,7 @@ from bridge.locate.rules import RULES
 from bridge.quoting import printable
 from bridge.runtime import own_command
 from bridge.store import default_home
-from bridge.system.files import make_private_folder
+from bridge.store.disk.private_files import make_folder
 from bridge.text import setting
 
 _CONFIG_VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
@@ -122,7 +122,7 @@ def _slots() -> Iterator[str]:
         if servers:
             if identifier in here:
                 _start_daemon(here[identifier])
-            make_private_folder(home, parents=True, exist_ok=True)
+            make_folder(home)
             path = relay_for(home, cluster, file.path)
         else:
             chosen = default_hsm()
