@@ -119,7 +119,7 @@ def left_in(folder: Path) -> list[Path]:
 
 
 def left_after_another_test(folder: Path) -> list[Path]:
-    TemporaryFolder().close()
+    TemporaryHsm().close()
     return left_in(folder)
 
 
@@ -241,7 +241,9 @@ def test_a_killed_pytest_leaves_no_daemon_and_the_next_test_removes_its_folder(f
         process.kill()
         until(lambda: not is_served(home), "the daemon ends")
 
-    until(lambda: left_after_another_test(folder) == [], "the daemon has closed its files, and its folder is removed")
+    if sys.platform == "win32":  # there, the daemon's last open files are in the way for a moment
+        until(lambda: not left_after_another_test(folder), "the daemon has closed its files")
+    assert left_after_another_test(folder) == []
 
 
 @pytest.mark.windows

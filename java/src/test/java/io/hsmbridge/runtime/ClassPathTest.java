@@ -20,6 +20,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClassPathTest {
 
   private static final String WANTED = "io.hsmbridge:hsmbridge-runtime:1.0:linux-x86_64";
+  private static final String REMEDY =
+      "Add the test dependency "
+          + WANTED
+          + ". If your repository lacks it, build that with `make repository PLATFORMS=all`";
 
   @TempDir Path folder;
 
@@ -76,15 +80,14 @@ class ClassPathTest {
   void namesBothPlatforms() throws Exception {
     String message = refusal(LINUX, runtime(VERSION, "macos-aarch64"));
     assertTrue(message.contains("no runtime for linux-x86_64, only for macos-aarch64"), message);
-    assertTrue(message.contains(WANTED), message);
-    assertTrue(message.endsWith("`make repository PLATFORMS=all`"), message);
+    assertTrue(message.endsWith(REMEDY), message);
   }
 
   @Test
   void theArtifactWithoutAClassifierIsNotEnough() throws Exception {
     Files.createFile(Files.createDirectories(folder.resolve(Archive.FOLDER)).resolve("README"));
     String message = refusal(LINUX, folder);
-    assertTrue(message.contains("Add the test dependency " + WANTED), message);
+    assertTrue(message.endsWith(REMEDY), message);
   }
 
   @ParameterizedTest
