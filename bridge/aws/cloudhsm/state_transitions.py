@@ -251,14 +251,22 @@ class StateTransitions(BackupRetention):
             self.homes.save_log(place, identifier, devices[name])
             self.homes.remove(identifier, name)
 
-        # List a backup last: the removal may be retried many times, for the only copy of a key or for an open file.
-        if self.homes.devices(identifier):
-            self.back_up(place, cluster, now)
-        elif "_copied" in self.require(HSM, place, name):
-            backup = new_identifier("backup")
-            self.homes.copy_backup(identifier, backup)
-            self._list_backup(place, cluster, backup, now)
+        # Back up last: the removal may be retried many times, for the only copy of a key or for an open file.
+        self._back_up_after_removal(place, cluster, self.require(HSM, place, name), now)
         self.records.delete(HSM, place, name)
+
+    def _back_up_after_removal(self, place: Place, cluster: ClusterRecord, removed: HsmRecord, now: float) -> None:
+        """Back up the remaining HSMs, or else list the copy that was taken of the last one."""
+        identifier = cluster["ClusterId"]
+        backup = new_identifier("backup")
+        if self.homes.devices(identifier):
+            self.homes.back_up(identifier, backup)
+        elif "_copied" in removed:
+            self.homes.copy_backup(identifier, backup)
+        else:
+            return  # the cluster was never initialized, or somebody has removed its home
+
+        self._list_backup(place, cluster, backup, now)
 
     def back_up(self, place: Place, cluster: ClusterRecord, now: float) -> None:
         """Back up a cluster, if it has an HSM."""
