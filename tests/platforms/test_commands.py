@@ -34,6 +34,7 @@ START = """
 import signal
 from bridge.jvm import start
 
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell has its background jobs ignore it
 print(start().getName())
 try:
     signal.raise_signal(signal.SIGINT)
