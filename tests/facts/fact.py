@@ -12,12 +12,19 @@ HERE = Path(__file__).resolve().parent
 
 
 class Door(StrEnum):
-    """The interface that a program uses, which is also the folder of its facts."""
+    """The interface that a program uses."""
 
     JAVA = "java"
     PKCS11 = "pkcs11"
     CLI = "cli"
     AWS = "aws"
+
+    @property
+    def folder(self) -> Path:
+        """The folder of its facts. Java's are a part of the probe."""
+        if self is Door.JAVA:
+            return HERE.parents[1] / "java/src/probe/java/hsmbridge/probe/checks"
+        return HERE / self
 
 
 class Source(StrEnum):
@@ -78,5 +85,5 @@ def read(path: Path) -> Fact:
 def facts_of(door: Door, only: Iterable[str] = ()) -> list[Fact]:
     """Return the facts of a door, sorted by name; with ``only``, just those."""
     wanted = set(only)
-    files = sorted((HERE / door).glob(_SUFFIXES[door]))
+    files = sorted(door.folder.glob(_SUFFIXES[door]))
     return [read(file) for file in files if not wanted or file.stem in wanted]

@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from facts.fact import HERE, read
+from bridge.engine.findings.rules.table import FINDINGS
+from facts.fact import Door, read
 from facts.worker import NotStarted, Worker
 from support.conformance import run
+from support.paths import ROOT
 from support.waiting import PATIENCE
 
 pytestmark = pytest.mark.programs
@@ -32,15 +34,20 @@ def test_every_fact_holds(tmp_path: Path) -> None:
 
 
 def test_the_compatibility_page_agrees_with_the_facts() -> None:
-    page = (HERE.parents[1] / "docs/compatibility.md").read_text(encoding="utf-8")
-    rows = re.findall(r"^\|.*\| \[(\w+)\]\(\.\./tests/facts/(.+)\) \|$", page, re.MULTILINE)
-    assert {file: word for word, file in rows} == {file: read(HERE / file).source for _, file in rows}
-    errors = re.findall(
-        r"^\| .* \| `(\w+)` \| (?:`(\w+)` )?\| \[\w+\]\(\.\./tests/facts/(.+)\) \|$", page, re.MULTILINE
-    )
+    page = (ROOT / "docs/compatibility.md").read_text(encoding="utf-8")
+    rows = re.findall(r"^\|.*\| \[(\w+)\]\(\.\./(.+\.(?:java|c))\) \|$", page, re.MULTILINE)
+    assert {file: word for word, file in rows} == {file: read(ROOT / file).source for _, file in rows}
+    errors = re.findall(r"^\| .* \| `(\w+)` \| (?:`(\w+)` )?\| \[\w+\]\(\.\./(.+\.java)\) \|$", page, re.MULTILINE)
     assert len(errors) > 5
     for *names, file in errors:
-        assert any(name and name in read(HERE / file).prints for name in names), file
+        assert any(name and name in read(ROOT / file).prints for name in names), file
+
+
+@pytest.mark.parametrize("fact", sorted({rule.fact for rule in FINDINGS.values() if rule.fact}))
+def test_the_fact_that_a_rule_names_exists(fact: str) -> None:
+    door, _, file = fact.partition("/")
+
+    assert (Door(door).folder / file).is_file()
 
 
 def test_a_report_shows_differences_but_no_account_data(tmp_path: Path) -> None:

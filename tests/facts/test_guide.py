@@ -71,7 +71,7 @@ def test_each_line_has_an_outcome_with_its_proof(page: str) -> None:
 
 
 def assert_exists(line: Line) -> None:
-    proofs = re.findall(r"`(tests/[^`:]+)(?:::(\w+))?`", line.proof)
+    proofs = re.findall(r"`((?:tests|java)/[^`:]+)(?:::(\w+))?`", line.proof)
     assert proofs, line
     for file, function in proofs:
         assert (ROOT / file).is_file(), line

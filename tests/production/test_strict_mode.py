@@ -380,11 +380,6 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     assert refusing == {(strictness, row.code, True) for strictness in expected}
 
 
-@pytest.mark.parametrize("fact", sorted({row.fact for row in FINDINGS.values() if row.fact}))
-def test_the_fact_that_a_row_names_exists(fact):
-    assert (ROOT / "tests/facts" / fact).is_file()
-
-
 def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     files = [*ROOT.glob("bridge/**/*.py"), *ROOT.glob("java/src/main/**/*.java")]
     source = "".join(file.read_text() for file in files if file.parent != ROOT / "bridge/engine/findings/rules")

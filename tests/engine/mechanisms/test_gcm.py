@@ -42,7 +42,7 @@ def test_every_change_is_refused_with_the_same_message(session):
 
 
 def test_decryption_has_the_same_limit_as_encryption(session):
-    """tests/facts/java/GcmOfTooMuch.java proves the limit of encryption."""
+    """The conformance check GcmOfTooMuch proves the limit of encryption."""
     handle = import_secret(session, bytes(16))
     too_long = seal(bytes(16), bytes(12), b"", bytes(LIMIT + 1))
     with refused(ReturnCode.DATA_LEN_RANGE, "16000", "16001"):
