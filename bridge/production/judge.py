@@ -8,7 +8,7 @@ from enum import StrEnum
 from typing import NamedTuple, NotRequired, TypedDict
 
 from bridge.engine.findings.ivs import HAS_NO_IV
-from bridge.engine.findings.observations import SET_UP, Observation, Outcome
+from bridge.engine.findings.observations import PROBED, SET_UP, Observation, Outcome
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
 from bridge.production.declarations import ACCEPTED, EXPECTED, TESTED_ALGORITHM
@@ -125,10 +125,12 @@ _RULINGS = {
 def judge(observations: Mapping[Observation, int]) -> Judgement:
     """Judge a test or a run. The result depends only on the counts, with their declarations, and not on their order."""
     accepted = {each.name: each.declared for each in sorted(observations) if each.outcome == ACCEPTED}
+    seen_refused = {each.detail for each in observations if each.name == PROBED}
     groups = defaultdict[tuple[str, _Ruling], Counter[Observation]](Counter)
     for conclusion, count in _conclusions(observations):
         if count > 0:
-            ruling = _ruling(conclusion, accepted.get(conclusion.name, conclusion.declared))
+            declared = accepted.get(conclusion.name, conclusion.declared)
+            ruling = _ruling(conclusion, declared, is_seen_refused=conclusion.name in seen_refused)
             groups[conclusion.name, ruling][conclusion] += count
 
     findings = []
@@ -137,6 +139,8 @@ def judge(observations: Mapping[Observation, int]) -> Judgement:
         finding.update({"section": ruling.section, "verdict": ruling.verdict})
         if ruling.reason:
             finding["reason"] = ruling.reason
+        if name in seen_refused:
+            finding["evidence"] = Evidence.PROBED.value
         findings.append(finding)
 
     judgement = Judgement("passes" if any(map(_is_work, observations)) else "empty", findings)
@@ -190,7 +194,7 @@ def _leaks_session_keys(seen: Counter[str]) -> bool:
     return min(seen[Outcome.PEAK], left) >= SESSION_KEYS and not is_cache
 
 
-def _ruling(conclusion: Observation, declared: str) -> _Ruling:
+def _ruling(conclusion: Observation, declared: str, *, is_seen_refused: bool) -> _Ruling:
     rule = FINDINGS[conclusion.name]
     kind, _, reason = declared.partition(": ")
     if kind == ACCEPTED or (kind == EXPECTED and conclusion.outcome != Outcome.DONE):
@@ -198,6 +202,8 @@ def _ruling(conclusion: Observation, declared: str) -> _Ruling:
     if conclusion.outcome == Outcome.FELL_BACK and rule.effect is not Effect.LIMIT:
         return _Ruling(HANDLED)
 
+    if is_seen_refused:
+        return _CERTAIN_REFUSAL
     if rule.effect is Effect.REFUSE:
         return _CERTAIN_REFUSAL if rule.evidence in (Evidence.SEEN, Evidence.DOCUMENTED) else _POSSIBLE_REFUSAL
     if conclusion.outcome == Outcome.REFUSED and rule.effect is not Effect.LIMIT:

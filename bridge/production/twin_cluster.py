@@ -7,16 +7,19 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine.findings.observations import Observation, Outcome
+from bridge.engine.findings.observations import PROBED, Observation, Outcome
 from bridge.engine.findings.rules.table import FORBIDDEN, needs_hsm2m, needs_non_fips
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.store.disk.private_files import replace_file
+from bridge.store.home.probed_findings import read_probed
 
 TWIN = "twin"
 """The name of the file in a home, and of the observation that carries its content to the report."""
 
 TWIN_KEYS = "twin-keys"
 """The same for the handles of its keys. The detail is their number, and the place that of one that was used."""
+
+_OF_REFUSALS = (Outcome.REFUSED, Outcome.LOCATED, Outcome.FELL_BACK)
 
 
 class Production(NamedTuple):
@@ -78,6 +81,7 @@ def with_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observatio
         for number in {"", *(numbers.get(each.place.partition(" ")[2], "") for each in uses)}:
             found[Observation(TWIN_KEYS, str(len(handles)), number)] = 1
 
+    uses = _as_probed(uses, read_probed(home))
     production = production_of(_text_of(home / TWIN))
     if production is None:
         return found + Counter(uses)
@@ -91,6 +95,20 @@ def with_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observatio
             each = each._replace(detail="this HSM has refused it, unlike the twin's cluster")
         found[each] += count
     return found
+
+
+def _as_probed(uses: Mapping[Observation, int], refused: Mapping[str, bool]) -> dict[Observation, int]:
+    """Mark the findings that the cluster refuses, and leave out the uses of those that it allows.
+
+    Refusals stay in any case. hsmbridge has made them for another reason, which the probe has not tried.
+    """
+    kept = {}
+    for each, count in uses.items():
+        if refused.get(each.name):
+            kept[Observation(PROBED, each.name)] = 1
+        if refused.get(each.name) is not False or each.outcome in _OF_REFUSALS:
+            kept[each] = count
+    return kept
 
 
 def _text_of(file: Path) -> str:

@@ -22,6 +22,7 @@ from bridge.store.backup import Progress
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import replace_file
 from bridge.store.home.creation import create_home, staged_home
+from bridge.store.home.probed_findings import write_probed
 from bridge.twin.certificates import KEYSTORE, keystore_file
 from bridge.twin.keys import keys_with_values
 from bridge.twin.plan import Plan
@@ -115,6 +116,8 @@ def fill(
             write_keys(cluster.home, [key.handle for key in keys])
         if plan.production:
             write_production(cluster.home, plan.production)
+        if plan.probed.refused:
+            write_probed(cluster.home, plan.probed.refused)
         if any(each.chain for each in plan.keys):
             replace_file(cluster.home / KEYSTORE, keystore_file(plan.keys))
 

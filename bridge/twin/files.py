@@ -17,7 +17,7 @@ from bridge.twin.transcripts import read_transcript
 
 _EXPECTED = (
     "a twin takes the JSON of `cloudhsm-cli user list`, `key list --verbose`, `aws cloudhsmv2 describe-clusters`, "
-    "`aws kms describe-key` and `list-aliases`, and the key files of `hsmbridge import`"
+    "`aws kms describe-key` and `list-aliases`, the probe's result, and the key files of `hsmbridge import`"
 )
 _IF_OTHER = "Leave the file out if it is for something else"
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from bridge.twin.cluster import is_cluster
 from bridge.twin.differences import Differences
 from bridge.twin.nodes import Node
+from bridge.twin.probe_results import MARK
 from bridge.twin.transcripts import Failure
 
 _LISTS = ("Clusters", "users", "matched_keys", "Aliases")
@@ -40,6 +41,7 @@ class Outputs:
         cluster_lists: each answer of ``describe-clusters``, also one without a cluster.
         pages: each answer of ``key list``. A key that stands alone has a page of its own.
         holders: the user into whose entry jq has put a key, by the ``id`` of the key's entry.
+        probe_results: the results of the probe.
         key_files: the files with keys or certificates, which are not read yet.
         failures: the messages of commands that have failed.
         others: the outputs of commands that a twin has no use for.
@@ -53,6 +55,7 @@ class Outputs:
     holders: dict[int, Node] = field(default_factory=dict)
     kms_keys: list[Node] = field(default_factory=list)
     aliases: list[Node] = field(default_factory=list)
+    probe_results: list[Node] = field(default_factory=list)
     key_files: list[Path] = field(default_factory=list)
     failures: list[Failure] = field(default_factory=list)
     others: list[Node] = field(default_factory=list)
@@ -81,7 +84,10 @@ class Collector:
             self._add_object(value)
 
     def _add_object(self, node: Node) -> None:
-        if _is_answer(node):
+        if MARK in node:
+            self.outputs.probe_results.append(node)
+            self.outputs.count += 1
+        elif _is_answer(node):
             self._add_answer(node)
         elif not self._add_entry(node):
             self._add_wrapper(node)

@@ -27,6 +27,7 @@ from bridge.twin.material import entries_for, with_material, without_listed
 from bridge.twin.outputs import Outputs, give_owners
 from bridge.twin.pages import listed_keys
 from bridge.twin.pairs import with_pairs
+from bridge.twin.probe_results import NOT_PROBED, Probed, probed_by
 from bridge.twin.users import planned_users
 
 _Member = TypeVar("_Member", bound=StrEnum)
@@ -45,6 +46,7 @@ class Plan:
         kms_keys: those for AWS's API, which are not in the cluster.
         notes: sentences on what the twin cannot copy from the files.
         production: the cluster that the files describe, whatever options override; None if they describe none.
+        probed: what the probe has measured on that cluster.
         is_twin: whether it was made from files.
         is_mode_assumed: whether the files describe a cluster without its mode, and no option gives that.
     """
@@ -59,6 +61,7 @@ class Plan:
     kms_keys: Sequence[PlannedKmsKey] = ()
     notes: Sequence[str] = ()
     production: Production | None = None
+    probed: Probed = NOT_PROBED
     is_twin: bool = False
     is_mode_assumed: bool = False
 
@@ -99,6 +102,8 @@ def plan_of(
 
     keys = possible_keys(listed, chosen_mode, PROFILES[chosen_type], differences)
     certificates = stored_certificates(keys, chosen_type, differences)
+    known_mode = production.mode if production and not is_mode_assumed else None
+    probed = probed_by(outputs.probe_results, known_mode, differences)
     return Plan(
         chosen_type,
         chosen_mode,
@@ -110,6 +115,7 @@ def plan_of(
         kms_keys=tuple(kms_keys),
         notes=differences.sentences(),
         production=production,
+        probed=probed,
         is_twin=bool(paths),
         is_mode_assumed=is_mode_assumed,
     )

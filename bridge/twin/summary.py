@@ -30,6 +30,7 @@ def summary(plan: Plan, user: str | None) -> list[str]:
     if user is not None:
         details += _users_and_keys(plan, user.lower())
     details += _kms_keys(plan)
+    details += _probed(plan)
 
     lines = [f"Cluster: {_shape(plan.hsm_type, plan.mode, plan.hsms or 1)}."]
     for detail in filter(None, details):
@@ -114,6 +115,19 @@ def _kms_keys(plan: Plan) -> list[str]:
     details = [f"KMS, where AWS's API is served: {', '.join(counts)}. Aliases: {aliases:,}. Key policies: the default."]
     if from_files := sum(key.given is not None for key in plan.kms_keys):
         details.append(f"Key files give the values of {_count(from_files, 'KMS key')}.")
+    return details
+
+
+def _probed(plan: Plan) -> list[str]:
+    sources, refused = plan.probed
+    if not sources:
+        return []
+
+    details = [f"The probe ({'; '.join(sources)}) has settled {_count(len(refused), 'finding')}."]
+    if seen := [name for name in refused if refused[name]]:
+        details.append(f"Your cluster refuses: {', '.join(seen)}.")
+    if removed := [name for name in refused if not refused[name]]:
+        details.append(f"Your cluster allows, so they are no findings: {', '.join(removed)}.")
     return details
 
 

@@ -18,6 +18,9 @@ TESTED = "tested"
 SET_UP = "set up"
 """The name of the operations that change a cluster or its users."""
 
+PROBED = "probed"
+"""The name for a finding, which is the detail, that the probe has seen refused on a twin's cluster."""
+
 LOST = "lost-observations"
 """The finding for observations that had no room."""
 
@@ -116,6 +119,10 @@ class Tally:
     def accepts(self, name: str) -> bool:
         """Return whether a test has accepted a finding. This may read a file, so ask only before a refusal."""
         return False
+
+    def cluster_refuses(self, name: str) -> bool | None:
+        """Return whether a twin's cluster refuses a finding; None unless the probe has settled it. It reads a file."""
+        return None
 
 
 NO_TALLY = Tally()

@@ -33,7 +33,7 @@ class Strictness(StrEnum):
         return self
 
     def refuses(self, name: str) -> bool:
-        """Return whether a finding is refused; an inferred one never is."""
+        """Return whether a finding is refused, by its rule alone; an inferred one is not."""
         rule = FINDINGS[name]
         if rule.effect is Effect.LIMIT:
             return self is Strictness.LIMITS
@@ -87,8 +87,17 @@ def observation_of(name: str, detail: str, place: str, outcome: Outcome) -> Obse
 
 def outcome_of(tally: Tally, strictness: Strictness, name: str) -> Outcome:
     """Return whether a finding is done or refused: the strict mode lets it pass if a test accepts it."""
-    is_refused = name in FINDINGS and strictness.refuses(name) and not tally.accepts(name)
+    is_refused = name in FINDINGS and _refuses(tally, strictness, name) and not tally.accepts(name)
     return Outcome.REFUSED if is_refused else Outcome.DONE
+
+
+def _refuses(tally: Tally, strictness: Strictness, name: str) -> bool:
+    """Return whether the strict mode refuses a finding. What the probe has measured replaces the rule's evidence."""
+    if strictness is not Strictness.OFF and FINDINGS[name].effect is Effect.REFUSE:
+        measured = tally.cluster_refuses(name)
+        if measured is not None:
+            return measured
+    return strictness.refuses(name)
 
 
 def record_finding(tally: Tally, strictness: Strictness, name: str, detail: str = "", place: str = "") -> None:
@@ -100,15 +109,16 @@ def record_finding(tally: Tally, strictness: Strictness, name: str, detail: str 
     outcome = outcome_of(tally, strictness, name)
     tally.add(observation_of(name, detail, place, outcome))
     if outcome is Outcome.REFUSED:
-        raise strict_refusal(name, detail)
+        raise strict_refusal(tally, name, detail)
 
 
-def strict_refusal(name: str, detail: str) -> HsmError:
+def strict_refusal(tally: Tally, name: str, detail: str) -> HsmError:
     """Return the strict mode's error for a finding that is recorded."""
     rule = FINDINGS[name]
+    evidence = Evidence.PROBED if tally.cluster_refuses(name) else rule.evidence
     # `(name` in the message is part of the protocol: Java's RefusalTexts matches it, and so do released jars.
-    reference = f"({rule.name}, {rule.evidence})"
-    if rule.evidence is Evidence.UNKNOWN:
+    reference = f"({rule.name}, {evidence})"
+    if evidence is Evidence.UNKNOWN:
         message = f"The strict mode refuses a program that {rule.use} {reference}. {rule.remedy}."
     else:
         message = f"Like AWS, the strict mode refuses a program that {rule.use} {reference}. {rule.remedy}."

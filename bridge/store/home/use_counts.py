@@ -25,9 +25,11 @@ from pathlib import Path
 from bridge.engine.findings.observations import LOST, Observation, Outcome, Tally, new_counter
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.locate.runs import KEPT_RUNS, run_digest
+from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.free_space import has_spare_room
 from bridge.store.disk.private_files import make_folder, open_shared
 from bridge.store.home.accepted_rows import is_accepted
+from bridge.store.home.probed_findings import read_probed
 from bridge.system.files import is_removed, make_private_folder, remove_open_file, write_at
 from bridge.system.locks import try_lock
 from bridge.typing_override import override
@@ -79,6 +81,11 @@ class Uses(Tally, Locking):
     @override
     def accepts(self, name: str) -> bool:
         return is_accepted(self._home, name)
+
+    @override
+    def cluster_refuses(self, name: str) -> bool | None:
+        with translate_errors(self._home):
+            return read_probed(self._home).get(name)
 
     @override
     def of_run(self, run: str) -> Uses:

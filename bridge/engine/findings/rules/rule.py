@@ -21,6 +21,7 @@ class Effect(StrEnum):
 class Evidence(StrEnum):
     """The evidence for AWS's behaviour."""
 
+    PROBED = "seen on your cluster"  # no rule has it: it comes from the result in a twin's folder
     SEEN = "seen"
     DOCUMENTED = "documented"
     INFERRED = "inferred"
@@ -33,7 +34,7 @@ class FindingRule(NamedTuple):
     Attributes:
         use: the program's action.
         source: the address of the page that says or shows what AWS does; empty if there is none.
-        fact: the program in tests/facts that tries it on a real cluster; empty if there is none.
+        fact: a conformance check that tries it on a real cluster; empty if there is none.
         text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
         unless_refused: advice that is added to the remedy only if the program has not met the refusal.
     """
