@@ -78,7 +78,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
       use(newKey, spec.getSharedInfo(), spec.getKeyAttributes());
     } else if (kdf != Mechanisms.KDF_NULL && keyingMaterial(parameters).isPresent()) {
       use(newKey, keyingMaterial(parameters).get(), null);
-      connection.recordFinding("ecdh-bouncycastle-spec", "");
+      connection.recordFinding("ecdh-bouncycastle-spec", "", ExceptionMapping::parameters);
     } else {
       throw new InvalidAlgorithmParameterException(
           "This key agreement takes a KeyAttributesMap"

@@ -120,7 +120,7 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
       encoded = keyEncoder.publicKey(requireNot(spec, PKCS8EncodedKeySpec.class));
     }
 
-    Key key =
+    HsmKey key =
         importKey(
             spec,
             Attributes.CLASS_PUBLIC_KEY,
@@ -128,7 +128,7 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
             Attributes.PUBLIC_KEY_INFO,
             encoded);
     if (key instanceof ECPublicKey && encoded.length < key.getEncoded().length) {
-      connection.recordFinding("more-key-specs", "compressed point");
+      recordUnlisted(key, "compressed point");
     }
     return (PublicKey) key;
   }
@@ -178,7 +178,7 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
       throw ExceptionMapping.notExtractable();
     }
     if (!(key instanceof PublicKey)) {
-      connection.recordFinding("more-key-specs", "getKeySpec");
+      connection.recordFinding("more-key-specs", "getKeySpec", ExceptionMapping::keySpec);
     }
 
     try {
@@ -236,6 +236,20 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
     return spec;
   }
 
+  /** Records that a valid key came in a form that AWS does not list. A refusal leaves no key. */
+  private void recordUnlisted(HsmKey key, String form) throws InvalidKeySpecException {
+    try {
+      connection.recordFinding("more-key-specs", form, ExceptionMapping::keySpec);
+    } catch (InvalidKeySpecException refusal) {
+      try {
+        connection.engine().destroy(key.handle());
+      } catch (HsmException e) {
+        refusal.addSuppressed(e);
+      }
+      throw refusal;
+    }
+  }
+
   private HsmKey importKey(KeySpec spec, long keyClass, long keyType, String name, byte[] encoded)
       throws InvalidKeySpecException {
     uses.finishes();
@@ -245,7 +259,7 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
       template.put(name, encoded);
       HsmKey key = KeyObjects.of(connection, connection.engine().importKey(template));
       if (LISTED_SPECS.stream().noneMatch(listed -> listed.isInstance(spec))) {
-        connection.recordFinding("more-key-specs", spec.getClass().getSimpleName());
+        recordUnlisted(key, spec.getClass().getSimpleName());
       }
       return key;
     } catch (HsmException e) {

@@ -74,7 +74,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
     }
 
     if (spec instanceof DESedeKeySpec && algorithm == SecretAlgorithm.DESEDE) {
-      connection.recordFinding("more-key-specs", "DESedeKeySpec");
+      connection.recordFinding("more-key-specs", "DESedeKeySpec", ExceptionMapping::keySpec);
       return importKey(null, ((DESedeKeySpec) spec).getKey());
     }
 
@@ -102,7 +102,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
       throw ExceptionMapping.notExtractable();
     }
 
-    connection.recordFinding("more-key-specs", "getKeySpec");
+    connection.recordFinding("more-key-specs", "getKeySpec", ExceptionMapping::keySpec);
     try {
       if (kind != null && kind.isAssignableFrom(SecretKeySpec.class)) {
         return new SecretKeySpec(encoded, key.getAlgorithm());

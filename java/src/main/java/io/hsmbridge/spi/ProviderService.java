@@ -140,8 +140,8 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
 
   /**
    * Returns whether the program itself looks this service up, and the strict mode refuses its name.
-   * JCA gets the service, so that {@link #newInstance} can give the reason. The only names that are
-   * refused are those of signatures.
+   * JCA gets the service, so that {@link #newInstance} can give the reason. Only signatures count:
+   * libraries look those up, to choose a format.
    */
   boolean isHiddenFromCaller() {
     if (finding == null || !row.type().equals("Signature") || !isLookUpOfProgram()) {
@@ -185,7 +185,10 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       }
       signature.uses.onUse = onUse;
     } else {
-      onUse.run();
+      if (hasFinding) {
+        observer.found(finding, requested, place, Work.NONE, ProviderService::noSuchAlgorithm);
+      }
+      observer.usedAlgorithm(family);
     }
   }
 

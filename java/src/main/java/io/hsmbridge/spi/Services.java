@@ -39,6 +39,19 @@ public final class Services {
   }
 
   /**
+   * Returns each {@code TYPE NAME} whose request is a finding. The probe asks a cluster for them.
+   */
+  public static List<String> namesWith(String finding) {
+    return TABLE.stream()
+        .flatMap(
+            row ->
+                Stream.concat(Stream.of(row.algorithm()), row.aliases().stream())
+                    .filter(name -> finding.equals(row.finding(name)))
+                    .map(name -> row.type() + " " + name))
+        .toList();
+  }
+
+  /**
    * Returns a service under the requested name or alias, or null if the strict mode hides it from
    * the caller or the provider cannot connect yet. For a missing service, see {@link
    * FallbackService}.
