@@ -155,7 +155,7 @@ update-locks:
 		--no-annotate --custom-compile-command "make update-locks" --output-file constraints.txt pyproject.toml
 
 clean:
-	@rm -rf .venv build dist .gradle java/*/build bridge/jvm/hsmbridge.jar bridge/speed/speed.jar .hypothesis .mypy_cache .pytest_cache .ruff_cache
+	@rm -rf .venv build dist .gradle java/*/build bridge/jvm/*.jar bridge/speed/speed.jar .hypothesis .mypy_cache .pytest_cache .ruff_cache
 	@find bridge java tests -name __pycache__ -type d -prune -exec rm -rf {} +
 
 # Both files are gone while pip works, so that after an interruption .venv is made anew.

@@ -1,4 +1,4 @@
-"""Compile java/src/main into bridge/jvm/hsmbridge.jar, and java/src/speed into bridge/speed/speed.jar.
+"""Compile the folders of java/src into the package's jars: the provider, its benchmark, and the probe.
 
 This is hatch's build hook; developers run ``python java/build_jar.py``. The jars are reproducible, and have a
 fingerprint of their sources, so that they are rebuilt only after a change.
@@ -27,17 +27,26 @@ ROOT = Path(__file__).resolve().parent.parent
 
 
 class Part(NamedTuple):
-    """A jar and its source folder below the root, with the title and the module name for its manifest."""
+    """A jar and its source folder below the root, with the names for its manifest."""
 
     jar: Path
     folder: Path
     title: str
     module: str | None = None
+    main_class: str | None = None
 
 
 PROVIDER = Part(Path("bridge/jvm/hsmbridge.jar"), Path("java/src/main"), "hsmbridge", "com.amazonaws.cloudhsm.jce")
 SPEED = Part(Path("bridge/speed/speed.jar"), Path("java/src/speed"), "hsmbridge speed")
 """Measures the provider, against which it is compiled."""
+
+PROBE = Part(
+    Path("bridge/jvm/hsmbridge-probe.jar"),
+    Path("java/src/probe"),
+    "hsmbridge probe",
+    main_class="hsmbridge.probe.Probe",
+)
+"""Runs the conformance checks with AWS's jar. It carries the provider's classes, to compare AWS's with them."""
 
 RULES = Path("bridge/locate/rules.properties")
 """The provider shares this table with Python."""
@@ -82,7 +91,7 @@ def _load(file: Path) -> Any:
 
 
 def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
-    """Build a jar unless it is up to date, and return its path; SPEED needs the provider's jar.
+    """Build a jar unless it is up to date, and return its path; the other parts need the provider's jar.
 
     Raises:
         BuildError: if there is no JDK, or the sources do not compile.
@@ -99,6 +108,10 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
             entries.update((path.relative_to(folder).as_posix(), path.read_bytes()) for path in _files(folder))
     if part is PROVIDER:
         entries[f"io/hsmbridge/locate/{RULES.name}"] = (root / RULES).read_bytes()
+    if part is PROBE:
+        with zipfile.ZipFile(root / PROVIDER.jar) as provider:
+            names = [name for name in provider.namelist() if name.startswith(("com/", "io/"))]
+            entries.update((f"hsmbridge/provider/{name}", provider.read(name)) for name in names)
 
     _write_jar(jar, entries, fingerprint)
     return jar
@@ -106,7 +119,7 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
 
 def build_all(root: Path = ROOT) -> None:
     """Build all jars."""
-    for part in (PROVIDER, SPEED):
+    for part in (PROVIDER, SPEED, PROBE):
         build(root, part)
 
 
@@ -139,7 +152,7 @@ def compile_sources(root: Path, classes: Path, part: Part, *, provider: Path, li
         arguments += ["-Xlint:all", "-Werror"]
     else:
         arguments += ["-nowarn", "-Xlint:none"]
-    if part is not PROVIDER:
+    if part is SPEED:
         arguments += ["-classpath", str(provider)]
 
     with tempfile.TemporaryDirectory(prefix="hsmbridge-sources-") as scratch:
@@ -163,6 +176,8 @@ def manifest(root: Path, part: Part = PROVIDER) -> bytes:
     }
     if part.module:
         attributes["Automatic-Module-Name"] = part.module
+    if part.main_class:
+        attributes["Main-Class"] = part.main_class
 
     lines = [f"{name}: {value}\r\n" for name, value in attributes.items()]
     return ("".join(lines) + "\r\n").encode("ascii")

@@ -6,8 +6,8 @@
 'CloudHSM'
 """
 
-from bridge.jvm.host import jar_path, start, stop
+from bridge.jvm.host import jar_path, probe_path, start, stop
 from bridge.jvm.jdk import NoJdk, find_jdk
 from bridge.jvm.tools import run_jarsigner, run_java, run_keytool
 
-__all__ = ["NoJdk", "find_jdk", "jar_path", "run_jarsigner", "run_java", "run_keytool", "start", "stop"]
+__all__ = ["NoJdk", "find_jdk", "jar_path", "probe_path", "run_jarsigner", "run_java", "run_keytool", "start", "stop"]

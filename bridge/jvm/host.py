@@ -31,13 +31,26 @@ def jar_path() -> Path:
     Raises:
         HsmError: ``FUNCTION_FAILED`` if it was not built.
     """
-    if not _JAR.is_file():
+    return _built(_JAR, "The provider's jar")
+
+
+def probe_path() -> Path:
+    """Return the path of the probe's jar.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if it was not built.
+    """
+    return _built(_JAR.with_name("hsmbridge-probe.jar"), "The probe")
+
+
+def _built(jar: Path, title: str) -> Path:
+    if not jar.is_file():
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            f"The provider's jar is missing at {_JAR}: in a clone of hsmbridge, run `make`, "
+            f"{title} is missing at {jar}: in a clone of hsmbridge, run `make`, "
             "or `pip install .` if you installed it that way. Both need a JDK.",
         )
-    return _JAR
+    return jar
 
 
 def start(

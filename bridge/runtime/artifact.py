@@ -19,7 +19,7 @@ from bridge.runtime.platforms import BY_CLASSIFIER, Platform
 
 _ROOT = Path(__file__).resolve().parents[2]
 _SOURCE_FILES = ("LICENSE", "README.md", "pyproject.toml", "java/build_jar.py")
-_SOURCE_FOLDERS = ("bridge", "java/src/main", "java/src/speed")
+_SOURCE_FOLDERS = ("bridge", "java/src/main", "java/src/probe", "java/src/speed")
 
 
 def build_artifact(target: Platform, jar: Path, cache: Path | None = None) -> None:

@@ -1,10 +1,14 @@
 """The commands of docs/conformance.md. There is no real cluster, so a tree stands in for AWS's client."""
 
+import json
 import shlex
 import sys
 
+from support.cli.command import run as hsmbridge
 from support.client_trees import Tree
 from support.docs.pages import Block, block
+from support.mounting import mount_namespace
+from support.needs import needs
 from support.paths import ROOT
 
 ONE_OF_EACH_INTERFACE = "AesKeySizeInBits aes_key_of_64_bits aes_key_of_8_bytes"
@@ -17,13 +21,33 @@ def run(tree: Tree, command: Block, options: str = "") -> str:
     return tree.ok("sh", "-c", f"{text.rstrip()} {options}")
 
 
+def copy_probe(tree: Tree, monkeypatch) -> None:
+    monkeypatch.chdir(tree.root.parent)
+    _, *arguments = block("probe-file").text.split()
+    assert hsmbridge(tree.root.with_name("no-home"), {}, *arguments).exit_code == 0
+
+
+@needs("mount")
+def test_the_probe_finds_the_installed_client(tree, monkeypatch):
+    copy_probe(tree, monkeypatch)
+    mounted = 'mount -t tmpfs tmpfs /opt && mkdir /opt/cloudhsm && mount --bind "$0" /opt/cloudhsm && exec "$@"'
+    command = [*block("probe-run").text.split(), "--yes", "--only", "AesKeySizeInBits"]
+
+    output = tree.ok(*mount_namespace(), "sh", "-c", mounted, tree.root, *command)
+
+    block("probe-output").assert_shows(output.rpartition("It was measured against hsmbridge")[0])
+    assert json.loads((tree.root.parent / "hsmbridge-probe.json").read_text())["emulated"] is True
+
+
 def test_the_checks_run_against_an_installed_client(tree):
     output = run(tree, block("conformance-run"), f"--yes --only {ONE_OF_EACH_INTERFACE}")
 
     block("conformance-output").assert_shows(output)
+    clients = json.loads((tree.root.parent / "facts.json").read_text())["clients"]
+    assert clients == {"java": "5.18.0", "pkcs11": "5.18", "cli": "5.18.1"}
 
 
-def test_classes_are_compared_without_a_cluster(new_tree):
-    run(new_tree, block("conformance-classes"))
+def test_classes_are_compared_without_a_cluster(new_tree, monkeypatch):
+    copy_probe(new_tree, monkeypatch)
 
-    assert "## Public classes" in (new_tree.root.parent / "facts.md").read_text()
+    assert "0 with another signature" in run(new_tree, block("probe-classes"))

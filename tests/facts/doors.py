@@ -1,4 +1,4 @@
-"""Prepare the worker of each door, compiling its facts if needed."""
+"""Prepare the worker of each door but Java, compiling its facts if needed."""
 
 from __future__ import annotations
 
@@ -8,36 +8,11 @@ import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from bridge.jvm import find_jdk
 from bridge.pkcs11 import build
 from facts.fact import HERE, Door, Fact
 from facts.worker import NotStarted, Worker
-from support.short_lived import QUICK_START, for_tool
 
 _WORKERS = HERE / "workers"
-_LIBRARIES = "/opt/cloudhsm/lib"  # the native part of AWS's jar
-
-
-def java(
-    facts: Sequence[Fact], classpath: str, environment: Mapping[str, str], prefix: str, folder: Path
-) -> tuple[Worker, dict[str, str]]:
-    """Compile programs against a provider's jar. Return the worker, and the compiler errors by fact name."""
-    jdk = find_jdk()
-    javac = [str(jdk / "bin/javac"), *for_tool(*QUICK_START), "-proc:none", "-nowarn"]
-    sources = {str(fact.path): fact.name for fact in facts}
-    failures: dict[str, str] = {}
-    while True:
-        files = [str(_WORKERS / "RunFacts.java"), *sources]
-        ran = subprocess.run([*javac, "-cp", classpath, "-d", str(folder), *files], capture_output=True, text=True)
-        if ran.returncode == 0:
-            break
-        errors = re.findall(r"^(.+\.java):\d+: error: (.+)", ran.stderr, re.MULTILINE)
-        bad = {file: reason for file, reason in reversed(errors) if file in sources}
-        if not bad:
-            raise NotStarted(f"the programs do not compile: {_first_error(ran.stderr)}")
-        failures |= {sources.pop(file): f"does not compile: {reason}" for file, reason in bad.items()}
-    options = [*QUICK_START, f"-Djava.library.path={_LIBRARIES}", "-cp", f"{folder}:{classpath}"]
-    return Worker([str(jdk / "bin/java"), *options, "RunFacts", prefix], environment, folder), failures
 
 
 def pkcs11(facts: Sequence[Fact], module: str, environment: Mapping[str, str], prefix: str, folder: Path) -> Worker:
@@ -45,8 +20,9 @@ def pkcs11(facts: Sequence[Fact], module: str, environment: Mapping[str, str], p
     lines = []
     for fact in facts:
         lines += [f"#define fact {fact.name}", f'#include "{fact.path}"', "#undef fact"]
-    table = ", ".join(f'{{"{fact.name}", {fact.name}}}' for fact in facts)
-    lines.append(f"static const struct {{ const char *name; CK_RV (*run)(CK_SESSION_HANDLE); }} FACTS[] = {{{table}}};")
+    table = ", ".join(f'{{"{fact.name}", {fact.name}, {int(fact.is_persistent)}}}' for fact in facts)
+    fields = "const char *name; CK_RV (*run)(CK_SESSION_HANDLE); bool is_persistent;"
+    lines.append(f"static const struct {{ {fields} }} FACTS[] = {{{table}}};")
     constants = (build.HEADERS / "pkcs11_constants.h").read_text(encoding="utf-8")
     codes = ", ".join(f'{{{name}, "{name}"}}' for name in re.findall(r"#define (CKR_\w+) 0x", constants))
     lines.append(f"static const struct {{ CK_RV code; const char *name; }} CODES[] = {{{codes}}};")

@@ -16,10 +16,6 @@ from click.testing import CliRunner
 
 from bridge.cli import cli
 from bridge.cli.configuration.editor import ConfigEditor
-from bridge.engine.findings.rules.rule import Effect
-from bridge.engine.findings.rules.table import DOORS
-from bridge.production.judge import judge
-from bridge.store.home.use_counts import read_uses
 from bridge.testing.hsm import TemporaryHsm
 
 _COMMAND = Path(sys.executable).with_name("hsmbridge")
@@ -45,14 +41,6 @@ def strict_environment(environment: Mapping[str, str]) -> dict[str, str]:
     file.cluster(None)["options"] = {"disable_key_availability_check": True}
     file.write()
     return {**environment, "HSMBRIDGE_AS_AWS": "true", "HSMBRIDGE_CONFIG": str(file.path)}
-
-
-def refused_findings(environment: Mapping[str, str]) -> list[str]:
-    """Return the findings that Java programs used although AWS is listed as refusing them, with their places."""
-    names = {row.name for row in DOORS["JCE"] if row.effect is Effect.REFUSE}
-    uses = read_uses(Path(environment["HSMBRIDGE_HOME"]))
-    found = [each for each in judge(uses).findings if each["row"] in names and each["verdict"] != "passes"]
-    return sorted(f"{each['row']} at {place}" for each in found for place in each["places"] or [""])
 
 
 @contextmanager

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -36,21 +37,34 @@ class Source(StrEnum):
 
 
 class Malformed(Exception):
-    """A fact does not begin with the three header lines."""
+    """A fact lacks its description."""
 
 
-_SUFFIXES = {Door.JAVA: "*.java", Door.PKCS11: "*.c", Door.CLI: "*.sh", Door.AWS: "*.py"}
+_SUFFIXES = {Door.JAVA: "[A-Z]*.java", Door.PKCS11: "*.c", Door.CLI: "*.sh", Door.AWS: "*.py"}
 _HEAD = re.compile(
     r"(?:#|//) (?P<summary>.+)\n"
-    r"(?:#|//) Source: (?P<source>seen|documented|inferred)(?P<where>.*)\n"
+    r"(?:#|//) Source: (?P<source>.+)\n"
     r"(?:#|//) Prints: (?P<prints>.+)\n"
-    r"(?:(?:#|//) Prints in FIPS mode: (?P<in_fips>.+)\n)?"
+    r"(?:(?:#|//) Prints in FIPS mode: (?P<inFips>.+)\n)?"
+    r"(?:(?:#|//) Needs: (?P<needs>.+)\n)?"
 )
+_ANNOTATION = re.compile(r"^@Fact\((.*?)\)\nfinal class", re.DOTALL | re.MULTILINE)
+_ELEMENT = re.compile(r'(\w+) =\s+("(?:[^"\\]|\\.)*"|true)')
+_SOURCE = re.compile(r"(seen|documented|inferred)[, ]*(.*)")
+
+_PERSISTENT = "persistent keys"
+_NON_FIPS = "non-FIPS mode"
 
 
 @dataclass(frozen=True)
 class Fact:
-    """The header of a program. ``prints`` and ``in_fips`` are its output with AWS, where ``…`` matches any text."""
+    """The description of a program.
+
+    Attributes:
+        prints: its output with hsmbridge's strict mode, where ``…`` matches any text; ``in_fips`` for that mode.
+        finding: the finding that it settles; empty if there is none.
+        is_persistent: whether it creates persistent keys or lists the user's keys, and so runs only on request.
+    """
 
     path: Path
     summary: str
@@ -58,6 +72,9 @@ class Fact:
     where: str
     prints: str
     in_fips: str
+    finding: str
+    is_persistent: bool
+    needs_non_fips: bool
 
     @property
     def name(self) -> str:
@@ -67,19 +84,41 @@ class Fact:
         return self.in_fips if fips else self.prints
 
     def holds(self, seen: str, fips: bool) -> bool:
-        """Return whether the output matches the output with AWS."""
+        """Return whether the output is the expected one."""
         parts = self.expected(fips).split("…")
         return re.fullmatch(".*".join(map(re.escape, parts)), seen, re.DOTALL) is not None
 
 
 def read(path: Path) -> Fact:
-    """Parse the header of a program."""
-    head = _HEAD.match(path.read_text(encoding="utf-8"))
-    if head is None:
-        raise Malformed(f"{path}: the first lines must say what AWS does, then 'Source: …' and 'Prints: …'.")
-    prints = head["prints"]
-    where = head["where"].lstrip(", ")
-    return Fact(path, head["summary"], Source(head["source"]), where, prints, head["in_fips"] or prints)
+    """Parse the first lines of a program, or in Java its annotation; raises Malformed."""
+    text = path.read_text(encoding="utf-8")
+    head = _annotation(text) if path.suffix == ".java" else _first_lines(text)
+    source = _SOURCE.fullmatch(head.get("source", ""))
+    needs = set(filter(None, head.get("needs", "").split(", ")))
+    if source is None or not needs <= {_PERSISTENT, _NON_FIPS}:
+        raise Malformed(f"{path} must say what AWS does, its source and its output, as CONTRIBUTING.md describes.")
+
+    return Fact(
+        path,
+        head["summary"],
+        Source(source[1]),
+        source[2],
+        head["prints"],
+        head.get("inFips") or head["prints"],
+        head.get("finding", ""),
+        is_persistent=_PERSISTENT in needs or "persistent" in head,
+        needs_non_fips=_NON_FIPS in needs,
+    )
+
+
+def _first_lines(text: str) -> dict[str, str]:
+    head = _HEAD.match(text)
+    return head.groupdict("") if head else {}
+
+
+def _annotation(text: str) -> dict[str, str]:
+    elements = _ELEMENT.findall("".join(_ANNOTATION.findall(text)))
+    return {name: str(json.loads(value)) for name, value in elements}
 
 
 def facts_of(door: Door, only: Iterable[str] = ()) -> list[Fact]:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
 
-from facts.fact import Door, Fact
-from facts.public_classes import Comparison
+from bridge.twin.probe_results import CheckOutcome
+from facts.fact import Door
+from facts.results import Classes, Run
 
 _PRIVATE = (
     (re.compile(r"\b\d{1,3}(?:\.\d{1,3}){3}\b"), "ADDRESS"),
@@ -17,26 +17,12 @@ _PRIVATE = (
     (re.compile(r"(?<![^\s'\"(=])/(?:[^\s/:]+/)+"), ""),  # folders
 )
 
-
-@dataclass(frozen=True)
-class Result:
-    """A fact and the output of its program."""
-
-    door: Door
-    fact: Fact
-    expected: str
-    seen: str
-    holds: bool
-
-
-@dataclass(frozen=True)
-class Run:
-    """The results of one door, or the reason why nothing ran."""
-
-    door: Door
-    with_what: str
-    results: Sequence[Result] = ()
-    failure: str = ""
+_CLASS_LISTS = {
+    "do-not-link": "Another signature, so that a call does not link",
+    "only-aws": "Only AWS's jar has",
+    "only-hsmbridge": "Only hsmbridge's jar has",
+    "unreadable": "Classes of AWS's jar that could not be loaded",
+}
 
 
 def without_secrets(text: str, secrets: Iterable[str]) -> str:
@@ -48,41 +34,54 @@ def without_secrets(text: str, secrets: Iterable[str]) -> str:
     return text
 
 
-def write(runs: Sequence[Run], fips: bool, classes: Comparison | None = None) -> str:
+def write(runs: Sequence[Run], fips: bool, classes: Classes | None = None) -> str:
     """Return the report in Markdown."""
     lines = ["# Conformance checks of AWS CloudHSM and KMS", ""]
-    lines += [f"HSM in {'FIPS' if fips else 'non-FIPS'} mode", ""] if any(r.door is not Door.AWS for r in runs) else []
-    lines += ["| interface | run with | same | different |", "| --- | --- | --- | --- |"] if runs else []
+    if any(run.door is not Door.AWS for run in runs):
+        lines += [f"HSM in {'FIPS' if fips else 'non-FIPS'} mode", ""]
+    if runs:
+        lines += ["| interface | run with | same | different | not settled | skipped |", "| --- " * 6 + "|"]
     for run in runs:
-        held = sum(result.holds for result in run.results)
-        lines.append(f"| {run.door} | {run.with_what} | {held} | {len(run.results) - held} |")
-    lines += [f"\nNo conformance check for {run.door} ran: {run.failure}" for run in runs if run.failure]
-    results = [result for run in runs for result in run.results]
-    if differing := [result for result in results if not result.holds]:
-        lines += ["", "## Different", ""]
-        for result in differing:
-            fact = result.fact
-            source = ", ".join(filter(None, [fact.source, fact.where]))
-            lines += [f"### {result.door}/{fact.path.name}", "", f"{fact.summary} ({source})", ""]
-            lines += [f"- expected: {_code(result.expected)}", f"- seen: {_code(result.seen)}", ""]
+        counts = " | ".join(str(run.count(outcome)) for outcome in CheckOutcome)
+        lines.append(f"| {run.door} | {run.with_what} | {counts} |")
+    lines += [f"\nThe conformance checks for {run.door} have stopped: {run.failure}" for run in runs if run.failure]
+
+    lines += _details("Different", runs, CheckOutcome.DIFFERENT, fips)
+    lines += _details("Not settled", runs, CheckOutcome.NOT_SETTLED, fips)
     if classes:
         lines += _class_section(classes)
-    if holding := [result for result in results if result.holds]:
+
+    same = [(run.door, each.fact) for run in runs for each in run.results if each.outcome is CheckOutcome.SAME]
+    if same:
         lines += ["", "## The same", ""]
-        lines += [f"- {result.door}/{result.fact.path.name}: {result.fact.summary}" for result in holding]
+        lines += [f"- {door}/{fact.path.name}: {fact.summary}" for door, fact in same]
     return "\n".join(lines).rstrip() + "\n"
 
 
-def _class_section(classes: Comparison) -> list[str]:
-    lines = ["", "## Public classes", "", classes.summary]
-    parts = {
-        "Only AWS's jar has": classes.only_aws,
-        "Only hsmbridge's jar has": classes.only_ours,
-        "Classes of AWS's jar that could not be loaded": classes.unreadable,
-    }
-    for heading, names in parts.items():
-        if names:
-            lines += ["", f"### {heading}", "", *(f"- {_code(name)}" for name in names)]
+def class_summary(classes: Classes) -> str:
+    """Return one sentence with the numbers."""
+    return (
+        f"Public classes and members: {len(classes['do-not-link'])} with another signature, "
+        f"{len(classes['only-aws'])} only in AWS's jar, {len(classes['only-hsmbridge'])} only in hsmbridge's."
+    )
+
+
+def _details(heading: str, runs: Sequence[Run], outcome: CheckOutcome, fips: bool) -> list[str]:
+    lines = []
+    for run in runs:
+        for result in (each for each in run.results if each.outcome is outcome):
+            fact = result.fact
+            source = ", ".join(filter(None, [fact.source, fact.where]))
+            lines += [f"### {run.door}/{fact.path.name}", "", f"{fact.summary} ({source})", ""]
+            lines += [f"- expected: {_code(fact.expected(fips))}", f"- seen: {_code(result.seen)}", ""]
+    return ["", f"## {heading}", "", *lines] if lines else []
+
+
+def _class_section(classes: Classes) -> list[str]:
+    lines = ["", "## Public classes", "", class_summary(classes)]
+    for field, heading in _CLASS_LISTS.items():
+        if classes[field]:
+            lines += ["", f"### {heading}", "", *(f"- {_code(name)}" for name in classes[field])]
     return lines
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from bridge.engine.findings.rules.table import FINDINGS
+from bridge.twin.plan import plan_of
 from facts.fact import Door, read
 from facts.worker import NotStarted, Worker
 from support.conformance import run
@@ -15,22 +16,22 @@ from support.waiting import PATIENCE
 
 pytestmark = pytest.mark.programs
 
+CAROL = {"HSM_USER": "carol", "HSM_PASSWORD": "correct-horse"}
+
 
 def test_every_fact_holds(tmp_path: Path) -> None:
     output = run(tmp_path)
+
     assert "## Different" not in output
-    # AWS accepts the other programs, so any further refused finding would be a wrong row in the table.
-    # The Java programs share a JVM, so a later ECDSA signature counts as the fallback of NoP1363Format.
-    used = re.findall(r"caused the finding (\S+) at (\w*)", output)
-    assert used == [
-        ("cbc-unwrap-zero-iv", "CbcUnwrapWithZeroIv"),
-        ("ecdh-plain-key", "EcdhWithoutKdf"),
-        ("key-without-label", "KeyWithoutLabel"),
-        ("ml-dsa-import", "MlDsaImport"),
-        ("one-label-for-a-pair", "PairWithOneLabel"),
-        ("one-label-for-a-pair", "TwoKeysWithOneLabel"),
-        ("software-key-in-init", "WrapOfSoftwareKey"),
+    assert "## Not settled" not in output
+    assert re.findall(r"^\| (\w+) \| .* \| 0 \| 0 \| (\d+) \|$", output, re.MULTILINE) == [
+        ("java", "1"),  # the client reads no keys in clear
+        ("pkcs11", "0"),
+        ("cli", "0"),
+        ("aws", "0"),
     ]
+    (note,) = plan_of([tmp_path / "facts.json"]).notes
+    assert "measured against hsmbridge itself" in note
 
 
 def test_the_compatibility_page_agrees_with_the_facts() -> None:
@@ -52,12 +53,13 @@ def test_the_fact_that_a_rule_names_exists(fact: str) -> None:
 
 def test_a_report_shows_differences_but_no_account_data(tmp_path: Path) -> None:
     command = tmp_path / "cloudhsm-cli"
-    command.write_text('#!/bin/sh\necho "$CLOUDHSM_PIN, 10.1.2.3, 123456789012, /home/carol/x" >&2\n')
+    command.write_text('#!/bin/sh\necho "$CLOUDHSM_PIN, 10.1.2.3, 123456789012, /home/carol/x, hsm.example" >&2\n')
     command.chmod(0o700)
-    report = run(tmp_path, "--cli", command, "--yes", code=1, HSM_USER="carol", HSM_PASSWORD="correct-horse")
+    report = run(tmp_path, "--cli", command, "--yes", "--pause", "0", code=1, **CAROL)
     assert "- seen: `SECRET, ADDRESS, ACCOUNT, x" in report
     assert "carol" not in report
     assert "correct-horse" not in report
+    assert not re.search("carol|horse|10[.]1|example|fact-", (tmp_path / "facts.json").read_text())
 
 
 def test_nothing_runs_against_a_real_cluster_without_consent(tmp_path: Path) -> None:
@@ -78,10 +80,11 @@ def test_a_fact_that_crashes_or_hangs_does_not_stop_the_others(tmp_path: Path) -
     worker = Worker(["sh", "-c", WORKER, "worker"], os.environ, tmp_path)
     assert worker.run(["one", "ends", "waits", "two"], 5) == {
         "one": "seen",
-        "ends": "the program ended with code 3: out of memory",
-        "waits": "no answer in 5 seconds",
+        "ends": "not settled: the program ended with code 3: out of memory",
+        "waits": "not settled: no answer in 5 seconds",
         "two": "seen",
     }
+    assert worker.crashed == ["ends", "waits"]
 
 
 def test_a_login_that_fails_is_not_repeated(tmp_path: Path) -> None:

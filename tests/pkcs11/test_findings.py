@@ -406,6 +406,7 @@ def test_the_facts_hold_in_strict_mode(pristine_home, tmp_path):
         module = Module(build.build(), daemon)
         answer(run(daemon.home, {}, "cluster", "add-hsm"))
         facts = (sys.executable, HERE / "run.py", "--module", module.path, "--yes", "--out", tmp_path / "md")
+        facts += ("--persistent-keys", "--pause", "0")
         module.run("env", STRICT, *map("=".join, command.ALICE.items()), *facts)
         # AWS accepts the other programs, so any further refused finding would be a wrong row in the table.
         used = {name for name, _ in recorded(module, set(filter(Strictness.ON.refuses, FINDINGS)))}

@@ -120,23 +120,26 @@ java = JdkTool(
 
 @click.command(epilog="It reads no environment variable.")
 @file_option("--out", text="Copy the jar there instead; - is standard output.")
-def jar(out: Path | None) -> None:
+@click.option("--probe", is_flag=True, help="Take the probe instead, which measures a real cluster for a twin.")
+def jar(out: Path | None, probe: bool) -> None:
     """Print the path of the provider's jar, to compile against.
 
     Example:
       javac -cp "$(hsmbridge jar)" Main.java
       kubectl exec deploy/hsm -- hsmbridge jar --out - >hsmbridge.jar
+      hsmbridge jar --probe --out .
     """
     from bridge.cli.terminal.files import write
-    from bridge.jvm import jar_path
+    from bridge.jvm import jar_path, probe_path
 
+    file = probe_path() if probe else jar_path()
     if out is None:
-        click.echo(jar_path())
+        click.echo(file)
     elif out != Path("-"):
         if out.is_dir():
-            out /= jar_path().name
-        write(out, jar_path().read_bytes())
+            out /= file.name
+        write(out, file.read_bytes())
     elif is_terminal(sys.stdout):
         raise click.UsageError("A terminal would damage the jar: write it to a file, without -t of `docker exec`.")
     else:
-        click.echo(jar_path().read_bytes(), nl=False)
+        click.echo(file.read_bytes(), nl=False)

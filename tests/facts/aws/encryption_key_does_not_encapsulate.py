@@ -4,4 +4,5 @@
 import boto3
 
 kms = boto3.client("kms")
-kms.encapsulate(KeyId=kms.create_key()["KeyMetadata"]["KeyId"], EncapsulationAlgorithm="ML_KEM")
+key = kms.create_key()["KeyMetadata"]["KeyId"]
+kms.encapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM")

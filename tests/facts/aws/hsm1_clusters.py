@@ -1,6 +1,6 @@
 # Clusters of hsm1.medium can no longer be created.
 # Source: seen, https://github.com/RadiumGu/pix-proxy-samples/blob/HEAD/README-CloudHSM.md
-# Prints: CloudHsmInvalidRequestException: …
+# Prints: CloudHsmInvalidRequestException: …HsmType is not supported…
 import boto3
 
 cloudhsm = boto3.client("cloudhsmv2")

@@ -8,7 +8,7 @@ import boto3
 
 client = boto3.client("kms")
 with patch("botocore.auth.get_current_datetime", lambda: datetime.now(UTC) - timedelta(minutes=4)):
-    client.list_keys()
+    client.generate_random(NumberOfBytes=1)
 print("taken")
 with patch("botocore.auth.get_current_datetime", lambda: datetime.now(UTC) - timedelta(minutes=6)):
-    client.list_keys()
+    client.generate_random(NumberOfBytes=1)

@@ -1,6 +1,7 @@
 // The library does not store certificates unless it is configured for that.
 // Source: seen, SDK 5.18, https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm
 // Prints: CKR_FUNCTION_FAILED
+// Needs: persistent keys
 #include "fact.h"
 
 CK_RV fact(CK_SESSION_HANDLE session) {

@@ -14,9 +14,9 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     memcpy(padded + sizeof padded - 7, "\0secret", 7);
     CK_ULONG length = sizeof encrypted, text_length = sizeof text;
     CK_MECHANISM unpadded = {CKM_RSA_X_509, NULL, 0}, pkcs1 = {CKM_RSA_PKCS, NULL, 0};
-    CK_RV code = f->C_EncryptInit(session, &unpadded, public);
-    if (!code) code = f->C_Encrypt(session, padded, sizeof padded, encrypted, &length);
-    if (!code) code = f->C_DecryptInit(session, &pkcs1, private);
+    OK(f->C_EncryptInit(session, &unpadded, public));
+    OK(f->C_Encrypt(session, padded, sizeof padded, encrypted, &length));
+    CK_RV code = f->C_DecryptInit(session, &pkcs1, private);
     if (!code) code = f->C_Decrypt(session, encrypted, length, text, &text_length);
     printf("%s ", text);
     return code;

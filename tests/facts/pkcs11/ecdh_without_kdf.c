@@ -8,8 +8,7 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     ec_pair(session, &public, &private);
     CK_BYTE point[67];
     CK_ATTRIBUTE asked[] = {{CKA_EC_POINT, point, sizeof point}};
-    CK_RV code = f->C_GetAttributeValue(session, public, asked, 1);
-    if (code) return code;
+    OK(f->C_GetAttributeValue(session, public, asked, 1));
     CK_ECDH1_DERIVE_PARAMS parameters = {CKD_NULL, 0, NULL, sizeof point, point};
     CK_OBJECT_CLASS class = CKO_SECRET_KEY;
     CK_KEY_TYPE type = CKK_GENERIC_SECRET;

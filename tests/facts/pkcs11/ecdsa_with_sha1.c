@@ -9,6 +9,8 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     ec_pair(session, &public, &private);
     CK_BYTE data[1] = {0}, signature[64];
     CK_ULONG length = sizeof signature;
+    OK(f->C_SignInit(session, &(CK_MECHANISM){CKM_ECDSA_SHA256, NULL, 0}, private));
+    OK(f->C_Sign(session, data, sizeof data, signature, &length));
     CK_RV code = f->C_SignInit(session, &(CK_MECHANISM){CKM_ECDSA_SHA1, NULL, 0}, private);
     return code ? code : f->C_Sign(session, data, sizeof data, signature, &length);
 }

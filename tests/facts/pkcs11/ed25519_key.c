@@ -9,5 +9,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ATTRIBUTE template[] = {{CKA_EC_PARAMS, ed25519, sizeof ed25519}};
     CK_MECHANISM generation = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
     CK_OBJECT_HANDLE public, private;
+    ec_pair(session, &public, &private);
     return f->C_GenerateKeyPair(session, &generation, template, 1, NULL, 0, &public, &private);
 }

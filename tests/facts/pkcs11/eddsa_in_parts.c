@@ -1,7 +1,7 @@
 // Pure Ed25519 takes no data in parts. The code is inferred.
 // Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-mechanisms.html
 // Prints: CKR_FUNCTION_NOT_SUPPORTED
-// Prints in FIPS mode: CKR_ATTRIBUTE_VALUE_INVALID
+// Needs: non-FIPS mode
 #include "fact.h"
 
 CK_RV fact(CK_SESSION_HANDLE session) {
@@ -9,7 +9,7 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_MECHANISM generation = {CKM_EC_KEY_PAIR_GEN, NULL, 0}, eddsa = {CKM_CLOUDHSM_EDDSA, NULL, 0};
     CK_ATTRIBUTE of_public = BYTES(CKA_EC_PARAMS, ed25519), of_private = FLAG(CKA_SIGN, yes);
     CK_OBJECT_HANDLE public, private;
-    CK_RV code = f->C_GenerateKeyPair(session, &generation, &of_public, 1, &of_private, 1, &public, &private);
-    if (!code) code = f->C_SignInit(session, &eddsa, private);
-    return code ? code : f->C_SignUpdate(session, TEXT("part"));
+    OK(f->C_GenerateKeyPair(session, &generation, &of_public, 1, &of_private, 1, &public, &private));
+    OK(f->C_SignInit(session, &eddsa, private));
+    return f->C_SignUpdate(session, TEXT("part"));
 }

@@ -10,5 +10,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ATTRIBUTE template[] = {FLAG(CKA_MODULUS_BITS, bits), BYTES(CKA_PUBLIC_EXPONENT, exponent),
                                FLAG(CKA_EXTRACTABLE, yes)};
     CK_OBJECT_HANDLE public, private;
+    rsa_pair(session, &public, &private);
     return f->C_GenerateKeyPair(session, &generation, template, COUNT(template), NULL, 0, &public, &private);
 }

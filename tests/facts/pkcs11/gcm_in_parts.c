@@ -8,6 +8,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ULONG length = sizeof encrypted;
     CK_GCM_PARAMS parameters = {.pIv = iv, .ulIvLen = 12, .ulIvBits = 96, .ulTagBits = 128};
     CK_MECHANISM gcm = {CKM_AES_GCM, &parameters, sizeof parameters};
-    CK_RV code = f->C_EncryptInit(session, &gcm, aes_key(session));
-    return code ? code : f->C_EncryptUpdate(session, data, sizeof data, encrypted, &length);
+    OK(f->C_EncryptInit(session, &gcm, aes_key(session)));
+    return f->C_EncryptUpdate(session, data, sizeof data, encrypted, &length);
 }

@@ -7,5 +7,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ULONG length = 1024;
     CK_ATTRIBUTE template[] = {{CKA_VALUE_LEN, &length, sizeof length}};
     CK_OBJECT_HANDLE key;
+    generic_secret(session);
     return f->C_GenerateKey(session, &(CK_MECHANISM){CKM_GENERIC_SECRET_KEY_GEN, NULL, 0}, template, 1, &key);
 }

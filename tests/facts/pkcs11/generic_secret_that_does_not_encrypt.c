@@ -9,5 +9,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_BBOOL encrypts = CK_FALSE;
     CK_ATTRIBUTE template[] = {FLAG(CKA_VALUE_LEN, length), FLAG(CKA_ENCRYPT, encrypts)};
     CK_OBJECT_HANDLE key;
+    generic_secret(session);
     return f->C_GenerateKey(session, &generation, template, COUNT(template), &key);
 }

@@ -8,5 +8,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_KEY_TYPE type = CKK_SHA256_HMAC;
     CK_ATTRIBUTE template[] = {{CKA_VALUE_LEN, &length, sizeof length}, {CKA_KEY_TYPE, &type, sizeof type}};
     CK_OBJECT_HANDLE key;
+    generic_secret(session);
     return f->C_GenerateKey(session, &(CK_MECHANISM){CKM_GENERIC_SECRET_KEY_GEN, NULL, 0}, template, 2, &key);
 }

@@ -1,6 +1,6 @@
 // HMAC with SHA-256 accepts at most 16,288 bytes of data. The code is inferred.
 // Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/pkcs11-mechanisms.html
-// Prints: 16288 bytes: 0x0, one more: CKR_DATA_LEN_RANGE
+// Prints: CKR_DATA_LEN_RANGE
 #include "fact.h"
 
 CK_RV fact(CK_SESSION_HANDLE session) {
@@ -12,10 +12,9 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ULONG size = 32;
     CK_ATTRIBUTE template[] = {{CKA_VALUE_LEN, &size, sizeof size}};
     CK_MECHANISM generation = {CKM_GENERIC_SECRET_KEY_GEN, NULL, 0};
-    CK_RV code = f->C_GenerateKey(session, &generation, template, 1, &key);
-    if (!code) code = f->C_SignInit(session, &hmac, key);
-    if (code) return code;
-    printf("16288 bytes: 0x%lx, one more: ", f->C_Sign(session, data, 16288, mac, &length));
-    code = f->C_SignInit(session, &hmac, key);
-    return code ? code : f->C_Sign(session, data, 16289, mac, &length);
+    OK(f->C_GenerateKey(session, &generation, template, 1, &key));
+    OK(f->C_SignInit(session, &hmac, key));
+    OK(f->C_Sign(session, data, 16288, mac, &length));
+    OK(f->C_SignInit(session, &hmac, key));
+    return f->C_Sign(session, data, 16289, mac, &length);
 }

@@ -9,6 +9,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_BYTE value[32] = {1};
     CK_ATTRIBUTE template[] = {FLAG(CKA_CLASS, class), FLAG(CKA_KEY_TYPE, type), BYTES(CKA_VALUE, value)};
     CK_OBJECT_HANDLE key;
-    CK_RV code = f->C_CreateObject(session, template, COUNT(template), &key);
-    return code ? code : f->C_SignInit(session, &(CK_MECHANISM){CKM_SHA256_HMAC, NULL, 0}, key);
+    OK(f->C_CreateObject(session, template, COUNT(template), &key));
+    return f->C_SignInit(session, &(CK_MECHANISM){CKM_SHA256_HMAC, NULL, 0}, key);
 }

@@ -7,6 +7,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ATTRIBUTE curve[] = {{CKA_EC_PARAMS, P256, sizeof P256}};
     CK_MECHANISM generation = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
     CK_OBJECT_HANDLE public, private;
-    CK_RV code = f->C_GenerateKeyPair(session, &generation, curve, 1, NULL, 0, &public, &private);
-    return code ? code : f->C_SignInit(session, &(CK_MECHANISM){CKM_ECDSA, NULL, 0}, private);
+    OK(f->C_GenerateKeyPair(session, &generation, curve, 1, NULL, 0, &public, &private));
+    return f->C_SignInit(session, &(CK_MECHANISM){CKM_ECDSA, NULL, 0}, private);
 }

@@ -8,6 +8,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_BYTE iv[16] = {1};
     CK_ULONG length = sizeof encrypted;
     CK_MECHANISM cbc = {CKM_AES_CBC_PAD, iv, sizeof iv};
-    CK_RV code = f->C_EncryptInit(session, &cbc, aes_key(session));
-    return code ? code : f->C_Encrypt(session, data, sizeof data, encrypted, &length);
+    OK(f->C_EncryptInit(session, &cbc, aes_key(session)));
+    return f->C_Encrypt(session, data, sizeof data, encrypted, &length);
 }

@@ -8,5 +8,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ATTRIBUTE template[] = {{CKA_EC_PARAMS, P256, sizeof P256}, {CKA_PRIVATE, &no, sizeof no}};
     CK_MECHANISM generation = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
     CK_OBJECT_HANDLE public, private;
+    ec_pair(session, &public, &private);
     return f->C_GenerateKeyPair(session, &generation, template, 2, NULL, 0, &public, &private);
 }

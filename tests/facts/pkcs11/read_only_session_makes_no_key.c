@@ -4,12 +4,11 @@
 #include "fact.h"
 
 CK_RV fact(CK_SESSION_HANDLE session) {
-    CK_RV code = f->C_OpenSession(slot(), CKF_SERIAL_SESSION, NULL, NULL, &session);
-    if (code) return code;
+    OK(f->C_OpenSession(slot(), CKF_SERIAL_SESSION, NULL, NULL, &session));
     CK_ULONG length = 32;
     CK_ATTRIBUTE template[] = {{CKA_VALUE_LEN, &length, sizeof length}};
     CK_OBJECT_HANDLE key;
-    code = f->C_GenerateKey(session, &(CK_MECHANISM){CKM_AES_KEY_GEN, NULL, 0}, template, 1, &key);
+    CK_RV code = f->C_GenerateKey(session, &(CK_MECHANISM){CKM_AES_KEY_GEN, NULL, 0}, template, 1, &key);
     f->C_CloseSession(session);
     return code;
 }

@@ -12,8 +12,7 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_MECHANISM wrap = {CKM_RSA_AES_KEY_WRAP, &parameters, sizeof parameters};
     CK_BYTE wrapped[1000];
     CK_ULONG length = sizeof wrapped;
-    CK_RV code = f->C_WrapKey(session, &wrap, wrapping, private, wrapped, &length);
-    if (code) return code;
+    OK(f->C_WrapKey(session, &wrap, wrapping, private, wrapped, &length));
     CK_OBJECT_CLASS class = CKO_PRIVATE_KEY;
     CK_KEY_TYPE type = CKK_EC;
     CK_ATTRIBUTE template[] = {{CKA_CLASS, &class, sizeof class}, {CKA_KEY_TYPE, &type, sizeof type}};

@@ -12,5 +12,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     };
     CK_MECHANISM generation = {CKM_RSA_PKCS_KEY_PAIR_GEN, NULL, 0};
     CK_OBJECT_HANDLE public, private;
+    rsa_pair(session, &public, &private);
     return f->C_GenerateKeyPair(session, &generation, template, 2, NULL, 0, &public, &private);
 }

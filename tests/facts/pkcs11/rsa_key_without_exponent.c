@@ -8,5 +8,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ATTRIBUTE template[] = {{CKA_MODULUS_BITS, &bits, sizeof bits}};
     CK_MECHANISM generation = {CKM_RSA_PKCS_KEY_PAIR_GEN, NULL, 0};
     CK_OBJECT_HANDLE public, private;
+    rsa_pair(session, &public, &private);
     return f->C_GenerateKeyPair(session, &generation, template, 1, NULL, 0, &public, &private);
 }

@@ -4,6 +4,6 @@
 #include "fact.h"
 
 CK_RV fact(CK_SESSION_HANDLE session) {
-    CK_ATTRIBUTE changed[] = {{CKA_LABEL, "new", 3}};
+    CK_ATTRIBUTE changed[] = {{CKA_LABEL, TEXT(label)}};
     return f->C_SetAttributeValue(session, aes_key(session), changed, 1);
 }

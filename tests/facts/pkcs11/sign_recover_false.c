@@ -9,5 +9,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ATTRIBUTE of_public[] = {BYTES(CKA_EC_PARAMS, P256)};
     CK_ATTRIBUTE of_private[] = {FLAG(CKA_SIGN, no), FLAG(CKA_SIGN_RECOVER, no)};
     CK_OBJECT_HANDLE public, private;
+    ec_pair(session, &public, &private);
     return f->C_GenerateKeyPair(session, &generation, of_public, 1, of_private, COUNT(of_private), &public, &private);
 }

@@ -8,6 +8,6 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_ULONG length = 32;
     CK_ATTRIBUTE template[] = {FLAG(CKA_VALUE_LEN, length), {CKA_ID, TEXT(label)}};
     CK_OBJECT_HANDLE first, second;
-    CK_RV code = f->C_GenerateKey(session, &generation, template, COUNT(template), &first);
-    return code ? code : f->C_GenerateKey(session, &generation, template, COUNT(template), &second);
+    OK(f->C_GenerateKey(session, &generation, template, COUNT(template), &first));
+    return f->C_GenerateKey(session, &generation, template, COUNT(template), &second);
 }

@@ -8,8 +8,7 @@ CK_RV fact(CK_SESSION_HANDLE session) {
     CK_MECHANISM wrap = {CKM_VENDOR_DEFINED | CKM_AES_KEY_WRAP, NULL, 0};
     CK_BYTE wrapped[64];
     CK_ULONG size = sizeof wrapped, length = 32;
-    CK_RV code = f->C_WrapKey(session, &wrap, wrapping, aes_key(session), wrapped, &size);
-    if (code) return code;
+    OK(f->C_WrapKey(session, &wrap, wrapping, aes_key(session), wrapped, &size));
     CK_OBJECT_CLASS class = CKO_SECRET_KEY;
     CK_KEY_TYPE type = CKK_AES;
     CK_ATTRIBUTE template[] = {

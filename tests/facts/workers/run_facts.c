@@ -1,10 +1,33 @@
 /* Runs functions that call a PKCS#11 module: each gets one line with its output and return code.
- * Takes the module, a prefix for labels, and the names of the functions; CLOUDHSM_PIN logs in. */
-#include "fact.h"
+ * Takes the module, a prefix for labels, and the names of the functions; CLOUDHSM_PIN logs in. worker.py has the other
+ * variables. */
+#define _POSIX_C_SOURCE 200809L
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <time.h>
+
+#include "own_names.h"
 
 const char *label;
 
 #include "facts.h" /* FACTS and CODES, which doors.py writes */
+
+static jmp_buf *after_control; /* NULL outside a fact */
+
+static void fail(const char *format, ...) {
+    FILE *stream = after_control ? stdout : stderr;
+    va_list arguments;
+    va_start(arguments, format);
+    fputs(after_control ? "not settled: " : "", stream);
+    vfprintf(stream, format, arguments);
+    fputc('\n', stream);
+    va_end(arguments);
+
+    if (after_control) longjmp(*after_control, 1);
+    exit(1);
+}
 
 static void print_code(CK_RV code) {
     for (size_t each = 0; each < COUNT(CODES); each++) {
@@ -16,35 +39,84 @@ static void print_code(CK_RV code) {
     printf("0x%08lx\n", code);
 }
 
-static void remove_objects(CK_SESSION_HANDLE session) {
-    CK_ATTRIBUTE ours[] = {{CKA_LABEL, (void *)label, strlen(label)}};
-    CK_OBJECT_HANDLE found[16];
-    CK_ULONG count;
-    if (f->C_FindObjectsInit(session, ours, 1)) return;
-    CK_RV searched = f->C_FindObjects(session, found, COUNT(found), &count);
+/* Finds up to `*count` objects with an attribute. */
+static CK_RV find(CK_SESSION_HANDLE session, CK_ATTRIBUTE wanted, CK_OBJECT_HANDLE *found, CK_ULONG *count) {
+    CK_RV code = f->C_FindObjectsInit(session, &wanted, 1);
+    if (code) return code;
+    code = f->C_FindObjects(session, found, *count, count);
     f->C_FindObjectsFinal(session);
-    while (!searched && count) f->C_DestroyObject(session, found[--count]);
+    return code;
+}
+
+/* Public keys are visible to all users. */
+static void require_user_without_keys(CK_SESSION_HANDLE session, const char *refusal) {
+    CK_OBJECT_CLASS classes[] = {CKO_SECRET_KEY, CKO_PRIVATE_KEY};
+    for (size_t each = 0; each < COUNT(classes); each++) {
+        CK_OBJECT_HANDLE found;
+        CK_ULONG count = 1;
+        OK(find(session, (CK_ATTRIBUTE)FLAG(CKA_CLASS, classes[each]), &found, &count));
+        if (count) FAIL("%s", refusal);
+    }
+}
+
+static bool remove_objects(CK_SESSION_HANDLE session) {
+    CK_OBJECT_HANDLE found[32];
+    CK_ULONG count = COUNT(found);
+    CK_RV code = find(session, (CK_ATTRIBUTE){CKA_LABEL, TEXT(label)}, found, &count);
+    while (!code && count) code = f->C_DestroyObject(session, found[--count]);
+    return !code;
+}
+
+/* The control of all facts is that the cluster creates keys, before and after. A fact's own output may come before
+ * "not settled". */
+static void run(CK_RV (*fact)(CK_SESSION_HANDLE), CK_SESSION_HANDLE session) {
+    jmp_buf here;
+    if (!setjmp(here)) {
+        after_control = &here;
+        aes_key(session);
+        CK_RV code = fact(session);
+        aes_key(session);
+        print_code(code);
+    }
+    after_control = NULL;
+}
+
+static void wait_a_moment(void) {
+    const char *text = getenv("FACTS_PAUSE");
+    double seconds = text ? atof(text) : 0;
+    nanosleep(&(struct timespec){(time_t)seconds, (long)((seconds - (time_t)seconds) * 1e9)}, NULL);
 }
 
 int main(int count, char **words) {
     if (count < 3 || !(pin = getenv("CLOUDHSM_PIN"))) FAIL("CLOUDHSM_PIN, a module and a prefix are needed");
     load(3, (char *[]){words[0], "--library", words[1]});
+    use_own_names();
     OK(f->C_Initialize(&(CK_C_INITIALIZE_ARGS){.flags = CKF_OS_LOCKING_OK}));
     CK_SESSION_HANDLE first = session();
-    OK(f->C_Login(first, CKU_USER, TEXT(pin)));
-    puts("ready");
+    CK_RV refused = f->C_Login(first, CKU_USER, TEXT(pin));
+    if (refused) FAIL("The login was refused with 0x%lx. Check it first: five wrong passwords lock a user.", refused);
+
+    const char *refusal = getenv("FACTS_PERSISTENT");
+    if (refusal && *refusal) require_user_without_keys(first, refusal);
+    CK_INFO info;
+    OK(f->C_GetInfo(&info));
+    printf("ready %d.%d\n", info.libraryVersion.major, info.libraryVersion.minor);
+    fflush(stdout);
+
     for (int each = 3; each < count; each++) {
         for (size_t fact = 0; fact < COUNT(FACTS); fact++) {
             if (strcmp(FACTS[fact].name, words[each])) continue;
-            char name[128];
-            snprintf(name, sizeof name, "%s%s", words[2], words[each]);
-            label = name;
+            wait_a_moment();
+            char own_label[96];
+            snprintf(own_label, sizeof own_label, "%s%s", words[2], words[each]);
+            label = own_label;
+
             CK_SESSION_HANDLE own = session();
             printf("%s\t", words[each]);
-            CK_RV code = FACTS[fact].run(own);
-            remove_objects(own);
-            f->C_CloseSession(own);
-            print_code(code);
+            run(FACTS[fact].run, own);
+            /* Closing the session destroys its keys. */
+            bool is_removed = !FACTS[fact].is_persistent || remove_objects(first);
+            if (f->C_CloseSession(own) || !is_removed) FAIL("Not removed: objects with the label %s", label);
             fflush(stdout);
         }
     }

@@ -12,8 +12,10 @@ static CK_FUNCTION_LIST_PTR f;
 static char *pin;
 static CK_BBOOL yes = CK_TRUE;
 
+#ifndef FAIL
 #define FAIL(...) \
     (fprintf(stderr, "%s:%d: ", __FILE__, __LINE__), fprintf(stderr, __VA_ARGS__), fputc('\n', stderr), exit(1))
+#endif
 #define EXPECT(code, call) \
     do { \
         CK_RV said = (call); \

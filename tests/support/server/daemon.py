@@ -92,11 +92,11 @@ class Daemon:
         assert self.process is not None
         return [self.process.pid, *descendants(self.process.pid)]
 
-    def peer(self, **options: object) -> Peer:
+    def peer(self, **options: Any) -> Peer:
         """Connect, and open a session."""
         return Peer.unix(self.socket).open_session(**options)
 
-    def alice(self, **options: object) -> Peer:
+    def alice(self, **options: Any) -> Peer:
         """Connect, and log alice in."""
         return Peer.unix(self.socket).open_session(("alice", PASSWORDS["alice"]), **options)
 

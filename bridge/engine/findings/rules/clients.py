@@ -86,7 +86,7 @@ RULES = (
         at_aws="ATTRIBUTE_VALUE_INVALID was seen on hsm1.medium; for hsm2m.medium nothing is known",
         remedy="Give each key or pair its own ID, or delete the old key first",
         source="https://github.com/aws-samples/aws-cloudhsm-pkcs11-examples/issues/65",
-        fact="pkcs11/two_keys_with_one_id.c",
+        fact="java/TwoKeysWithOneId.java",
     ),
     FindingRule(
         name="not-sensitive",

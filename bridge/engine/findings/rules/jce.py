@@ -39,6 +39,7 @@ RULES = (
         at_aws=_NO_ALGORITHM,
         remedy="Use `ML-DSA`, and name the set in the attributes",
         source=_LISTED,
+        fact="java/MlDsaSetNames.java",
     ),
     FindingRule(
         name="ml-dsa-import",
@@ -58,6 +59,7 @@ RULES = (
         at_aws="`getEncoded()` has no format for it",
         remedy="Use the key in the HSM",
         source=guide("get-encoded-take-out-private-keys"),
+        fact="java/MlDsaInClear.java",
     ),
     FindingRule(
         name="names-by-oid",
@@ -67,6 +69,7 @@ RULES = (
         at_aws=_NO_ALGORITHM,
         remedy="Use its name",
         source=_LISTED,
+        fact="java/NamesByOid.java",
     ),
     FindingRule(
         name="short-names",
@@ -76,6 +79,7 @@ RULES = (
         at_aws=_NO_ALGORITHM,
         remedy="Use the full name",
         source=_LISTED,
+        fact="java/ShortNames.java",
     ),
     FindingRule(
         name="algorithm-parameters",
@@ -85,6 +89,7 @@ RULES = (
         at_aws=_NO_ALGORITHM,
         remedy="Do not name a provider for them",
         source=_LISTED,
+        fact="java/ParametersOfAlgorithms.java",
     ),
     FindingRule(
         name="ecdh-plain-key",
@@ -104,6 +109,7 @@ RULES = (
         use="passes `KeyAgreement` a `UserKeyingMaterialSpec`",
         at_aws="InvalidAlgorithmParameterException",
         remedy="Use `EcdhWithX963KdfParamSpec`",
+        fact="java/EcdhWithBouncyCastleSpec.java",
     ),
     FindingRule(
         name="hkdf",
@@ -113,6 +119,7 @@ RULES = (
         at_aws=_NO_CLASS,
         remedy="Use `AesCmacKdfParameterSpec`",
         source=_LISTED,
+        fact="java/Hkdf.java",
     ),
     FindingRule(
         name="hmac-kdf",
@@ -122,6 +129,7 @@ RULES = (
         at_aws=_NO_CLASS,
         remedy="Use `AesCmacKdfParameterSpec`, or the KDF of PKCS#11",
         source=_LISTED,
+        fact="java/HmacKdf.java",
     ),
     FindingRule(
         name="unwrap-spec",
@@ -131,6 +139,7 @@ RULES = (
         at_aws=_NO_CLASS,
         remedy="Use `GCMUnwrapKeySpec`, `IvUnwrapKeySpec` or `OAEPUnwrapKeySpec`",
         source=_MIGRATION,
+        fact="java/UnwrapParameterSpec.java",
     ),
     FindingRule(
         name="cbc-unwrap-zero-iv",
@@ -151,6 +160,7 @@ RULES = (
         at_aws="may be refused: the JCE's page asks for a trusted key to unwrap too",
         remedy="Have an admin mark the unwrapping key as trusted",
         source=guide("java-lib-attributes_5"),
+        fact="java/UnwrapWithoutTrust.java",
     ),
     FindingRule(
         name="approvals-in-java",
@@ -170,6 +180,7 @@ RULES = (
         use="uses getters, constants or constructors that AWS does not document",
         at_aws="NoSuchMethodError, NoSuchFieldError",
         remedy="Compile once with AWS's jar",
+        fact="java/EdwardsKeyType.java",
     ),
     FindingRule(
         name="software-key-in-init",
@@ -206,7 +217,7 @@ RULES = (
         use="generates RSA keys from a map without an exponent",
         at_aws="refused",
         remedy="Add `PUBLIC_EXPONENT`",
-        fact="pkcs11/rsa_key_without_exponent.c",
+        fact="java/RsaWithoutExponent.java",
     ),
     FindingRule(
         name="oaep-two-hashes",
@@ -216,6 +227,7 @@ RULES = (
         at_aws="refused",
         remedy="Use the same hash twice",
         source=guide("pkcs11-mechanisms"),
+        fact="java/OaepWithTwoHashes.java",
     ),
     FindingRule(
         name="oaep-label",
@@ -225,6 +237,7 @@ RULES = (
         at_aws="refused",
         remedy="Leave it out",
         source=guide("pkcs11-mechanisms"),
+        fact="java/OaepLabel.java",
     ),
     FindingRule(
         name="more-key-specs",
@@ -234,6 +247,7 @@ RULES = (
         at_aws="InvalidKeySpecException",
         remedy="Import with a `KeyAttributesMap`, X.509 or PKCS#8, and uncompressed points; export with `getEncoded()`",
         source=_LISTED,
+        fact="java/MoreKeySpecs.java",
     ),
     FindingRule(
         name="open-operations",

@@ -11,6 +11,7 @@ RULES = (
         use="signs with an EC key of the HSM, and names no provider, other than in TLS",
         at_aws="SunEC is chosen, and fails",
         remedy="Pass the provider to `Signature.getInstance`",
+        fact="java/EcdsaWithoutProvider.java",
     ),
     FindingRule(
         name="cloudhsm-first",
@@ -37,6 +38,7 @@ RULES = (
         at_aws="it failed in 2022, and programs still catch `HSM connection is already initialized`",
         remedy='Create it once, and get it with `Security.getProvider("CloudHSM")` afterwards',
         source="https://github.com/mc1arke/aws-hsmv5-testpack",
+        fact="java/SecondProvider.java",
     ),
     FindingRule(
         name="temporary-folder",
@@ -98,6 +100,7 @@ RULES = (
         at_aws="a certificate belongs to the key with its alias, so this key has none",
         remedy="Add the chain under the key's label with `setKeyEntry`, or give the key the alias as its label",
         source=guide("keystore-third-party-tools_5"),
+        fact="java/CertificateOfOtherAlias.java",
     ),
     FindingRule(
         name="key-without-label",
@@ -121,6 +124,7 @@ RULES = (
         at_aws="KeyStoreException",
         remedy="Set it once",
         source=guide("alternative-keystore_5"),
+        fact="java/EntryTwice.java",
     ),
     FindingRule(
         name="keytool-ec",
@@ -148,6 +152,7 @@ RULES = (
         at_aws="not among the types that AWS lists for keytool",
         remedy="Generate it with `cloudhsm-cli` or `KeyGenerator`",
         source=guide("create_key_keytool_5"),
+        fact="java/StoreImportsHmacKey.java",
     ),
     FindingRule(
         name="keytool-inside",

@@ -1,21 +1,23 @@
-// SIZE is in bits: a key of 256 is 32 bytes long, and 8 more once it is wrapped.
-// Source: documented, user guide, "Known issues for the JCE SDK", and RFC 3394
-// Prints: 40
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
 import javax.crypto.SecretKey;
 
-class AesKeySizeInBits {
-  public static void main(String[] args) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.SIZE, 256);
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    generator.init(attributes);
-    SecretKey key = generator.generateKey();
-    Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", "CloudHSM");
-    cipher.init(Cipher.WRAP_MODE, key);
-    System.out.println(cipher.wrap(key).length);
+@Fact(
+    summary = "SIZE is in bits: a key of 256 is 32 bytes long, and 8 more once it is wrapped.",
+    source = "documented, user guide, \"Known issues for the JCE SDK\", and RFC 3394",
+    prints = "40")
+final class AesKeySizeInBits implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey key = hsm.aesKey(Map.of("SIZE", 256));
+    byte[] wrapped = hsm.wrap(hsm.aesKey(), key);
+
+    return () -> wrapped.length;
   }
 }

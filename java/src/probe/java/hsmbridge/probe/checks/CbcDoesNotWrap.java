@@ -1,12 +1,24 @@
-// AES-CBC can unwrap keys, but cannot wrap them.
-// Source: documented, user guide, "Supported mechanisms for JCE provider"; the exception is that of JCA
-// Prints: UnsupportedOperationException…
-import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
 
-class CbcDoesNotWrap {
-  public static void main(String[] args) throws Exception {
-    Cipher cipher = Cipher.getInstance("AES/CBC/NoPadding", "CloudHSM");
-    cipher.init(Cipher.WRAP_MODE, KeyGenerator.getInstance("AES", "CloudHSM").generateKey());
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+
+@Fact(
+    summary = "AES-CBC can unwrap keys, but cannot wrap them.",
+    source =
+        "documented, user guide, \"Supported mechanisms for JCE provider\"; the exception is that of JCA",
+    prints = "UnsupportedOperationException…")
+final class CbcDoesNotWrap implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey key = hsm.aesKey();
+    hsm.wrap(key, key);
+
+    return Trial.of(() -> hsm.cipher("AES/CBC/NoPadding", Cipher.WRAP_MODE, key));
   }
 }

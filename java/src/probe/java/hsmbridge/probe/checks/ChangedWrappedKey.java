@@ -1,13 +1,25 @@
-// A modified wrapped key cannot be unwrapped.
-// Source: inferred from the documentation of Cipher
-// Prints: InvalidKeyException…
-import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
 
-class ChangedWrappedKey {
-  public static void main(String[] args) throws Exception {
-    Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", "CloudHSM");
-    cipher.init(Cipher.UNWRAP_MODE, KeyGenerator.getInstance("AES", "CloudHSM").generateKey());
-    cipher.unwrap(new byte[40], "AES", Cipher.SECRET_KEY);
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import javax.crypto.Cipher;
+import javax.crypto.SecretKey;
+
+@Fact(
+    summary = "A modified wrapped key cannot be unwrapped.",
+    source = "inferred from the documentation of Cipher",
+    prints = "InvalidKeyException…")
+final class ChangedWrappedKey implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey key = hsm.aesKey();
+    byte[] wrapped = hsm.wrap(key, hsm.aesKey());
+    hsm.unwrap(hsm.cipher(Hsm.AES_WRAP, Cipher.UNWRAP_MODE, key), wrapped);
+    wrapped[0] ^= 1;
+
+    return Trial.of(() -> hsm.unwrap(hsm.cipher(Hsm.AES_WRAP, Cipher.UNWRAP_MODE, key), wrapped));
   }
 }

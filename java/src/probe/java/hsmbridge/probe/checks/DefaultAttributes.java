@@ -1,28 +1,35 @@
-// A new key is a session key, extractable, and encrypts, signs and wraps, but derives no keys.
-// Source: documented, user guide, "Supported Java key attributes"
-// Prints: TOKEN false, EXTRACTABLE true, ENCRYPT true, SIGN true, WRAP true, DERIVE false
-import static com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute.*;
+package hsmbridge.probe.checks;
 
-import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import javax.crypto.KeyGenerator;
 
-class DefaultAttributes {
-  public static void main(String[] args) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(LABEL, args[0]);
-    attributes.put(SIZE, 256);
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    generator.init(attributes);
-    generator.generateKey();
-    KeyStoreWithAttributes keys = KeyStoreWithAttributes.getInstance("CloudHSM");
-    keys.load(null, null);
-    for (KeyAttribute each : new KeyAttribute[] {TOKEN, EXTRACTABLE, ENCRYPT, SIGN, WRAP, DERIVE}) {
-      KeyAttributesMap search = new KeyAttributesMap();
-      search.put(LABEL, args[0]);
-      search.put(each, true);
-      System.out.println(each + " " + (keys.getKey(search) != null));
-    }
+@Fact(
+    summary =
+        "A new key is a session key, extractable, and encrypts, signs and wraps, but derives no keys.",
+    source = "documented, user guide, \"Supported Java key attributes\"",
+    prints = "TOKEN false, EXTRACTABLE true, ENCRYPT true, SIGN true, WRAP true, DERIVE false")
+final class DefaultAttributes implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    String label = hsm.newLabel();
+    KeyGenerator generator = KeyGenerator.getInstance("AES", hsm.provider());
+    generator.init(hsm.exactly(Map.of("LABEL", label, "SIZE", 256)));
+    hsm.own(generator.generateKey());
+    Trial.require(hsm.find(Map.of("LABEL", label)).size() == 1, "the key is not found");
+
+    return () -> {
+      List<String> values = new ArrayList<>();
+      for (String name : List.of("TOKEN", "EXTRACTABLE", "ENCRYPT", "SIGN", "WRAP", "DERIVE")) {
+        values.add(name + " " + !hsm.find(Map.of("LABEL", label, name, true)).isEmpty());
+      }
+      return String.join(", ", values);
+    };
   }
 }

@@ -1,16 +1,23 @@
-// A destroyed key is gone, and does not encrypt.
-// Source: inferred, the exception is that of JCA
-// Prints: InvalidKeyException…
-import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
 import javax.crypto.SecretKey;
 
-class DestroyedKey {
-  public static void main(String[] args) throws Exception {
-    SecretKey key = KeyGenerator.getInstance("AES", "CloudHSM").generateKey();
-    key.destroy();
-    Cipher cipher = Cipher.getInstance("AES/ECB/PKCS5Padding", "CloudHSM");
-    cipher.init(Cipher.ENCRYPT_MODE, key);
-    cipher.doFinal(new byte[16]);
+@Fact(
+    summary = "A destroyed key is gone, and does not encrypt.",
+    source = "inferred, the exception is that of JCA",
+    prints = "InvalidKeyException…")
+final class DestroyedKey implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey key = hsm.aesKey();
+    hsm.encrypt(key);
+    hsm.destroy(key);
+
+    return Trial.of(() -> hsm.encrypt(key));
   }
 }

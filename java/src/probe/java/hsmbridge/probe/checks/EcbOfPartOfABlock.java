@@ -1,13 +1,22 @@
-// AES without padding accepts only whole blocks.
-// Source: inferred from the documentation of Cipher
-// Prints: IllegalBlockSizeException…
-import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
 
-class EcbOfPartOfABlock {
-  public static void main(String[] args) throws Exception {
-    Cipher cipher = Cipher.getInstance("AES/ECB/NoPadding", "CloudHSM");
-    cipher.init(Cipher.ENCRYPT_MODE, KeyGenerator.getInstance("AES", "CloudHSM").generateKey());
-    cipher.doFinal(new byte[15]);
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import javax.crypto.Cipher;
+
+@Fact(
+    summary = "AES without padding accepts only whole blocks.",
+    source = "inferred from the documentation of Cipher",
+    prints = "IllegalBlockSizeException…")
+final class EcbOfPartOfABlock implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    Cipher cipher = hsm.cipher("AES/ECB/NoPadding", Cipher.ENCRYPT_MODE, hsm.aesKey());
+    cipher.doFinal(new byte[16]);
+
+    return Trial.of(() -> cipher.doFinal(new byte[15]));
   }
 }

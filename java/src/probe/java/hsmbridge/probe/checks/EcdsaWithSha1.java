@@ -1,17 +1,23 @@
-// ECDSA signs with SHA-1, but not in FIPS mode.
-// Source: seen, hsm2m.medium with AWS's PKCS#11 library of client SDK 5.18.1
-// Prints: signed
-// Prints in FIPS mode: …Exception…
-import java.security.KeyPairGenerator;
-import java.security.Signature;
+package hsmbridge.probe.checks;
 
-class EcdsaWithSha1 {
-  public static void main(String[] args) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "CloudHSM");
-    generator.initialize(256);
-    Signature signature = Signature.getInstance("SHA1withECDSA", "CloudHSM");
-    signature.initSign(generator.generateKeyPair().getPrivate());
-    signature.sign();
-    System.out.println("signed");
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.security.PrivateKey;
+
+@Fact(
+    summary = "ECDSA signs with SHA-1, but not in FIPS mode.",
+    source = "seen, hsm2m.medium with AWS's PKCS#11 library of client SDK 5.18.1",
+    prints = "works",
+    inFips = "…Exception…")
+final class EcdsaWithSha1 implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    PrivateKey key = hsm.ecPair().getPrivate();
+    hsm.sign("SHA256withECDSA", key, new byte[16]);
+
+    return Trial.of(() -> hsm.sign("SHA1withECDSA", key, new byte[16]));
   }
 }

@@ -1,20 +1,24 @@
-// A key without ENCRYPT does not encrypt.
-// Source: inferred from the message in issue 69 of aws-samples/aws-cloudhsm-jce-examples
-// Prints: KeyUsageException: An attempt has been made to use a key for a cryptographic purpose…
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
 
-class EncryptWithoutPermission {
-  public static void main(String[] args) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.SIZE, 256);
-    attributes.put(KeyAttribute.ENCRYPT, false);
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    generator.init(attributes);
-    Cipher cipher = Cipher.getInstance("AES/ECB/NoPadding", "CloudHSM");
-    cipher.init(Cipher.ENCRYPT_MODE, generator.generateKey());
-    cipher.doFinal(new byte[16]);
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+import javax.crypto.SecretKey;
+
+@Fact(
+    summary = "A key without ENCRYPT does not encrypt.",
+    source = "inferred from the message in issue 69 of aws-samples/aws-cloudhsm-jce-examples",
+    prints =
+        "KeyUsageException: An attempt has been made to use a key for a cryptographic purpose…")
+final class EncryptWithoutPermission implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    hsm.encrypt(hsm.aesKey());
+    SecretKey key = hsm.aesKey(Map.of("ENCRYPT", false));
+
+    return Trial.of(() -> hsm.encrypt(key));
   }
 }

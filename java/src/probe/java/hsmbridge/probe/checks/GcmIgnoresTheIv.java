@@ -1,22 +1,41 @@
-// AES-GCM ignores the program's IV. The HSM generates 12 bytes, which getIV returns after doFinal.
-// Source: documented, user guide, "Supported mechanisms for JCE provider"; 12 bytes seen on hsm2m.medium
-// Prints: 12 bytes, not the program's, decrypts text
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
 import java.util.Arrays;
 import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 
-class GcmIgnoresTheIv {
-  public static void main(String[] args) throws Exception {
-    SecretKey key = KeyGenerator.getInstance("AES", "CloudHSM").generateKey();
-    Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
-    cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, new byte[12]));
-    byte[] encrypted = cipher.doFinal("text".getBytes());
-    byte[] iv = cipher.getIV();
-    boolean ours = Arrays.equals(iv, new byte[12]);
-    System.out.println(iv.length + " bytes, " + (ours ? "the program's" : "not the program's"));
-    cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(128, iv));
-    System.out.println("decrypts " + new String(cipher.doFinal(encrypted)));
+@Fact(
+    summary =
+        "AES-GCM ignores the program's IV. The HSM generates 12 bytes, which getIV returns after doFinal.",
+    source =
+        "documented, user guide, \"Supported mechanisms for JCE provider\"; 12 bytes seen on hsm2m.medium",
+    prints = "12 bytes, not the program's")
+final class GcmIgnoresTheIv implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey key = hsm.aesKey();
+    hsm.encrypt(key);
+
+    return () -> {
+      Cipher cipher =
+          hsm.cipher(
+              "AES/GCM/NoPadding",
+              Cipher.ENCRYPT_MODE,
+              key,
+              new GCMParameterSpec(128, new byte[12]));
+      byte[] encrypted = cipher.doFinal(new byte[4]);
+      byte[] iv = cipher.getIV();
+      cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(128, iv));
+      cipher.doFinal(encrypted);
+
+      String origin = Arrays.equals(iv, new byte[12]) ? "the program's" : "not the program's";
+      return iv.length + " bytes, " + origin;
+    };
   }
 }

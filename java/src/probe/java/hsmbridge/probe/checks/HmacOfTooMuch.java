@@ -1,15 +1,23 @@
-// HMAC with SHA-256 accepts at most 16,288 bytes of data.
-// Source: documented, user guide, "Supported mechanisms for JCE provider"
-// Prints: 32, …Exception…
-import javax.crypto.KeyGenerator;
-import javax.crypto.Mac;
+package hsmbridge.probe.checks;
 
-class HmacOfTooMuch {
-  public static void main(String[] args) throws Exception {
-    Mac mac = Mac.getInstance("HmacSHA256", "CloudHSM");
-    mac.init(KeyGenerator.getInstance("HmacSHA256", "CloudHSM").generateKey());
-    for (int size : new int[] {16_288, 16_289}) {
-      System.out.println(mac.doFinal(new byte[size]).length);
-    }
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+import javax.crypto.SecretKey;
+
+@Fact(
+    summary = "HMAC with SHA-256 accepts at most 16,288 bytes of data.",
+    source = "documented, user guide, \"Supported mechanisms for JCE provider\"",
+    prints = "…Exception…")
+final class HmacOfTooMuch implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey key = hsm.hmacKey(Map.of());
+    hsm.mac("HmacSHA256", key, new byte[16_288]);
+
+    return Trial.of(() -> hsm.mac("HmacSHA256", key, new byte[16_289]));
   }
 }

@@ -1,13 +1,23 @@
-// An AES key can compute HMACs too.
-// Source: seen, client SDK 5.16.2
-// Prints: 48
-import javax.crypto.KeyGenerator;
-import javax.crypto.Mac;
+package hsmbridge.probe.checks;
 
-class HmacWithAesKey {
-  public static void main(String[] args) throws Exception {
-    Mac mac = Mac.getInstance("HmacSHA384", "CloudHSM");
-    mac.init(KeyGenerator.getInstance("AES", "CloudHSM").generateKey());
-    System.out.println(mac.doFinal(new byte[16]).length);
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+import javax.crypto.SecretKey;
+
+@Fact(
+    summary = "An AES key can compute HMACs too.",
+    source = "seen, client SDK 5.16.2",
+    prints = "48")
+final class HmacWithAesKey implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    hsm.mac("HmacSHA384", hsm.hmacKey(Map.of()), new byte[16]);
+    SecretKey key = hsm.aesKey();
+
+    return () -> hsm.mac("HmacSHA384", key, new byte[16]).length;
   }
 }

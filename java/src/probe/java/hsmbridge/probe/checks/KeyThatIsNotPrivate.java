@@ -1,17 +1,23 @@
-// A key may be generated with PRIVATE false, although AWS's PKCS#11 library refuses that.
-// Source: inferred, https://docs.aws.amazon.com/cloudhsm/latest/userguide/java-lib-attributes_5.html
-// Prints: AES
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
 
-class KeyThatIsNotPrivate {
-  public static void main(String[] args) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.SIZE, 256);
-    attributes.put(KeyAttribute.PRIVATE, false);
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    generator.init(attributes);
-    System.out.println(generator.generateKey().getAlgorithm());
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+
+@Fact(
+    summary =
+        "A key may be generated with PRIVATE false, although AWS's PKCS#11 library refuses that.",
+    source =
+        "inferred, https://docs.aws.amazon.com/cloudhsm/latest/userguide/java-lib-attributes_5.html",
+    prints = "AES")
+final class KeyThatIsNotPrivate implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    hsm.aesKey();
+
+    return () -> hsm.aesKey(Map.of("PRIVATE", false)).getAlgorithm();
   }
 }

@@ -1,17 +1,29 @@
-// A key without a label cannot become a keystore entry.
-// Source: seen, https://github.com/RadiumGu/pix-proxy-samples, CLOUDHSM_BCB_V2_HANDOFF.zh-CN.md
-// Prints: KeyStoreException: The given alias … does not match label ""…
+package hsmbridge.probe.checks;
 
-import java.security.KeyStore;
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
 import javax.crypto.KeyGenerator;
+import javax.crypto.SecretKey;
 
-class KeyWithoutLabel {
-  public static void main(String[] args) throws Exception {
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
+@Fact(
+    summary = "A key without a label cannot become a keystore entry.",
+    source =
+        "seen, https://github.com/RadiumGu/pix-proxy-samples, CLOUDHSM_BCB_V2_HANDOFF.zh-CN.md",
+    prints = "KeyStoreException: The given alias … does not match label \"\"…",
+    finding = "key-without-label")
+final class KeyWithoutLabel implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    String label = hsm.newLabel();
+    hsm.keyStore().setKeyEntry(label, hsm.aesKey(Map.of("LABEL", label)), null, null);
+    KeyGenerator generator = KeyGenerator.getInstance("AES", hsm.provider());
     generator.init(256);
-    KeyStore keys = KeyStore.getInstance("CloudHSM");
-    keys.load(null, null);
-    keys.setKeyEntry(args[0], generator.generateKey(), null, null);
-    System.out.println("set");
+    SecretKey key = hsm.own(generator.generateKey());
+
+    return Trial.of(() -> hsm.keyStore().setKeyEntry(hsm.newLabel(), key, null, null));
   }
 }

@@ -1,20 +1,23 @@
-// A key without SIGN cannot compute an HMAC.
-// Source: inferred from the message in issue 69 of aws-samples/aws-cloudhsm-jce-examples
-// Prints: KeyUsageException…
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import javax.crypto.KeyGenerator;
-import javax.crypto.Mac;
+package hsmbridge.probe.checks;
 
-class MacWithoutPermission {
-  public static void main(String[] args) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.SIZE, 256);
-    attributes.put(KeyAttribute.SIGN, false);
-    KeyGenerator generator = KeyGenerator.getInstance("HmacSHA256", "CloudHSM");
-    generator.init(attributes);
-    Mac mac = Mac.getInstance("HmacSHA256", "CloudHSM");
-    mac.init(generator.generateKey());
-    mac.doFinal(new byte[16]);
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+import javax.crypto.SecretKey;
+
+@Fact(
+    summary = "A key without SIGN cannot compute an HMAC.",
+    source = "inferred from the message in issue 69 of aws-samples/aws-cloudhsm-jce-examples",
+    prints = "KeyUsageException…")
+final class MacWithoutPermission implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    hsm.mac("HmacSHA256", hsm.hmacKey(Map.of()), new byte[16]);
+    SecretKey key = hsm.hmacKey(Map.of("SIGN", false));
+
+    return Trial.of(() -> hsm.mac("HmacSHA256", key, new byte[16]));
   }
 }

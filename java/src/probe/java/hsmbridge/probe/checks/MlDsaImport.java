@@ -1,24 +1,25 @@
-// The key factory ML-DSA exports public keys, and imports none.
-// Source: documented, user guide, "Supported mechanisms for JCE provider"
-// Prints: X.509, …Exception…
-import com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
 import java.security.KeyFactory;
-import java.security.KeyPairGenerator;
+import java.security.spec.KeySpec;
 import java.security.spec.X509EncodedKeySpec;
 
-class MlDsaImport {
-  public static void main(String[] args) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("ML-DSA", "CloudHSM");
-    generator.initialize(
-        new KeyPairAttributesMapBuilder()
-            .withPublic(KeyAttribute.MLDSA_ALGORITHM, MldsaAlgorithm.MlDsa44)
-            .withPrivate(KeyAttribute.MLDSA_ALGORITHM, MldsaAlgorithm.MlDsa44)
-            .build());
-    KeyFactory factory = KeyFactory.getInstance("ML-DSA", "CloudHSM");
-    X509EncodedKeySpec spec = factory.getKeySpec(generator.generateKeyPair().getPublic(), X509EncodedKeySpec.class);
-    System.out.println(spec.getFormat());
-    factory.generatePublic(spec);
+@Fact(
+    summary = "The key factory ML-DSA exports public keys, and imports none.",
+    source = "documented, user guide, \"Supported mechanisms for JCE provider\"",
+    prints = "…Exception…")
+final class MlDsaImport implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    KeyFactory factory = KeyFactory.getInstance("ML-DSA", hsm.provider());
+    KeySpec exported =
+        factory.getKeySpec(hsm.mlDsaPair("MlDsa44").getPublic(), X509EncodedKeySpec.class);
+
+    return Trial.of(() -> hsm.own(factory.generatePublic(exported)));
   }
 }

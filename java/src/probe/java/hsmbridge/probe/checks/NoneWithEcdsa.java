@@ -1,22 +1,28 @@
-// NONEwithECDSA signs a digest that the program computed.
-// Source: documented, user guide, "Supported mechanisms for JCE provider"
-// Prints: true
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
 import java.security.KeyPair;
-import java.security.KeyPairGenerator;
 import java.security.MessageDigest;
 import java.security.Signature;
 
-class NoneWithEcdsa {
-  public static void main(String[] args) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "CloudHSM");
-    generator.initialize(256);
-    KeyPair keys = generator.generateKeyPair();
-    Signature signing = Signature.getInstance("NONEwithECDSA", "CloudHSM");
-    signing.initSign(keys.getPrivate());
-    signing.update(MessageDigest.getInstance("SHA-256").digest("text".getBytes()));
+@Fact(
+    summary = "NONEwithECDSA signs a digest that the program computed.",
+    source = "documented, user guide, \"Supported mechanisms for JCE provider\"",
+    prints = "true")
+final class NoneWithEcdsa implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    KeyPair keys = hsm.ecPair();
+    hsm.sign("SHA256withECDSA", keys.getPrivate(), new byte[16]);
+    byte[] digest = MessageDigest.getInstance("SHA-256").digest(new byte[16]);
     Signature verifying = Signature.getInstance("SHA256withECDSA", "SunEC");
     verifying.initVerify(keys.getPublic());
-    verifying.update("text".getBytes());
-    System.out.println(verifying.verify(signing.sign()));
+    verifying.update(new byte[16]);
+
+    return () -> verifying.verify(hsm.sign("NONEwithECDSA", keys.getPrivate(), digest));
   }
 }

@@ -1,15 +1,27 @@
-// An RSA private key exposes only its modulus and public exponent.
-// Source: documented, user guide, "Key extraction using JCE"
-// Prints: 2048 65537 true true
-import java.security.KeyPairGenerator;
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
 import java.security.interfaces.RSAPrivateCrtKey;
 
-class PrivateKeyHasNoBytes {
-  public static void main(String[] args) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", "CloudHSM");
-    generator.initialize(2048);
-    RSAPrivateCrtKey key = (RSAPrivateCrtKey) generator.generateKeyPair().getPrivate();
-    System.out.print(key.getModulus().bitLength() + " " + key.getPublicExponent() + " ");
-    System.out.println((key.getPrivateExponent() == null) + " " + (key.getEncoded() == null));
+@Fact(
+    summary = "An RSA private key exposes only its modulus and public exponent.",
+    source = "documented, user guide, \"Key extraction using JCE\"",
+    prints = "2048 65537 true true")
+final class PrivateKeyHasNoBytes implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    RSAPrivateCrtKey key = (RSAPrivateCrtKey) hsm.rsaPair().getPrivate();
+
+    return () ->
+        "%d %d %b %b"
+            .formatted(
+                key.getModulus().bitLength(),
+                key.getPublicExponent(),
+                key.getPrivateExponent() == null,
+                key.getEncoded() == null);
   }
 }

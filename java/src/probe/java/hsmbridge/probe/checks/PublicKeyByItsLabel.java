@@ -1,23 +1,25 @@
-// A keystore finds a public key by its own label.
-// Source: seen, https://github.com/besu-eth/besu-hsm-plugin/blob/main/docs/aws-CloudHSM/2QBFTSetup-JCE.md
-// Prints: X.509
-import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
-import java.security.KeyPairGenerator;
-import java.security.KeyStore;
+package hsmbridge.probe.checks;
 
-class PublicKeyByItsLabel {
-  public static void main(String[] args) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "CloudHSM");
-    generator.initialize(
-        new KeyPairAttributesMapBuilder()
-            .withPublic(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256)
-            .withPublic(KeyAttribute.LABEL, args[0])
-            .build());
-    generator.generateKeyPair();
-    KeyStore keys = KeyStore.getInstance("CloudHSM");
-    keys.load(null, null);
-    System.out.println(keys.getKey(args[0], null).getFormat());
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+
+@Fact(
+    summary = "A keystore finds a public key by its own label.",
+    source =
+        "seen, https://github.com/besu-eth/besu-hsm-plugin/blob/main/docs/aws-CloudHSM/2QBFTSetup-JCE.md",
+    prints = "X.509")
+final class PublicKeyByItsLabel implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    String ofPublic = hsm.newLabel();
+    String ofPrivate = hsm.newLabel();
+    hsm.ecPair(Map.of("LABEL", ofPublic), Map.of("LABEL", ofPrivate));
+    Trial.require(hsm.keyStore().getKey(ofPrivate, null) != null, "the private key is not found");
+
+    return () -> hsm.keyStore().getKey(ofPublic, null).getFormat();
   }
 }

@@ -1,25 +1,30 @@
-// The label of a public key is an alias: containsAlias and aliases know it.
-// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/alternative-keystore_5.html
-// Prints: true, true
-import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
-import java.security.KeyPairGenerator;
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
 import java.security.KeyStore;
 import java.util.Collections;
+import java.util.Map;
 
-class PublicKeyHasAnAlias {
-  public static void main(String[] args) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "CloudHSM");
-    generator.initialize(
-        new KeyPairAttributesMapBuilder()
-            .withPublic(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256)
-            .withPublic(KeyAttribute.LABEL, args[0])
-            .build());
-    generator.generateKeyPair();
-    KeyStore keys = KeyStore.getInstance("CloudHSM");
-    keys.load(null, null);
-    System.out.println(keys.containsAlias(args[0]));
-    System.out.println(Collections.list(keys.aliases()).contains(args[0]));
+@Fact(
+    summary = "The label of a public key is an alias: containsAlias and aliases know it.",
+    source =
+        "documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/alternative-keystore_5.html",
+    prints = "true, true",
+    persistent = true)
+final class PublicKeyHasAnAlias implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    String ofPublic = hsm.newLabel();
+    String ofPrivate = hsm.newLabel();
+    hsm.ecPair(Map.of("LABEL", ofPublic), Map.of("LABEL", ofPrivate));
+    KeyStore keys = hsm.keyStore();
+    Trial.require(keys.containsAlias(ofPrivate), "the private key is not found");
+
+    return () ->
+        keys.containsAlias(ofPublic) + ", " + Collections.list(keys.aliases()).contains(ofPublic);
   }
 }

@@ -1,27 +1,33 @@
-// KeyStore.store makes the session keys among its entries persistent.
-// Source: documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/alternative-keystore_5.html
-// Prints: false, true
-import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import java.io.OutputStream;
-import javax.crypto.KeyGenerator;
-import javax.crypto.SecretKey;
+package hsmbridge.probe.checks;
 
-class StoreMakesKeysPersistent {
-  public static void main(String[] args) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.LABEL, args[0]);
-    attributes.put(KeyAttribute.SIZE, 256);
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    generator.init(attributes);
-    SecretKey key = generator.generateKey();
-    attributes.put(KeyAttribute.TOKEN, true);
-    KeyStoreWithAttributes keys = KeyStoreWithAttributes.getInstance("CloudHSM");
-    keys.load(null, null);
-    System.out.println(keys.getKey(attributes) != null);
-    keys.setKeyEntry(args[0], key, null, null);
-    keys.store(OutputStream.nullOutputStream(), "password".toCharArray());
-    System.out.println(keys.getKey(attributes) != null);
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.io.OutputStream;
+import java.security.KeyStore;
+import java.util.Map;
+
+@Fact(
+    summary = "KeyStore.store makes the session keys among its entries persistent.",
+    source =
+        "documented, https://docs.aws.amazon.com/cloudhsm/latest/userguide/alternative-keystore_5.html",
+    prints = "true",
+    persistent = true)
+final class StoreMakesKeysPersistent implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    String label = hsm.newLabel();
+    KeyStore keys = hsm.keyStore();
+    keys.setKeyEntry(label, hsm.aesKey(Map.of("LABEL", label)), null, null);
+    Trial.require(
+        hsm.find(Map.of("LABEL", label, "TOKEN", false)).size() == 1,
+        "the session key is not found");
+
+    return () -> {
+      keys.store(OutputStream.nullOutputStream(), "password".toCharArray());
+      return !hsm.find(Map.of("LABEL", label, "TOKEN", true)).isEmpty();
+    };
   }
 }

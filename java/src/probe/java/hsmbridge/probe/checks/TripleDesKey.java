@@ -1,11 +1,22 @@
-// Triple DES keys are generated, but not in FIPS mode.
-// Source: documented, user guide, "Supported key types for JCE provider"
-// Prints: DESede
-// Prints in FIPS mode: …Exception…
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
 
-class TripleDesKey {
-  public static void main(String[] args) throws Exception {
-    System.out.println(KeyGenerator.getInstance("DESede", "CloudHSM").generateKey().getAlgorithm());
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+
+@Fact(
+    summary = "Triple DES keys are generated, but not in FIPS mode.",
+    source = "documented, user guide, \"Supported key types for JCE provider\"",
+    prints = "DESede",
+    inFips = "…Exception…")
+final class TripleDesKey implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    hsm.aesKey();
+
+    return () -> hsm.secretKey("DESede", Map.of()).getAlgorithm();
   }
 }

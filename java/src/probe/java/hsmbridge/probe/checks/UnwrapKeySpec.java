@@ -1,30 +1,36 @@
-// GCMUnwrapKeySpec gives the IV and the attributes of the unwrapped key.
-// Source: inferred, the migration guide names the class, but not its package and constructor
-// Prints: InvalidKeyException…
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributePermissiveProfile;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import com.amazonaws.cloudhsm.jce.provider.spec.GCMUnwrapKeySpec;
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
 import java.security.Key;
+import java.security.spec.AlgorithmParameterSpec;
+import java.util.Map;
 import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 
-class UnwrapKeySpec {
-  public static void main(String[] args) throws Exception {
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    Key wrapping = generator.generateKey();
-    Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", "CloudHSM");
-    cipher.init(Cipher.WRAP_MODE, wrapping);
-    byte[] wrapped = cipher.wrap(generator.generateKey());
+@Fact(
+    summary = "GCMUnwrapKeySpec gives the IV and the attributes of the unwrapped key.",
+    source = "inferred, the migration guide names the class, but not its package and constructor",
+    prints = "InvalidKeyException…")
+final class UnwrapKeySpec implements Check {
 
-    KeyAttributesMap attributes = new KeyAttributesMap(KeyAttributePermissiveProfile.KEY_CREATION);
-    attributes.put(KeyAttribute.EXTRACTABLE, false);
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey wrapping = hsm.aesKey();
+    Cipher cipher = hsm.cipher("AES/GCM/NoPadding", Cipher.WRAP_MODE, wrapping);
+    byte[] wrapped = cipher.wrap(hsm.aesKey());
     GCMParameterSpec iv = new GCMParameterSpec(128, cipher.getIV());
-    cipher.init(Cipher.UNWRAP_MODE, wrapping, new GCMUnwrapKeySpec(iv, attributes));
-    Key unwrapped = cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY);
+    cipher.init(Cipher.UNWRAP_MODE, wrapping, iv);
+    hsm.wrap(wrapping, hsm.unwrap(cipher, wrapped));
 
-    cipher.init(Cipher.WRAP_MODE, wrapping);
-    cipher.wrap(unwrapped);
+    Object attributes = hsm.forNewKey(Map.of("EXTRACTABLE", false));
+    Object spec = hsm.api().create("provider.spec.GCMUnwrapKeySpec", iv, attributes);
+    cipher.init(Cipher.UNWRAP_MODE, wrapping, (AlgorithmParameterSpec) spec);
+    Key notExtractable = hsm.unwrap(cipher, wrapped);
+
+    return Trial.of(() -> hsm.wrap(wrapping, notExtractable));
   }
 }

@@ -1,20 +1,25 @@
-// A key with WRAP_WITH_TRUSTED can be wrapped only by a trusted key.
-// Source: documented, user guide, "Supported Java key attributes"; the exception is that of JCA
-// Prints: InvalidKeyException…
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
+package hsmbridge.probe.checks;
 
-class WrapWithTrusted {
-  public static void main(String[] args) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.SIZE, 256);
-    attributes.put(KeyAttribute.WRAP_WITH_TRUSTED, true);
-    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    generator.init(attributes);
-    Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", "CloudHSM");
-    cipher.init(Cipher.WRAP_MODE, KeyGenerator.getInstance("AES", "CloudHSM").generateKey());
-    cipher.wrap(generator.generateKey());
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.util.Map;
+import javax.crypto.SecretKey;
+
+@Fact(
+    summary = "A key with WRAP_WITH_TRUSTED can be wrapped only by a trusted key.",
+    source =
+        "documented, user guide, \"Supported Java key attributes\"; the exception is that of JCA",
+    prints = "InvalidKeyException…")
+final class WrapWithTrusted implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    SecretKey wrapping = hsm.aesKey();
+    hsm.wrap(wrapping, hsm.aesKey());
+    SecretKey key = hsm.aesKey(Map.of("WRAP_WITH_TRUSTED", true));
+
+    return Trial.of(() -> hsm.wrap(wrapping, key));
   }
 }

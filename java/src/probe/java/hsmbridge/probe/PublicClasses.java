@@ -1,40 +1,45 @@
+package hsmbridge.probe;
+
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.jar.JarEntry;
-import java.util.jar.JarFile;
 import java.util.stream.Collectors;
 
-/**
- * Prints the public classes of a jar below com.amazonaws.cloudhsm: a class, a tab and one member in each line.
- *
- * <p>It initialises no class, so no code of the jar runs. A class that cannot be loaded gets the member "?".
- */
-public class ListClasses {
+/** Lists the public classes below com.amazonaws.cloudhsm. It initialises none, so no code runs. */
+final class PublicClasses {
+
+  /** The only member of a class that cannot be loaded. */
+  static final String UNREADABLE = "?";
+
+  private static final String INTERFACE = "is an interface";
+  private static final String ENUM = "is an enum";
+  private static final String CLASS = "is a class";
+
+  /** Each class has one of these among its members. */
+  static final Set<String> KINDS = Set.of(INTERFACE, ENUM, CLASS);
 
   private static final String PACKAGE = "com.amazonaws.cloudhsm.";
 
-  public static void main(String[] arguments) throws Exception {
-    URL[] place = {Path.of(arguments[0]).toUri().toURL()};
-    try (JarFile jar = new JarFile(arguments[0]);
-        URLClassLoader loader = new URLClassLoader(place, ClassLoader.getPlatformClassLoader())) {
-      List<String> files = jar.stream().map(JarEntry::getName).filter(name -> name.endsWith(".class")).toList();
-      for (String file : files) {
-        String name = file.replaceFirst("[.]class$", "").replace('/', '.');
-        if (name.startsWith(PACKAGE)) {
-          describe(name, loader).forEach(member -> System.out.println(name + "\t" + member));
-        }
+  private PublicClasses() {}
+
+  /** Returns the members of each public class among these, sorted. */
+  static Map<String, Set<String>> of(List<String> names, ClassLoader loader) {
+    Map<String, Set<String>> classes = new TreeMap<>();
+    for (String name : names) {
+      if (name.startsWith(PACKAGE)) {
+        classes.put(name, describe(name, loader));
       }
     }
+    classes.values().removeIf(Set::isEmpty);
+    return classes;
   }
 
   private static Set<String> describe(String name, ClassLoader loader) {
@@ -42,7 +47,7 @@ public class ListClasses {
       Class<?> type = Class.forName(name, false, loader);
       return isPublic(type) ? members(type) : Set.of();
     } catch (ClassNotFoundException | LinkageError e) {
-      return Set.of("?");
+      return Set.of(UNREADABLE);
     }
   }
 
@@ -51,22 +56,25 @@ public class ListClasses {
     return Modifier.isPublic(type.getModifiers()) && (outer == null || isPublic(outer));
   }
 
-  /** Includes inherited members, wherever they are declared, but not those that a supertype of the JDK has too. */
+  /**
+   * Includes inherited members, wherever they are declared, but not those that a supertype of the
+   * JDK has too.
+   */
   private static Set<String> members(Class<?> type) {
     Set<String> members = new TreeSet<>();
     if (type.isInterface()) {
-      members.add("is an interface");
+      members.add(INTERFACE);
     } else if (type.isEnum()) {
-      members.add("is an enum");
+      members.add(ENUM);
     } else {
-      members.add("is a class");
+      members.add(CLASS);
     }
 
     Set<String> ofJdk = new HashSet<>();
     for (Class<?> supertype : supertypes(type)) {
       boolean isOfJdk = supertype.getClassLoader() != type.getClassLoader();
       if (isOfJdk) {
-        Arrays.stream(supertype.getMethods()).forEach(method -> ofJdk.add(method.getName() + parameters(method)));
+        Arrays.stream(supertype.getMethods()).forEach(method -> ofJdk.add(call(method)));
       }
       if (isPublic(supertype) && (isOfJdk || supertype.getName().startsWith(PACKAGE))) {
         members.add("is a " + name(supertype));
@@ -77,15 +85,21 @@ public class ListClasses {
       members.add("new" + parameters(constructor) + exceptions(constructor));
     }
     for (Method method : type.getMethods()) {
-      String call = method.getName() + parameters(method);
-      if (!ofJdk.contains(call) || Modifier.isStatic(method.getModifiers()) && isOwn(method, type)) {
-        members.add(prefix(method.getModifiers()) + name(method.getReturnType()) + " " + call + exceptions(method));
+      String call = call(method);
+      if (!ofJdk.contains(call)
+          || Modifier.isStatic(method.getModifiers()) && isOwn(method, type)) {
+        members.add(prefix(method.getModifiers()) + call + exceptions(method));
       }
     }
     for (Field field : type.getFields()) {
       members.add(prefix(field.getModifiers()) + name(field.getType()) + " " + field.getName());
     }
     return members;
+  }
+
+  /** Includes the return type: a call of an override with a narrower one links only to that. */
+  private static String call(Method method) {
+    return name(method.getReturnType()) + " " + method.getName() + parameters(method);
   }
 
   private static boolean isOwn(Method method, Class<?> type) {
@@ -108,15 +122,20 @@ public class ListClasses {
   }
 
   private static String parameters(Executable member) {
-    return Arrays.stream(member.getParameterTypes()).map(ListClasses::name).collect(Collectors.joining(", ", "(", ")"));
+    return Arrays.stream(member.getParameterTypes())
+        .map(PublicClasses::name)
+        .collect(Collectors.joining(", ", "(", ")"));
   }
 
   /** Lists the checked exceptions: the others make no difference to a compiler. */
   private static String exceptions(Executable member) {
     List<String> checked =
         Arrays.stream(member.getExceptionTypes())
-            .filter(each -> !RuntimeException.class.isAssignableFrom(each) && !Error.class.isAssignableFrom(each))
-            .map(ListClasses::name)
+            .filter(
+                each ->
+                    !RuntimeException.class.isAssignableFrom(each)
+                        && !Error.class.isAssignableFrom(each))
+            .map(PublicClasses::name)
             .sorted()
             .toList();
     return checked.isEmpty() ? "" : " throws " + String.join(", ", checked);

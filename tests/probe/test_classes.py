@@ -1,4 +1,4 @@
-"""The runner compares the public classes of AWS's jar with ours."""
+"""The probe compares the public classes of AWS's jar with ours."""
 
 import subprocess
 import zipfile
@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import find_jdk, jar_path
-from facts.public_classes import Comparison, compare_with_ours
+from probe.probing import probe
+from probe.stand_ins import BOXES_A_PARAMETER, RETURNS_ANOTHER_TYPE, stand_in
 from support.conformance import run
 
 pytestmark = pytest.mark.programs
@@ -44,25 +45,42 @@ def small_jar(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder / "small.jar"
 
 
-def test_differences_are_found_in_both_directions(small_jar: Path) -> None:
-    found = compare_with_ours(str(small_jar))
+def compared(jar: Path, out: Path) -> dict[str, list[str]]:
+    """Compare the classes on a machine without a cluster and without a login."""
+    return probe(out.parent / "no-home", out, "--classes-only", jar=jar, HSM_USER="", HSM_PASSWORD="").result["classes"]
 
-    assert found.only_aws == [
+
+def test_differences_are_found_in_both_directions(small_jar: Path, out: Path) -> None:
+    found = compared(small_jar, out)
+
+    assert found["only-aws"] == [
         f"{PACKAGE}.CloudHsmProvider: new(int)",
         f"{PACKAGE}.CloudHsmProvider: static int NEW_FIELD",
         f"{PACKAGE}.CloudHsmProvider: void inherited(byte[]) throws java.io.IOException",
         f"{PACKAGE}.Novel",
         f"{PACKAGE}.Novel$Inner",
     ]
-    assert found.unreadable == [f"{PACKAGE}.NeedsAnother"]
-    assert f"{PACKAGE}.KeyStoreWithAttributes" in found.only_ours
-    assert f"{PACKAGE}.CloudHsmProvider: is a java.security.AuthProvider" in found.only_ours
-    assert f"{PACKAGE}.CloudHsmProvider: static String CLOUDHSM_KEYSTORE_TYPE" in found.only_ours
-    assert [line for line in found.only_ours if "PROVIDER_NAME" in line or "io.hsmbridge" in line] == []
+    assert found["unreadable"] == [f"{PACKAGE}.NeedsAnother"]
+    assert f"{PACKAGE}.KeyStoreWithAttributes" in found["only-hsmbridge"]
+    assert f"{PACKAGE}.CloudHsmProvider: is a java.security.AuthProvider" in found["only-hsmbridge"]
+    assert f"{PACKAGE}.CloudHsmProvider: static String CLOUDHSM_KEYSTORE_TYPE" in found["only-hsmbridge"]
+    assert [line for line in found["only-hsmbridge"] if "PROVIDER_NAME" in line or "io.hsmbridge" in line] == []
 
 
-def test_our_jar_does_not_differ_from_itself() -> None:
-    assert compare_with_ours(str(jar_path())) == Comparison([], [], [])
+def test_our_jar_does_not_differ_from_itself(out: Path) -> None:
+    assert not any(compared(jar_path(), out).values())
+
+
+def test_other_signatures_are_named_and_do_not_stop_the_checks(daemon, out: Path, tmp_path: Path) -> None:
+    jar = stand_in(tmp_path / "jar", BOXES_A_PARAMETER, RETURNS_ANOTHER_TYPE)
+    attributes = f"{PACKAGE}.attributes.KeyAttributesMap"
+
+    assert compared(jar, out)["do-not-link"] == [
+        f"{PACKAGE}.AesCmacKdfFixedInputData: new(Integer, byte[], byte[]); hsmbridge has new(int, byte[], byte[])",
+        f"{PACKAGE}.KeyStoreWithAttributes: java.util.Collection getKeys({attributes}); "
+        f"hsmbridge has java.util.List getKeys({attributes})",
+    ]
+    assert probe(daemon.home, out, "--only", "CmacKdf", "DefaultAttributes", jar=jar).code == 0
 
 
 def test_report_has_the_classes_even_if_no_fact_runs(small_jar: Path, tmp_path: Path) -> None:
@@ -85,5 +103,5 @@ def test_classes_alone_need_no_login(small_jar: Path, tmp_path: Path) -> None:
 
 def test_file_that_is_no_jar_is_reported(tmp_path: Path) -> None:
     (tmp_path / "text.jar").write_text("no archive")
-    report = run(tmp_path, "--jar", tmp_path / "text.jar", "--classes-only", code=1)
-    assert "not compared: the file cannot be read as a jar." in report
+    report = run(tmp_path, "--jar", tmp_path / "text.jar", "--classes-only", code=2)
+    assert "text.jar cannot be read as a jar." in report

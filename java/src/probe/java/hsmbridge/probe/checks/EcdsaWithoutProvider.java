@@ -1,0 +1,30 @@
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.security.PrivateKey;
+import java.security.Signature;
+
+@Fact(
+    summary = "If a program names no provider, JCA may choose SunEC for an EC key of the HSM.",
+    source = "inferred, SunEC accepts any ECPrivateKey, and fails only when it signs",
+    prints = "works",
+    finding = "provider-by-key-ec")
+final class EcdsaWithoutProvider implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    PrivateKey key = hsm.ecPair().getPrivate();
+    hsm.sign("SHA256withECDSA", key, new byte[16]);
+
+    return Trial.of(
+        () -> {
+          Signature signature = Signature.getInstance("SHA256withECDSA");
+          signature.initSign(key);
+          signature.update(new byte[16]);
+          signature.sign();
+        });
+  }
+}

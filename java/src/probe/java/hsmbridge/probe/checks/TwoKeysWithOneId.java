@@ -1,0 +1,26 @@
+package hsmbridge.probe.checks;
+
+import hsmbridge.probe.Check;
+import hsmbridge.probe.Fact;
+import hsmbridge.probe.Hsm;
+import hsmbridge.probe.Trial;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+
+@Fact(
+    summary = "Two persistent keys may be unable to have one ID.",
+    source = "inferred, an hsm1.medium refused that",
+    prints = "works",
+    finding = "id-in-use",
+    persistent = true)
+final class TwoKeysWithOneId implements Check {
+
+  @Override
+  public Trial control(Hsm hsm) throws Exception {
+    byte[] id = hsm.newLabel().getBytes(StandardCharsets.US_ASCII);
+    hsm.aesKey(Map.of("TOKEN", true));
+    hsm.aesKey(Map.of("TOKEN", true, "ID", id));
+
+    return Trial.of(() -> hsm.aesKey(Map.of("TOKEN", true, "ID", id)));
+  }
+}

@@ -1,0 +1,79 @@
+"""What a run has shown, and its JSON file, which has the format of the probe's."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Any
+
+from bridge.engine.model.profiles import Mode
+from bridge.twin.probe_results import FORMAT, MARK, CheckOutcome
+from facts.fact import Door, Fact
+
+Classes = Mapping[str, Sequence[str]]
+"""The lists of the probe's comparison of classes."""
+
+_ERROR = re.compile(r"\bCKR_[A-Z_]+|\b[A-Z][A-Za-z]+Exception\b")
+
+
+@dataclass(frozen=True)
+class Result:
+    """A fact, and the output of its program or the reason why it is not settled.
+
+    Attributes:
+        is_refused: whether the cluster refuses the fact's finding; None if that is not known.
+    """
+
+    fact: Fact
+    outcome: CheckOutcome
+    seen: str = ""
+    is_refused: bool | None = None
+
+
+@dataclass(frozen=True)
+class Run:
+    """The results of one door, or the reason why it has ended without any."""
+
+    door: Door
+    with_what: str
+    results: Sequence[Result] = ()
+    failure: str = ""
+    version: str = ""
+    is_emulated: bool = False
+
+    def count(self, outcome: CheckOutcome) -> int:
+        return sum(result.outcome is outcome for result in self.results)
+
+
+def as_json(runs: Sequence[Run], fips: bool, classes: Classes | None) -> str:
+    """Return the result for a twin's folder."""
+    content = {
+        MARK: FORMAT,
+        "date": datetime.now(UTC).date().isoformat(),
+        "emulated": any(run.is_emulated for run in runs),
+        "mode": _mode(runs, fips),
+        "clients": {run.door: run.version or "unknown" for run in runs if run.results},
+        "checks": [_entry(run.door, result) for run in runs for result in run.results],
+        "classes": classes,
+    }
+    return json.dumps(content, indent=2) + "\n"
+
+
+def _mode(runs: Sequence[Run], fips: bool) -> Mode | None:
+    if all(run.door is Door.AWS for run in runs):
+        return None
+    return Mode.FIPS if fips else Mode.NON_FIPS
+
+
+def _entry(door: Door, result: Result) -> dict[str, Any]:
+    """Describe a check. Only the probe keeps messages out of what it has seen, so the others keep only errors."""
+    seen = result.seen if door is Door.JAVA else ", ".join(_ERROR.findall(result.seen))
+    entry: dict[str, Any] = {"interface": door, "name": result.fact.name, "outcome": result.outcome, "seen": seen}
+    if result.fact.finding:
+        entry["finding"] = result.fact.finding
+    if result.is_refused is not None:
+        entry["refused"] = result.is_refused
+    return entry

@@ -1,0 +1,135 @@
+"""Each check of the probe holds for hsmbridge, can fail, and settles the finding that it names."""
+
+from datetime import date
+
+import pytest
+from facts.fact import Door, facts_of
+
+from bridge.engine.findings.rules.rule import Evidence
+from bridge.engine.findings.rules.table import DOORS, FINDINGS
+from bridge.production.collection import collect
+from probe.probing import STRICT, probe
+from probe.stand_ins import IGNORES_OAEP_LABELS, LACKS_ONE_NAME, stand_in
+from support.cli.command import ADMIN, ALICE, answer, run
+from support.server.daemon import Daemon, running, serving
+from support.short_folder import short_folder
+
+pytestmark = pytest.mark.programs
+
+FACTS = facts_of(Door.JAVA)
+NAMED = {fact.finding: fact.name for fact in FACTS if fact.finding}
+
+NO_SAFE_CALL = {
+    "credentials-not-latin1": "it would write the password to a file, and try it in a form that may be wrong",
+    "other-jdk": "it is about AWS's support, not about an answer",
+    "tested-algorithm": "it is about what a program does next",
+    "wrong-address": "it is about hsmbridge's own JVM",
+}
+WITHOUT_A_KEY = [
+    "EdwardsKeyType",
+    "Md5Signature",
+    "MlDsaSetNames",
+    "NamesByOid",
+    "NoP1363Format",
+    "ParametersOfAlgorithms",
+    "ShortNames",
+    "WrongTypeOfAttribute",
+]
+
+
+def test_every_inferred_finding_has_a_check_unless_no_safe_call_settles_it():
+    inferred = {rule.name for rule in DOORS["JCE"] if rule.evidence is Evidence.INFERRED}
+
+    assert inferred - NAMED.keys() == NO_SAFE_CALL.keys()
+
+
+@pytest.mark.parametrize("finding", NAMED)
+def test_a_rule_names_the_check_that_settles_it(finding):
+    assert FINDINGS[finding].fact == f"java/{NAMED[finding]}.java"
+
+
+def test_the_checks_cause_the_findings_that_they_name(daemon, out):
+    answer(run(daemon.home, ADMIN, "configure", "--enable-clear-key-extraction-in-software"))
+
+    probed = probe(daemon.home, out, "--persistent-keys", "--only", *NAMED.values())
+
+    assert {probed.check(name)["refused"] for name in NAMED.values()} == {False}
+    # Only keytool causes the first, and only a search with the constant the second.
+    assert NAMED.keys() - {each.name for each in collect(daemon.home)} == {"keytool-other-secret", "extra-members"}
+
+
+@pytest.mark.parametrize("mode", ["fips", "non-fips"])
+def test_hsmbridge_differs_in_nothing_and_shows_its_mode(mode, out):
+    with short_folder() as folder:
+        home = folder / "home"
+        assert run(home, ADMIN | ALICE, "init", "--mode", mode, "--hsms", "2", "--as-aws").exit_code == 0
+        with serving(Daemon(home)):
+            probed = probe(home, out, "--persistent-keys")
+        assert answer(run(home, ALICE, "key", "list"))["matched_keys"] == []
+
+    assert probed.code == 0, probed.output
+    assert sorted(probed.having("same") + probed.having("skipped")) == [fact.name for fact in FACTS]
+    assert probed.having("skipped") == ["MlDsaInClear"]
+    assert probed.result["mode"] == mode
+    assert probed.result["clients"] == {"java": "5.18.0"}
+    assert abs((date.fromisoformat(probed.result["date"]) - date.today()).days) <= 1
+    assert probed.result["emulated"] is True
+    assert "measured against hsmbridge itself" in probed.output
+
+
+def test_a_given_mode_counts_against_the_answers(daemon, out):
+    probed = probe(daemon.home, out, "--mode=FIPS", "--only", "TripleDesKey")
+
+    assert probed.code == 1
+    assert probed.having("different") == ["TripleDesKey"]
+
+
+def test_nothing_that_needs_a_key_is_settled_if_the_cluster_creates_none(daemon, out):
+    answer(run(daemon.home, {}, "fault", "--fail", "generate"))
+    imported = ["ImportOfRsa1024", "ImportWithoutPrivateExponent", "MoreKeySpecs"]
+
+    probed = probe(daemon.home, out, **STRICT)
+
+    assert probed.code == 1
+    assert probed.having("different") == []
+    assert probed.having("same") == sorted(WITHOUT_A_KEY + imported)
+    assert "refused" not in probed.check("OaepLabel")
+
+
+@pytest.mark.parametrize(
+    ("operation", "checks"),
+    [
+        ("sign", ["EcdsaWithSha1", "EcdsaWithoutProvider", "HmacOfTooMuch", "SignWithoutPermission"]),
+        ("wrap", ["WrapOfKeyThatStays", "WrapOfSoftwareKey", "WrapWithTrusted"]),
+        ("unwrap", ["CbcUnwrapWithZeroIv", "ChangedWrappedKey", "UnwrapWithoutTrust"]),
+        ("derive", ["EcdhWithoutKdf", "Hkdf", "HmacKdf"]),
+        ("decrypt", ["GcmWrongTag", "OaepLabel", "OaepWithOneHash", "OaepWithTwoHashes"]),
+    ],
+)
+def test_an_operation_that_always_fails_is_no_refusal(daemon, out, operation, checks):
+    answer(run(daemon.home, {}, "fault", "--fail", operation, "--code", "FUNCTION_FAILED"))
+
+    probed = probe(daemon.home, out, "--only", *checks, **STRICT)
+
+    assert probed.having("not-settled") == checks
+
+
+def test_a_refusal_that_does_not_come_again_settles_nothing(pristine_home, out):
+    with running(pristine_home) as daemon:
+        # The control of this check imports nothing, and its trial four keys.
+        answer(run(daemon.home, {}, "fault", "--fail", "import", "--code", "FUNCTION_FAILED", "--times", "4"))
+        probed = probe(daemon.home, out, "--only", "SoftwareKeyInInit")
+
+    assert probed.having("not-settled") == ["SoftwareKeyInInit"]
+    assert probed.check("SoftwareKeyInInit")["seen"].endswith("then works")
+
+
+def test_a_finding_with_several_ways_needs_one_answer_for_all(daemon, out, tmp_path):
+    jar = stand_in(tmp_path / "jar", LACKS_ONE_NAME, IGNORES_OAEP_LABELS)
+
+    probed = probe(daemon.home, out, "--only", "ShortNames", "OaepLabel", jar=jar)
+
+    assert probed.having("not-settled") == ["ShortNames"]
+    assert "Mac AES-CMAC" not in probed.check("ShortNames")["seen"]
+    assert "Cipher AES," in probed.check("ShortNames")["seen"]
+    assert probed.check("OaepLabel")["refused"] is True
