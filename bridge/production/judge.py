@@ -140,7 +140,7 @@ def judge(observations: Mapping[Observation, int]) -> Judgement:
         if ruling.reason:
             finding["reason"] = ruling.reason
         if name in seen_refused:
-            finding["evidence"] = Evidence.PROBED.value
+            finding.update({"evidence": Evidence.PROBED.value, "at-aws": "refused", "source": "", "see": ""})
         findings.append(finding)
 
     judgement = Judgement("passes" if any(map(_is_work, observations)) else "empty", findings)

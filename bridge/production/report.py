@@ -12,12 +12,12 @@ from bridge.engine.model.profiles import HsmType
 from bridge.production.declarations import EXPECTED, TOO_FEW_HSMS
 from bridge.production.judge import HANDLED, SECTIONS, SETTLED_SECTIONS, WITH_KEYS, finding_for, judge
 from bridge.production.sizing import SOURCE, Size, is_sized, size_for
-from bridge.production.twin_cluster import TWIN, TWIN_KEYS, Production, production_of
+from bridge.production.twin_cluster import ALLOWED_BY_PROBE, TWIN, TWIN_KEYS, Production, production_of
 
 Report = dict[str, Any]  # as in JSON; docs/production.md explains the fields
 
 _ONLY_DEPRECATED = frozenset({"hsm1", "sdk3"})
-_NOT_OPERATIONS = frozenset({AVAILABILITY_CHECK, PROBED, TESTED, TWIN, TWIN_KEYS})
+_NOT_OPERATIONS = frozenset({ALLOWED_BY_PROBE, AVAILABILITY_CHECK, PROBED, TESTED, TWIN, TWIN_KEYS})
 
 
 def report_of(uses: Mapping[Observation, int], rate: int | None = None) -> Report:
@@ -55,6 +55,7 @@ def report_of(uses: Mapping[Observation, int], rate: int | None = None) -> Repor
         **sections,
         "tested": _tested(uses),
         "twin-keys": _twin_keys(uses),
+        "allowed-by-probe": sorted({use.detail for use in uses if use.name == ALLOWED_BY_PROBE}),
         "hsm-type": _needed_type(used),
         "mode": _needed_mode(used),
         "deprecated": [{**finding_for(name, {}), "what": what} for name, what in DEPRECATED.items() if name in used],

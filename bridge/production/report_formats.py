@@ -125,6 +125,12 @@ def _summary(report: Report) -> Iterator[str]:
 
 def coverage(report: Report) -> str:
     """Say what a verdict covers."""
+    if allowed := report["allowed-by-probe"]:
+        return f"{_tested(report)} The probe has seen that your cluster allows {', '.join(allowed)}."
+    return _tested(report)
+
+
+def _tested(report: Report) -> str:
     kinds = " and ".join(f"{each['hsm-type']} in {each['mode']} mode" for each in report["tested"])
     operations = {each["operation"] for each in report["operations"]}
     if SET_UP in operations and operations.isdisjoint({*WITH_KEYS, "KMS"}):

@@ -19,6 +19,9 @@ TWIN = "twin"
 TWIN_KEYS = "twin-keys"
 """The same for the handles of its keys. The detail is their number, and the place that of one that was used."""
 
+ALLOWED_BY_PROBE = "allowed-by-probe"
+"""The name of the observation for a finding, its detail, that a program has used and the cluster allows."""
+
 _OF_REFUSALS = (Outcome.REFUSED, Outcome.LOCATED, Outcome.FELL_BACK)
 
 
@@ -98,7 +101,7 @@ def with_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observatio
 
 
 def _as_probed(uses: Mapping[Observation, int], refused: Mapping[str, bool]) -> dict[Observation, int]:
-    """Mark the findings that the cluster refuses, and leave out the uses of those that it allows.
+    """Mark the findings that the cluster refuses, and replace the uses of those that it allows.
 
     Refusals stay in any case. hsmbridge has made them for another reason, which the probe has not tried.
     """
@@ -106,7 +109,9 @@ def _as_probed(uses: Mapping[Observation, int], refused: Mapping[str, bool]) -> 
     for each, count in uses.items():
         if refused.get(each.name):
             kept[Observation(PROBED, each.name)] = 1
-        if refused.get(each.name) is not False or each.outcome in _OF_REFUSALS:
+        if refused.get(each.name) is False and each.outcome not in _OF_REFUSALS:
+            kept[Observation(ALLOWED_BY_PROBE, each.name)] = 1
+        else:
             kept[each] = count
     return kept
 

@@ -102,8 +102,8 @@ def plan_of(
 
     keys = possible_keys(listed, chosen_mode, PROFILES[chosen_type], differences)
     certificates = stored_certificates(keys, chosen_type, differences)
-    known_mode = production.mode if production and not is_mode_assumed else None
-    probed = probed_by(outputs.probe_results, known_mode, differences)
+    known_mode = cluster.mode if cluster else None
+    probed = probed_by(outputs.probe_results, known_mode or chosen_mode, differences, is_mode_known=bool(known_mode))
     return Plan(
         chosen_type,
         chosen_mode,

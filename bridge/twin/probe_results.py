@@ -59,8 +59,8 @@ class Probed(NamedTuple):
 NOT_PROBED = Probed((), MappingProxyType({}))
 
 
-def probed_by(results: Iterable[Node], mode: Mode | None, differences: Differences) -> Probed:
-    """Return what results settle for a cluster; ``mode`` is None if the cluster's mode is not known.
+def probed_by(results: Iterable[Node], mode: Mode, differences: Differences, *, is_mode_known: bool) -> Probed:
+    """Return what results settle for a cluster; ``mode`` is production's, or else only the twin's.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` with the place, for a result that is incomplete, or has another format.
@@ -71,10 +71,13 @@ def probed_by(results: Iterable[Node], mode: Mode | None, differences: Differenc
         _require_format(result)
         source = _source(result)
         checks = [_check(each) for each in result.children("checks")]
-        if reason := _why_it_settles_nothing(result, mode):
+        measured = _mode(result) or mode
+        if reason := _why_it_settles_nothing(result, is_other_mode=is_mode_known and measured is not mode):
             differences.add(f"a probe's result settles nothing, because {reason}", result.start.file.name)
             continue
 
+        if measured is not mode:
+            differences.add(f"the mode is {mode.name}, but the probe has measured {measured.name}: see `--mode`")
         sources.append(source)
         settled = _settled(checks, differences)
         for name, is_refused in settled.items():
@@ -140,15 +143,18 @@ def _flag(node: Node, field: str) -> bool:
     return value
 
 
-def _why_it_settles_nothing(result: Node, mode: Mode | None) -> str:
-    measured = member_of(Mode, result.text("mode"))
-    if result.text("mode") and measured is None:
+def _mode(result: Node) -> Mode | None:
+    mode = member_of(Mode, result.text("mode"))
+    if result.text("mode") and mode is None:
         raise result.error_at(f"'mode' takes {' or '.join(Mode)}. {_RUN_AGAIN}.", "mode")
+    return mode
 
+
+def _why_it_settles_nothing(result: Node, *, is_other_mode: bool) -> str:
     if _flag(result, "emulated"):
         return "it was measured against hsmbridge itself, not against a real cluster"
-    if mode is not None and measured not in (None, mode):
-        return f"it was measured on another cluster, which is not in {mode.name} mode"
+    if is_other_mode:
+        return "it was measured in another mode than that of your cluster's file"
     return ""
 
 

@@ -43,6 +43,12 @@ IGNORES_OAEP_LABELS = Change(
     'uses.recordFinding("oaep-label", transformation.name());',
     "oaep = defaults.with(null, anyHash);",
 )
+ENCRYPTS_WITHOUT_LABELS = REFUSES_OAEP_LABELS._replace(
+    new="if (isEncrypting()) { throw new InvalidAlgorithmParameterException(); }"
+)
+FAILS_ONCE = NEEDS_AN_EXPONENT._replace(
+    new='if (System.setProperty("failed", "once") == null) { throw new InvalidAlgorithmParameterException(); }\n}'
+)
 BOXES_A_PARAMETER = Change(f"{_OF_AWS}/AesCmacKdfFixedInputData.java", "Data(int counter", "Data(Integer counter")
 RETURNS_ANOTHER_TYPE = Change(
     f"{_OF_AWS}/KeyStoreWithAttributes.java", "public List<Key> getKeys(", "public java.util.Collection<Key> getKeys("

@@ -9,9 +9,9 @@ from bridge.engine.findings.rules.rule import Evidence
 from bridge.engine.findings.rules.table import DOORS, FINDINGS
 from bridge.production.collection import collect
 from probe.probing import STRICT, probe
-from probe.stand_ins import IGNORES_OAEP_LABELS, LACKS_ONE_NAME, stand_in
+from probe.stand_ins import ENCRYPTS_WITHOUT_LABELS, FAILS_ONCE, IGNORES_OAEP_LABELS, LACKS_ONE_NAME, stand_in
 from support.cli.command import ADMIN, ALICE, answer, run
-from support.server.daemon import Daemon, running, serving
+from support.server.daemon import Daemon, serving
 from support.short_folder import short_folder
 
 pytestmark = pytest.mark.programs
@@ -86,7 +86,7 @@ def test_a_given_mode_counts_against_the_answers(daemon, out):
 
 def test_nothing_that_needs_a_key_is_settled_if_the_cluster_creates_none(daemon, out):
     answer(run(daemon.home, {}, "fault", "--fail", "generate"))
-    imported = ["ImportOfRsa1024", "ImportWithoutPrivateExponent", "MoreKeySpecs"]
+    imported = ["ImportOfRsa1024", "ImportWithoutPrivateExponent"]
 
     probed = probe(daemon.home, out, **STRICT)
 
@@ -102,6 +102,7 @@ def test_nothing_that_needs_a_key_is_settled_if_the_cluster_creates_none(daemon,
         ("sign", ["EcdsaWithSha1", "EcdsaWithoutProvider", "HmacOfTooMuch", "SignWithoutPermission"]),
         ("wrap", ["WrapOfKeyThatStays", "WrapOfSoftwareKey", "WrapWithTrusted"]),
         ("unwrap", ["CbcUnwrapWithZeroIv", "ChangedWrappedKey", "UnwrapWithoutTrust"]),
+        ("import", ["MoreKeySpecs", "SoftwareKeyInInit"]),
         ("derive", ["EcdhWithoutKdf", "Hkdf", "HmacKdf"]),
         ("decrypt", ["GcmWrongTag", "OaepLabel", "OaepWithOneHash", "OaepWithTwoHashes"]),
     ],
@@ -114,14 +115,18 @@ def test_an_operation_that_always_fails_is_no_refusal(daemon, out, operation, ch
     assert probed.having("not-settled") == checks
 
 
-def test_a_refusal_that_does_not_come_again_settles_nothing(pristine_home, out):
-    with running(pristine_home) as daemon:
-        # The control of this check imports nothing, and its trial four keys.
-        answer(run(daemon.home, {}, "fault", "--fail", "import", "--code", "FUNCTION_FAILED", "--times", "4"))
-        probed = probe(daemon.home, out, "--only", "SoftwareKeyInInit")
+def test_a_refusal_that_does_not_come_again_settles_nothing(daemon, out, tmp_path):
+    probed = probe(daemon.home, out, "--only", "RsaWithoutExponent", jar=stand_in(tmp_path / "jar", FAILS_ONCE))
 
-    assert probed.having("not-settled") == ["SoftwareKeyInInit"]
-    assert probed.check("SoftwareKeyInInit")["seen"].endswith("then works")
+    assert probed.having("not-settled") == ["RsaWithoutExponent"]
+    assert probed.check("RsaWithoutExponent")["seen"].endswith("then works")
+
+
+def test_parameters_that_only_some_modes_refuse_settle_nothing(daemon, out, tmp_path):
+    probed = probe(daemon.home, out, "--only", "OaepLabel", jar=stand_in(tmp_path / "jar", ENCRYPTS_WITHOUT_LABELS))
+
+    assert probed.check("OaepLabel")["seen"] == "of 6 ways, only these work: OAEPPadding, decrypt, unwrap"
+    assert "refused" not in probed.check("OaepLabel")
 
 
 def test_a_finding_with_several_ways_needs_one_answer_for_all(daemon, out, tmp_path):

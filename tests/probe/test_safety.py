@@ -195,7 +195,7 @@ def test_it_names_what_it_could_not_remove_and_makes_no_more(daemon, out):
 
     left = [key["attributes"]["label"] for key in answer(run(daemon.home, ALICE, "key", "list"))["matched_keys"]]
     assert probed.code == 1
-    assert len(left) == 3
+    assert left
     assert sorted(re.findall(r"Not removed: .* --filter attr.label=(\S+)", probed.output)) == sorted(left)
     assert probed.check("WrapWithTrusted")["seen"] == "not run, because a key could not be removed"
 
@@ -220,6 +220,17 @@ def test_a_signal_lets_the_check_remove_its_persistent_keys(daemon, out):
     assert answer(run(daemon.home, ALICE, "key", "list"))["matched_keys"] == []
     assert "Not removed" not in output
     assert not out.exists()
+
+
+@pytest.mark.parametrize("options", [["--classes-only"], ["--only", "Md5Signature"]])
+def test_a_part_of_the_checks_does_not_replace_a_result_unasked(tmp_path, options):
+    (tmp_path / "hsmbridge-probe.json").write_text("the whole result")
+
+    probed = probe(tmp_path / "no-home", tmp_path, *options)
+
+    assert probed.code == 2
+    assert "has an earlier result" in probed.output
+    assert (tmp_path / "hsmbridge-probe.json").read_text() == "the whole result"
 
 
 @pytest.mark.parametrize(

@@ -115,6 +115,15 @@ def test_the_strict_mode_then_answers_as_the_cluster_does(measured, out):
 
     assert probed.having("different") == THREE
     assert "(oaep-label, seen on your cluster)" in probed.output
+    assert probed.check("OaepLabel")["seen"].startswith("InvalidAlgorithmParameterException")
+
+
+def test_a_pass_names_the_findings_that_the_probe_has_removed(measured, out):
+    with twin_with(measured["alike"].file) as home:
+        probe(home, out, "--only", "Hkdf")
+
+        assert "The probe has seen that your cluster allows hkdf." in " ".join(run(home, {}, "report").stdout.split())
+        assert answer(run(home, {}, "report", "--json"))["allowed-by-probe"] == ["hkdf"]
 
 
 def refusing_all(measured, folder):
@@ -142,7 +151,8 @@ def test_a_refused_import_leaves_no_key(measured, out, tmp_path):
         probe(home, out, "--only", "MoreKeySpecs", **STRICT)
         log = run(home, ADMIN, "audit", "show").stdout
 
-    assert log.count("CN_CREATE_OBJECT") == log.count("CN_DESTROY_OBJECT") > 0
+    assert log.count("CN_CREATE_OBJECT") > 0
+    assert log.count("CN_CREATE_OBJECT") + log.count("CN_GENERATE_KEY") == log.count("CN_DESTROY_OBJECT")
 
 
 def test_a_refusal_for_another_reason_stays_a_finding(measured, out):
@@ -184,5 +194,5 @@ def test_a_seen_refusal_fails_the_test(measured, tmp_path):
     ran = forking.run(command, clean_environment(tmp_path, {}), cwd=tmp_path)
 
     assert re.findall(r"FAILED test_own.py::(\w+)", ran.stdout) == ["test_seen"], ran.stdout
-    assert "oaep-label (seen on your cluster" in ran.stdout
+    assert "oaep-label (seen on your cluster)" in ran.stdout
     assert ran.stdout.count("Your cluster refuses:") == 1

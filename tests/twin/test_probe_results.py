@@ -14,7 +14,7 @@ def check(name, finding="", refused=None, outcome="same"):
 
 
 def result(*checks, **more):
-    head = {"hsmbridge-probe": 1, "date": "2026-12-31", "emulated": False, "mode": "fips"}
+    head = {"hsmbridge-probe": 1, "date": "2026-12-31", "emulated": False, "mode": None}
     return head | {"clients": {"java": "5.18.0"}, "checks": list(checks)} | more
 
 
@@ -54,6 +54,13 @@ def test_all_checks_of_a_finding_must_agree(tmp_path, second):
     assert plan_from(tmp_path, result(REFUSES_LABELS, second)).probed.refused == {}
 
 
+def test_a_mode_that_only_the_probe_knows_is_named(tmp_path):
+    plan = plan_from(tmp_path, result(REFUSES_LABELS, mode="fips"))
+
+    assert plan.probed.refused == {"oaep-label": True}
+    assert plan.notes == ("In the twin, the mode is NON_FIPS, but the probe has measured FIPS: see `--mode`.",)
+
+
 def test_results_add_up(tmp_path):
     skipped = check("OaepLabel", "oaep-label", outcome="skipped")
 
@@ -66,7 +73,7 @@ def test_results_add_up(tmp_path):
     ("contents", "reason"),
     [
         ([result(REFUSES_LABELS, emulated=True)], "measured against hsmbridge itself"),
-        ([result(ALLOWS_LABELS, mode="non-fips"), FIPS_CLUSTER], "another cluster, which is not in FIPS mode"),
+        ([result(ALLOWS_LABELS, mode="non-fips"), FIPS_CLUSTER], "in another mode than that of your cluster's file"),
         ([result(REFUSES_LABELS), result(ALLOWS_LABELS)], "results disagree, so keep only the newest: 'oaep-label'"),
         ([result(check("New", "of-the-future", False))], "cannot settle are left out: 'of-the-future'"),
         ([result(check("Forged", "key-usage", False))], "cannot settle are left out: 'key-usage'"),

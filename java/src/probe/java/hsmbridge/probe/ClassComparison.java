@@ -51,8 +51,10 @@ record ClassComparison(
   }
 
   String summary() {
-    return "Public classes and members: %d with another signature, %d only in AWS's jar, %d only in hsmbridge's."
-        .formatted(doNotLink.size(), onlyAws.size(), onlyOurs.size());
+    String numbers =
+        "Public classes and members: %d with another signature, %d only in AWS's jar, %d only in hsmbridge's."
+            .formatted(doNotLink.size(), onlyAws.size(), onlyOurs.size());
+    return unreadable.isEmpty() ? numbers : numbers + " Not compared: " + unreadable.size() + ".";
   }
 
   /** Returns what the first jar has and the second lacks. */

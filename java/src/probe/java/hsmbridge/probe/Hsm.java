@@ -1,21 +1,27 @@
 package hsmbridge.probe;
 
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.Key;
+import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Provider;
+import java.security.PublicKey;
 import java.security.Signature;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.KeySpec;
+import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAKeyGenParameterSpec;
+import java.security.spec.X509EncodedKeySpec;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.crypto.Cipher;
 import javax.crypto.KeyAgreement;
 import javax.crypto.KeyGenerator;
@@ -60,7 +66,10 @@ public final class Hsm {
 
   /** Has a key destroyed that was made without this class, such as by unwrapping. */
   public <K extends Key> K own(K key) {
-    keys.add(key, "a key of type " + key.getAlgorithm());
+    // A provider may return a key of the JDK, which is not in the HSM and cannot be destroyed.
+    if (key.getClass().getClassLoader() == api.loader()) {
+      keys.add(key, "a key of type " + key.getAlgorithm());
+    }
     return key;
   }
 
@@ -150,6 +159,23 @@ public final class Hsm {
         "ML-DSA",
         with(ofBoth, Map.of("VERIFY", true, "WRAP", false, "ENCRYPT", false)),
         with(ofBoth, Map.of("SIGN", true, "UNWRAP", false, "DECRYPT", false)));
+  }
+
+  /** Returns an RSA or EC pair of the JDK. */
+  public static KeyPair softwarePair(String algorithm, int bits) throws GeneralSecurityException {
+    String provider = algorithm.equals("RSA") ? "SunRsaSign" : "SunEC";
+    KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm, provider);
+    generator.initialize(bits);
+    return generator.generateKeyPair();
+  }
+
+  public KeyPair imported(KeyPair pair) throws GeneralSecurityException {
+    KeyFactory factory = KeyFactory.getInstance(pair.getPublic().getAlgorithm(), provider);
+    PublicKey publicKey =
+        own(factory.generatePublic(new X509EncodedKeySpec(pair.getPublic().getEncoded())));
+    PrivateKey privateKey =
+        own(factory.generatePrivate(new PKCS8EncodedKeySpec(pair.getPrivate().getEncoded())));
+    return new KeyPair(publicKey, privateKey);
   }
 
   /** Derives an AES key from AWS's {@code KeySpec} of a KDF. */
@@ -269,10 +295,14 @@ public final class Hsm {
     }
   }
 
-  private Map<String, Object> named(Map<String, ?> attributes) {
+  private Map<String, Object> named(Map<String, ?> attributes) throws ClassNotFoundException {
     Map<String, Object> named = new HashMap<>(attributes);
     named.computeIfAbsent("LABEL", name -> keys.newLabel());
-    named.computeIfAbsent("ID", name -> keys.newName().getBytes(StandardCharsets.US_ASCII));
+    // Older clients have no IDs.
+    Field[] known = api.type(ATTRIBUTES + "KeyAttribute").getFields();
+    if (Stream.of(known).anyMatch(field -> field.getName().equals("ID"))) {
+      named.computeIfAbsent("ID", name -> keys.newName().getBytes(StandardCharsets.US_ASCII));
+    }
     named.putIfAbsent("TOKEN", false);
     return named;
   }

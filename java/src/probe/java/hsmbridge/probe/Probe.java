@@ -6,14 +6,11 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The command: it plans, asks, runs the checks, and writes the result. */
 public final class Probe {
-
-  static final String RESULT = "hsmbridge-probe.json";
 
   private static final int SAME = 0;
   private static final int DIFFERENT = 1;
@@ -58,7 +55,7 @@ public final class Probe {
     ClassComparison classes = ClassComparison.of(jar);
     Terminal.classes(classes);
     if (options.out != null) {
-      ResultFile.at(options.out).write(classes);
+      ResultFile.of(options).write(classes);
     }
     return classes.hasDifferences() ? DIFFERENT : SAME;
   }
@@ -67,7 +64,7 @@ public final class Probe {
       throws Stop, IOException, InterruptedException, ReflectiveOperationException {
     List<NamedCheck> all = NamedCheck.all();
     List<NamedCheck> chosen = chosen(all);
-    ResultFile result = ResultFile.at(Objects.requireNonNullElse(options.out, Path.of(RESULT)));
+    ResultFile result = ResultFile.of(options);
     ClassComparison classes = ClassComparison.of(jar);
     String prefix = "probe-" + HexFormat.of().toHexDigits(new SecureRandom().nextInt()) + "-";
 

@@ -8,15 +8,29 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The result in JSON. docs/conformance.md has the format, and bridge/twin reads it. */
 record ResultFile(Path file) {
 
-  /** Returns the result's file, after it has checked that no run would be in vain. */
-  static ResultFile at(Path out) throws Stop {
-    Path file = Files.isDirectory(out) ? out.resolve(Probe.RESULT) : out;
+  private static final String NAME = "hsmbridge-probe.json";
+
+  /**
+   * Returns the result's file, after it has checked that no run would be in vain. A run of only
+   * some checks replaces an earlier result only if the user names that file.
+   */
+  static ResultFile of(Options options) throws Stop {
+    Path out = Objects.requireNonNullElse(options.out, Path.of(""));
+    Path file = Files.isDirectory(out) ? out.resolve(NAME) : out;
+    boolean isPartial = options.classesOnly || !options.only.isEmpty();
+    if (isPartial && Files.isDirectory(out) && Files.exists(file)) {
+      throw new Stop(
+          file
+              + " has an earlier result, which may have more checks. Name a file with --out FILE: a twin reads both.");
+    }
+
     Path folder = file.toAbsolutePath().getParent();
     if (!Files.isDirectory(folder) || !Files.isWritable(folder)) {
       throw new Stop(folder + " is no folder that you can write to. Name another with --out FILE.");

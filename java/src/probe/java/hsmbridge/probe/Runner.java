@@ -20,7 +20,7 @@ final class Runner {
   private final String prefix;
   private final Duration pause;
   private final List<String> left = new ArrayList<>();
-  private int attempts;
+  private int started;
 
   /** The reason why no further check may run, or null. */
   private volatile String ending;
@@ -60,32 +60,15 @@ final class Runner {
     return left;
   }
 
-  /**
-   * Runs a check. A refusal counts only if it comes again after a second control, because a lost
-   * HSM or a full one throws the same exceptions as a rule.
-   */
+  /** Runs a check, and removes its keys. */
   Answer run(NamedCheck check) throws InterruptedException {
-    Answer first = attempt(check);
-    if (first.kind() != Answer.Kind.REFUSAL) {
-      return first;
-    }
-
-    Answer second = attempt(check);
-    if (second.isSettled() && !second.seen().equals(first.seen())) {
-      return Answer.notSettled(
-          check, new NotSettled("first " + first.seen() + ", then " + second.seen()));
-    }
-    return second;
-  }
-
-  private Answer attempt(NamedCheck check) throws InterruptedException {
     if (ending != null) {
       return Answer.notSettled(check, new NotSettled("not run, because " + ending));
     }
     Thread.sleep(pause.toMillis());
 
-    attempts++;
-    OwnKeys keys = new OwnKeys(prefix + attempts + "-", check.fact().persistent());
+    started++;
+    OwnKeys keys = new OwnKeys(prefix + started + "-", check.fact().persistent());
     Answer answer;
     try {
       answer = inTime(() -> answerAndRemove(check, new Hsm(api, provider, keys)));
@@ -105,10 +88,27 @@ final class Runner {
 
   private static Answer answerAndRemove(NamedCheck check, Hsm hsm) throws NotSettled {
     try {
-      return answer(check, hsm);
+      return confirmedAnswer(check, hsm);
     } finally {
       hsm.removeKeys();
     }
+  }
+
+  /**
+   * A lost HSM or a full one throws the same exceptions as a rule. So a refusal counts only if it
+   * comes again after a second control, which also needs room beside the keys of the first.
+   */
+  private static Answer confirmedAnswer(NamedCheck check, Hsm hsm) throws NotSettled {
+    Answer first = answer(check, hsm);
+    if (first.kind() != Answer.Kind.REFUSAL) {
+      return first;
+    }
+
+    Answer second = answer(check, hsm);
+    if (!second.seen().equals(first.seen())) {
+      throw new NotSettled("first " + first.seen() + ", then " + second.seen());
+    }
+    return second;
   }
 
   private static Answer answer(NamedCheck check, Hsm hsm) throws NotSettled {

@@ -1,6 +1,7 @@
 package hsmbridge.probe;
 
 import java.io.Console;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -35,7 +36,7 @@ final class Terminal {
     if (checks.stream().anyMatch(each -> each.fact().last())) {
       say("  - create a second provider at the end, which logs in again;");
     }
-    say("  - write " + out + ".");
+    say((Files.exists(out) ? "  - replace " : "  - write ") + out + ".");
     say("Its labels and IDs begin with " + prefix + ". It changes no setting, user or other key.");
     say("Many calls are meant to be refused, and may show as errors in the cluster's logs.");
   }

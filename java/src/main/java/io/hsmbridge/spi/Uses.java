@@ -1,6 +1,8 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.engine.ExceptionMapping;
+import java.security.InvalidAlgorithmParameterException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -30,9 +32,12 @@ final class Uses {
     this.type = type;
   }
 
-  /** Records a finding about the way in which the object is initialised, now and at each use. */
-  void recordFinding(String name, String detail) {
-    connection.recordFinding(name, detail);
+  /**
+   * Records a finding about the parameters with which the object is initialised, now and at each
+   * use.
+   */
+  void recordFinding(String name, String detail) throws InvalidAlgorithmParameterException {
+    connection.recordFinding(name, detail, ExceptionMapping::parameters);
     findingsOfInit =
         Stream.concat(findingsOfInit.stream(), Stream.of(Map.entry(name, detail))).toList();
   }

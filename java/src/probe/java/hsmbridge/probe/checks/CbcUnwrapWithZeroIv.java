@@ -12,8 +12,7 @@ import javax.crypto.spec.IvParameterSpec;
 @Fact(
     summary = "An hsm2m.medium does not unwrap with AES/CBC and an IV of zeros.",
     source = "documented, user guide, \"Known issues for AWS CloudHSM hsm2m.medium instances\"",
-    prints = "…Exception…",
-    finding = "cbc-unwrap-zero-iv")
+    prints = "…Exception…")
 final class CbcUnwrapWithZeroIv implements Check {
 
   @Override

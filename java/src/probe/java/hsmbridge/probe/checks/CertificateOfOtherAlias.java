@@ -24,10 +24,10 @@ final class CertificateOfOtherAlias implements Check {
     String label = hsm.newLabel();
     KeyPair keys = hsm.ecPair(Map.of(), Map.of("LABEL", label));
     Certificate certificate = Certificates.of(hsm, keys);
-    Trial.require(
-        keyStoreWith(hsm, label, certificate).getCertificate(label) != null,
-        "the certificate is not found");
-    KeyStore store = keyStoreWith(hsm, hsm.newLabel(), certificate);
+    String other = hsm.newLabel();
+    KeyStore store = keyStoreWith(hsm, other, certificate);
+    Trial.require(store.getCertificate(other) != null, "the certificate is not found");
+    Trial.require(store.getKey(label, null) != null, "the key is not found");
 
     return Trial.of(
         () -> Trial.require(store.getCertificate(label) != null, "the key has no certificate"));
@@ -36,11 +36,10 @@ final class CertificateOfOtherAlias implements Check {
   private static KeyStore keyStoreWith(Hsm hsm, String alias, Certificate certificate)
       throws Exception {
     char[] password = "password".toCharArray();
-    KeyStore software = KeyStore.getInstance("PKCS12", "SUN");
-    software.load(null, null);
-    software.setCertificateEntry(alias, certificate);
+    KeyStore written = hsm.keyStore();
+    written.setCertificateEntry(alias, certificate);
     ByteArrayOutputStream file = new ByteArrayOutputStream();
-    software.store(file, password);
+    written.store(file, password); // it has no key that could become persistent
 
     KeyStore store = KeyStore.getInstance("CloudHSM", hsm.provider());
     store.load(new ByteArrayInputStream(file.toByteArray()), password);

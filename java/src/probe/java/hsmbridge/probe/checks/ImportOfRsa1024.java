@@ -5,7 +5,6 @@ import hsmbridge.probe.Fact;
 import hsmbridge.probe.Hsm;
 import hsmbridge.probe.Trial;
 import java.security.KeyFactory;
-import java.security.KeyPairGenerator;
 import java.security.spec.KeySpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 
@@ -27,8 +26,6 @@ final class ImportOfRsa1024 implements Check {
   }
 
   private static KeySpec inSoftware(int bits) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", "SunRsaSign");
-    generator.initialize(bits);
-    return new PKCS8EncodedKeySpec(generator.generateKeyPair().getPrivate().getEncoded());
+    return new PKCS8EncodedKeySpec(Hsm.softwarePair("RSA", bits).getPrivate().getEncoded());
   }
 }

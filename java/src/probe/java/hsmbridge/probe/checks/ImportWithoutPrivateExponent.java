@@ -5,7 +5,6 @@ import hsmbridge.probe.Fact;
 import hsmbridge.probe.Hsm;
 import hsmbridge.probe.Trial;
 import java.security.KeyFactory;
-import java.security.KeyPairGenerator;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.KeySpec;
 import java.util.HashMap;
@@ -20,9 +19,7 @@ final class ImportWithoutPrivateExponent implements Check {
 
   @Override
   public Trial control(Hsm hsm) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", "SunRsaSign");
-    generator.initialize(2048);
-    RSAPrivateCrtKey key = (RSAPrivateCrtKey) generator.generateKeyPair().getPrivate();
+    RSAPrivateCrtKey key = (RSAPrivateCrtKey) Hsm.softwarePair("RSA", 2048).getPrivate();
     Map<String, byte[]> numbers = new HashMap<>();
     numbers.put("MODULUS", key.getModulus().toByteArray());
     numbers.put("PUBLIC_EXPONENT", key.getPublicExponent().toByteArray());

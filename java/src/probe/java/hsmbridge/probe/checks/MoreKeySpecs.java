@@ -6,10 +6,10 @@ import hsmbridge.probe.Hsm;
 import hsmbridge.probe.Trial;
 import java.security.KeyFactory;
 import java.security.KeyPair;
-import java.security.KeyPairGenerator;
 import java.security.spec.KeySpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import javax.crypto.KeyGenerator;
@@ -30,9 +30,7 @@ final class MoreKeySpecs implements Check {
   @Override
   public Trial control(Hsm hsm) throws Exception {
     KeyFactory ecFactory = KeyFactory.getInstance("EC", hsm.provider());
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "SunEC");
-    generator.initialize(256);
-    KeyPair ec = generator.generateKeyPair();
+    KeyPair ec = Hsm.softwarePair("EC", 256);
     hsm.own(ecFactory.generatePublic(new X509EncodedKeySpec(ec.getPublic().getEncoded())));
     KeySpec compressed = compressed(ec.getPublic().getEncoded());
 
@@ -41,17 +39,25 @@ final class MoreKeySpecs implements Check {
     KeySpec tripleDes =
         new DESedeKeySpec(KeyGenerator.getInstance("DESede", "SunJCE").generateKey().getEncoded());
 
-    return Trial.ofAll(
-        Map.of(
-            "compressed point", () -> hsm.own(ecFactory.generatePublic(compressed)),
-            "getKeySpec of a private key",
-                () -> ecFactory.getKeySpec(ec.getPrivate(), PKCS8EncodedKeySpec.class),
-            "getKeySpec of a secret key", () -> aesFactory.getKeySpec(aes, SecretKeySpec.class),
-            "DESedeKeySpec",
-                () ->
-                    hsm.own(
-                        SecretKeyFactory.getInstance("DESede", hsm.provider())
-                            .generateSecret(tripleDes))));
+    Map<String, Trial.Calls> ways =
+        new HashMap<>(
+            Map.of(
+                "compressed point", () -> hsm.own(ecFactory.generatePublic(compressed)),
+                "getKeySpec of a private key",
+                    () -> ecFactory.getKeySpec(ec.getPrivate(), PKCS8EncodedKeySpec.class),
+                "getKeySpec of a secret key", () -> aesFactory.getKeySpec(aes, SecretKeySpec.class),
+                "DESedeKeySpec",
+                    () ->
+                        hsm.own(
+                            SecretKeyFactory.getInstance("DESede", hsm.provider())
+                                .generateSecret(tripleDes))));
+    SecretKey inHsm = hsm.aesKey();
+    if (inHsm.getEncoded() != null) {
+      ways.put(
+          "getKeySpec of a key in the HSM",
+          () -> aesFactory.getKeySpec(inHsm, SecretKeySpec.class));
+    }
+    return Trial.ofAll(ways);
   }
 
   /** Compresses the point at the end of a public key on P-256 (SEC 1, 2.3.3). */

@@ -21,6 +21,12 @@ final class TwoKeysWithOneId implements Check {
     hsm.aesKey(Map.of("TOKEN", true));
     hsm.aesKey(Map.of("TOKEN", true, "ID", id));
 
-    return Trial.of(() -> hsm.aesKey(Map.of("TOKEN", true, "ID", id)));
+    Trial.require(hsm.find(Map.of("ID", id)).size() == 1, "the key is not found by its ID");
+    Map<String, ?> sameId = Map.of("TOKEN", true, "ID", id);
+
+    return Trial.ofAll(
+        Map.of(
+            "secret key", () -> hsm.aesKey(sameId),
+            "private key", () -> hsm.ecPair(Map.of("TOKEN", true), sameId)));
   }
 }
