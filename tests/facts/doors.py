@@ -40,14 +40,17 @@ def pkcs11(facts: Sequence[Fact], module: str, environment: Mapping[str, str], p
 
 
 def cli(command: str, environment: Mapping[str, str], prefix: str, folder: Path) -> Worker:
-    """Link the command as ``cloudhsm-cli``, the name that the scripts use."""
+    """Put a guard in front of the command, under the name ``cloudhsm-cli`` that the scripts use."""
     found = shutil.which(command)
     if found is None:
         raise NotStarted(f"there is no command {command}")
-    (folder / "cloudhsm-cli").symlink_to(Path(found).absolute())
-    path = f"{folder}:{environment['PATH']}"
-    worker = ["sh", str(_WORKERS / "run_facts.sh"), prefix]
-    return Worker(worker, {**environment, "PATH": path}, HERE / Door.CLI)
+    (folder / "cloudhsm-cli").symlink_to(_WORKERS / "guard.sh")
+    variables = {
+        "PATH": f"{folder}:{environment['PATH']}",
+        "FACTS_CLI": str(Path(found).absolute()),
+        "FACTS_STATE": str(folder),
+    }
+    return Worker(["sh", str(_WORKERS / "run_facts.sh"), prefix], {**environment, **variables}, HERE / Door.CLI)
 
 
 def aws(python: str, environment: Mapping[str, str], prefix: str) -> Worker:

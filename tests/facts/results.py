@@ -35,7 +35,7 @@ class Result:
 
 @dataclass(frozen=True)
 class Run:
-    """The results of one door, or the reason why it has ended without any."""
+    """The results of one door, and any reason why it has stopped the run."""
 
     door: Door
     with_what: str
@@ -53,7 +53,7 @@ def as_json(runs: Sequence[Run], fips: bool, classes: Classes | None) -> str:
     content = {
         MARK: FORMAT,
         "date": datetime.now(UTC).date().isoformat(),
-        "emulated": any(run.is_emulated for run in runs),
+        "emulated": is_emulated(runs),
         "mode": _mode(runs, fips),
         "clients": {run.door: run.version or "unknown" for run in runs if run.results},
         "checks": [_entry(run.door, result) for run in runs for result in run.results],
@@ -62,9 +62,28 @@ def as_json(runs: Sequence[Run], fips: bool, classes: Classes | None) -> str:
     return json.dumps(content, indent=2) + "\n"
 
 
+def is_emulated(runs: Sequence[Run]) -> bool:
+    """Return whether a result was measured against hsmbridge. Java decides if it has run: it alone settles findings."""
+    deciding = [run for run in runs if run.door is Door.JAVA] or runs
+    return any(run.is_emulated for run in deciding)
+
+
+def is_other_mode(runs: Sequence[Run], fips: bool) -> bool:
+    """Return whether most answers that depend on the mode are those of the other one."""
+    votes = [
+        result.fact.holds(result.seen, not fips)
+        for run in runs
+        for result in run.results
+        if result.fact.prints != result.fact.in_fips and result.outcome in (CheckOutcome.SAME, CheckOutcome.DIFFERENT)
+    ]
+    return sum(votes) > len(votes) / 2
+
+
 def _mode(runs: Sequence[Run], fips: bool) -> Mode | None:
     if all(run.door is Door.AWS for run in runs):
         return None
+    if is_other_mode(runs, fips):
+        fips = not fips
     return Mode.FIPS if fips else Mode.NON_FIPS
 
 

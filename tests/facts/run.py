@@ -4,8 +4,7 @@ Without options, all checks run against hsmbridge's strict mode. With --jar, --m
 only the matching checks run, against that target. HSM_USER and HSM_PASSWORD log in. With --jar, the report also
 compares the public classes of that jar with hsmbridge's.
 
-Exit codes: 0 if all is the same; 1 if something differs, is not settled, has stopped the run or could not be removed;
-2 if the run was not begun.
+Exit codes: 0 if all is the same; 1 if something differs, is not settled, or could not be removed; 2 if nothing was run.
 """
 
 from __future__ import annotations
@@ -13,9 +12,10 @@ from __future__ import annotations
 import argparse
 import os
 import secrets
+import signal
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 # Import from tests/, not from this folder, and not from the checkout with its folder java/.
@@ -25,7 +25,7 @@ from bridge.twin.probe_results import CheckOutcome  # noqa: E402 - needs the pat
 from facts.fact import Door, Fact, Malformed, facts_of  # noqa: E402
 from facts.probe import run_probe  # noqa: E402
 from facts.report import class_summary, write  # noqa: E402
-from facts.results import Classes, Run, as_json  # noqa: E402
+from facts.results import Classes, Run, as_json, is_emulated, is_other_mode  # noqa: E402
 from facts.runner import Runner  # noqa: E402
 from facts.targets import AWS, Refused, Target, emulated_targets, named_targets  # noqa: E402
 from facts.worker import NotStarted  # noqa: E402
@@ -36,6 +36,7 @@ REFUSED = 2
 INTERRUPTED = 130
 _HOURS_OF_A_MONTH = 730
 _PAUSE_SECONDS = 0.25
+_ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def parse_options() -> argparse.Namespace:
@@ -63,11 +64,24 @@ def seconds(text: str) -> float:
     return float(text)
 
 
+def interrupt(_number: int, _frame: object) -> None:
+    """End the run as for Ctrl-C, but only once: a second exception would break off the removal of keys."""
+    for each in _ENDINGS:
+        signal.signal(each, signal.SIG_IGN)
+    with suppress(OSError):  # the terminal may be gone
+        os.write(sys.stderr.fileno(), b"Stopping. The current check first removes its keys, which may take a minute.\n")
+    raise KeyboardInterrupt
+
+
 def main() -> int:
     """Run the facts, write the report, and return the exit code."""
     options = parse_options()
+    for each in _ENDINGS:
+        if signal.getsignal(each) is not signal.SIG_IGN:
+            signal.signal(each, interrupt)
+
     try:
-        if options.out.suffix == ".json" or not os.access(options.out.parent, os.W_OK):
+        if options.out.suffix == ".json" or options.out.is_dir() or not os.access(options.out.parent, os.W_OK):
             raise Refused("--out names a Markdown file in a folder that you can write to; the JSON goes beside it.")
         classes = compare_classes(options.jar) if options.jar else None
         if options.classes_only:
@@ -80,6 +94,8 @@ def main() -> int:
         return INTERRUPTED
 
     report(runs, classes, options)
+    if not any(run.results for run in runs):
+        return REFUSED
     is_same = not any(run.failure or needing_attention(run) for run in runs)
     return SAME if is_same and is_all_removed else DIFFERENT
 
@@ -114,12 +130,14 @@ def run_facts(options: argparse.Namespace) -> tuple[list[Run], bool]:
         pause=options.pause if named else 0,
     )
     facts = {door: facts_of(door, options.only) for door in Door}
+    if unknown := set(options.only) - {fact.name for each in facts.values() for fact in each}:
+        raise Refused(f"There is no conformance check {', '.join(sorted(unknown))}: name a file without its suffix.")
 
     with ExitStack() as stack:
         possible = named or list(emulated_targets(stack, with_aws=bool(facts[Door.AWS])))
         targets = [target for target in possible if any(map(runner.runs, facts[target.door]))]
         if not targets:
-            raise Refused("There is no such conformance check, or it needs --persistent-keys or another mode.")
+            raise Refused("No check can run: each needs --persistent-keys, another mode or another interface.")
         print("\n".join(plan(targets, facts, runner)), flush=True)
         if named and not options.yes and not confirm():
             raise Refused("Nothing was run. --yes runs the checks without asking.")
@@ -137,7 +155,8 @@ def plan(targets: Sequence[Target], facts: Mapping[Door, list[Fact]], runner: Ru
     for target in targets:
         yield f"Conformance checks for {target.door}: {sum(map(runner.runs, facts[target.door]))} with {target.shown}"
     yield f"They run one at a time, each after a pause of {runner.pause:g} s. A refused login stops them all."
-    yield f"Their resources have names that begin with {runner.prefix}, or in Java probe-, and are removed afterwards."
+    names = " or ".join(sorted({"probe-" if target.door is Door.JAVA else runner.prefix for target in targets}))
+    yield f"Their resources have names that begin with {names}, and are removed afterwards, unless this is killed."
     yield "They change no setting, user or other key."
 
     if on_request := sum(fact.is_persistent for target in targets for fact in facts[target.door]):
@@ -176,15 +195,18 @@ def report(runs: Sequence[Run], classes: Classes | None, options: argparse.Names
                 print(f"{check}: not settled: {result.seen}")
         if run.failure:
             print(f"{run.door}: {run.failure}\nNo further check was run.")
+    if is_other_mode(runs, options.fips):
+        print(f"The cluster answers as in the other mode: run this again with{'out' if options.fips else ''} --fips.")
 
     options.out.write_text(write(runs, options.fips, classes), encoding="utf-8")
     print(f"The report is in {options.out}.")
+    file = options.out.with_suffix(".json")
     if any(run.failure for run in runs):
+        print(f"{file} is not written.")
         return
 
-    file = options.out.with_suffix(".json")
     file.write_text(as_json(runs, options.fips, classes), encoding="utf-8")
-    if any(run.is_emulated for run in runs):
+    if is_emulated(runs):
         print(f"The result in {file} was measured against hsmbridge itself, so it settles nothing in a twin.")
     else:
         print(f"The result is in {file}. Put it into the folder of your twin.")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 import tempfile
 from collections.abc import Mapping, Sequence
@@ -49,7 +50,9 @@ class Runner:
             try:
                 runs.append(run_door(target, facts[target.door]))
             except NotStarted as failure:
-                return [*runs, Run(target.door, target.shown, failure=target.printable(str(failure)))]
+                runs.append(Run(target.door, target.shown, failure=target.printable(str(failure))))
+            if runs[-1].failure:
+                break
         return runs
 
     def _run_probe(self, target: Target, facts: Sequence[Fact]) -> Run:
@@ -85,7 +88,9 @@ class Runner:
                 )
 
         results = [self._result(target, fact, outputs.get(fact.name)) for fact in facts]
-        return Run(target.door, target.shown, results, version=worker.version, is_emulated=target.is_emulated)
+        version = "".join(re.findall(r"\d+(?:\.\d+)+", worker.client)[:1])
+        is_emulated = target.is_emulated or "hsmbridge" in worker.client
+        return Run(target.door, target.shown, results, target.printable(worker.failure), version, is_emulated)
 
     def _worker(self, target: Target, facts: Sequence[Fact], folder: Path) -> Worker:
         environment = {
@@ -102,8 +107,9 @@ class Runner:
     def _result(self, target: Target, fact: Fact, output: str | None) -> Result:
         if output is None:
             return Result(fact, CheckOutcome.SKIPPED)
-        if NOT_SETTLED in output:
-            return Result(fact, CheckOutcome.NOT_SETTLED, target.printable(output.partition(NOT_SETTLED)[2]))
+        _, mark, reason = output.partition(NOT_SETTLED.strip())  # the reason may be empty
+        if mark:
+            return Result(fact, CheckOutcome.NOT_SETTLED, target.printable(reason.strip()))
 
         outcome = CheckOutcome.SAME if fact.holds(output, self.fips) else CheckOutcome.DIFFERENT
         return Result(fact, outcome, target.printable(output))

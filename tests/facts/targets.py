@@ -42,10 +42,11 @@ class Target:
 
     @property
     def is_emulated(self) -> bool:
-        """Whether a module, command or server is hsmbridge's, whose files all name it. The probe tells for a jar."""
+        """Whether a server, a module or a tree's command is hsmbridge's. The probe tells for a jar."""
         if self.door is Door.AWS:
             return self.what != AWS
-        return b"hsmbridge" in Path(shutil.which(self.what) or self.what).read_bytes()
+        file = Path(shutil.which(self.what) or self.what)
+        return file.is_file() and b"hsmbridge" in file.read_bytes()
 
     def printable(self, text: str) -> str:
         """Return a text without the login, addresses and account numbers."""
@@ -58,7 +59,8 @@ def named_targets(options: argparse.Namespace) -> list[Target]:
     if options.jar or options.module or options.cli:
         if not {"HSM_USER", "HSM_PASSWORD"} <= os.environ.keys():
             raise Refused("Set HSM_USER and HSM_PASSWORD to the login of a crypto user.")
-        pin = os.environ.get("CLOUDHSM_PIN", f"{os.environ['HSM_USER']}:{os.environ['HSM_PASSWORD']}")
+        # Not an exported CLOUDHSM_PIN, which may be that of production's user.
+        pin = f"{os.environ['HSM_USER']}:{os.environ['HSM_PASSWORD']}"
         environment = {**os.environ, "CLOUDHSM_PIN": pin, "CLOUDHSM_ROLE": "crypto-user"}
         paths = {Door.JAVA: options.jar, Door.PKCS11: options.module, Door.CLI: options.cli}
         targets += [Target(door, absolute_path(what), environment) for door, what in paths.items() if what]

@@ -64,6 +64,7 @@ def test_a_report_shows_differences_but_no_account_data(tmp_path: Path) -> None:
 
 def test_nothing_runs_against_a_real_cluster_without_consent(tmp_path: Path) -> None:
     assert "Nothing was run" in run(tmp_path, "--cli", "cloudhsm-cli", code=2, HSM_USER="carol", HSM_PASSWORD="x")
+    assert "no conformance check aes_size:" in run(tmp_path, "--only", "aes_sizes", "aes_size", code=2)
     assert "is not on this machine" in run(tmp_path, "--endpoint", "http://192.0.2.1", code=2)
 
 
@@ -76,15 +77,18 @@ done
 """
 
 
-def test_a_fact_that_crashes_or_hangs_does_not_stop_the_others(tmp_path: Path) -> None:
+def test_a_crash_does_not_stop_the_other_facts_but_a_time_out_does(tmp_path: Path) -> None:
     worker = Worker(["sh", "-c", WORKER, "worker"], os.environ, tmp_path)
-    assert worker.run(["one", "ends", "waits", "two"], 5) == {
+
+    assert worker.run(["one", "ends", "two", "waits", "three"], 5) == {
         "one": "seen",
         "ends": "not settled: the program ended with code 3: out of memory",
-        "waits": "not settled: no answer in 5 seconds",
         "two": "seen",
+        "waits": "not settled: no answer in 5 seconds",
+        "three": "not settled: not run",
     }
     assert worker.crashed == ["ends", "waits"]
+    assert worker.failure == "no answer in 5 seconds"
 
 
 def test_a_login_that_fails_is_not_repeated(tmp_path: Path) -> None:

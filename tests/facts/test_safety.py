@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -19,7 +20,7 @@ from support import conformance
 from support.cli import command
 from support.cli.command import ADMIN, ALICE, answer
 from support.server.daemon import Daemon, running
-from support.waiting import PATIENCE
+from support.waiting import PATIENCE, until
 
 pytestmark = pytest.mark.programs
 
@@ -57,18 +58,80 @@ def hsmbridge(daemon: Daemon, line: str) -> Any:
 def test_a_wrong_password_is_tried_once_for_all_interfaces(daemon: Daemon, tmp_path: Path, first: int) -> None:
     targets: list[str | Path] = ["--jar", jar_path(), "--module", build.build(), "--cli", cli_in(tmp_path)]
 
-    output = run(daemon, tmp_path, *targets[2 * first :], code=1, HSM_PASSWORD="alice-passwort")
+    output = run(daemon, tmp_path, *targets[2 * first :], code=2, HSM_PASSWORD="alice-passwort")
 
     assert "No further check was run" in output
     assert command.run(daemon.home, ADMIN, "audit", "show").stdout.count("RET_USER_LOGIN_FAILURE") == 1
     assert not (tmp_path / "facts.json").exists()
 
 
-def test_a_password_that_changes_during_the_run_stops_it(daemon: Daemon, tmp_path: Path) -> None:
-    cli = cli_in(tmp_path, f'[ "$(wc -l <{tmp_path}/calls)" -lt 3 ] || export CLOUDHSM_PIN=alice:alice-passwort')
+@pytest.mark.parametrize("calls", [4, 5, 6])
+def test_a_password_that_changes_during_a_check_is_tried_once(daemon: Daemon, tmp_path: Path, calls: int) -> None:
+    cli = cli_in(tmp_path, f'[ "$(wc -l <{tmp_path}/calls)" -le {calls} ] || export CLOUDHSM_PIN=alice:alice-passwort')
 
-    assert "No further check was run" in run(daemon, tmp_path, "--cli", cli, code=1)
-    assert len((tmp_path / "calls").read_text().splitlines()) == 4
+    output = run(daemon, tmp_path, "--cli", cli, "--persistent-keys", "--only", "list", "wrap", code=1)
+
+    assert "cli: Wrong password" in output
+    assert "Not removed: fact-" in output
+    assert command.run(daemon.home, ADMIN, "audit", "show").stdout.count("RET_USER_LOGIN_FAILURE") == 1
+
+
+def test_the_login_is_not_that_of_an_exported_pin(daemon: Daemon, tmp_path: Path) -> None:
+    options = ("--module", build.build(), "--only", "aes_sizes")
+    pin = ":".join(ALICE.values())
+
+    assert "The login was refused" in run(daemon, tmp_path, *options, code=2, HSM_USER="bob", CLOUDHSM_PIN=pin)
+
+
+@pytest.mark.parametrize(
+    "trouble",
+    ["echo 'Failed to connect to the HSM'; exit 1", "mkdir once 2>/dev/null && exit 1"],
+    ids=["connection", "only once"],
+)
+def test_an_error_of_the_trial_alone_is_no_refusal(daemon: Daemon, tmp_path: Path, trouble: str) -> None:
+    # This cluster would create the key.
+    cli = cli_in(tmp_path, f'cd {tmp_path}; case "$*" in *"bytes 8 "*) {trouble}; exit 0;; esac')
+
+    run(daemon, tmp_path, "--cli", cli, "--only", "aes_key_of_8_bytes", code=1)
+
+    assert outcomes(tmp_path) == {"aes_key_of_8_bytes": "not-settled"}
+
+
+def test_a_device_error_of_the_module_is_no_difference(daemon: Daemon, tmp_path: Path) -> None:
+    hsmbridge(daemon, "fault --fail sign")
+
+    run(daemon, tmp_path, "--module", build.build(), "--only", "ecdsa_signature", "ecdsa_with_sha1", code=1)
+
+    checks = json.loads((tmp_path / "facts.json").read_text())["checks"]
+    assert [(each["outcome"], each["seen"]) for each in checks] == [("not-settled", "CKR_DEVICE_ERROR")] * 2
+
+
+def test_a_wrong_mode_is_noticed(daemon: Daemon, tmp_path: Path) -> None:
+    output = run(daemon, tmp_path, "--module", build.build(), "--fips", "--only", "triple_des_key", code=1)
+
+    assert "run this again without --fips" in output
+    assert json.loads((tmp_path / "facts.json").read_text())["mode"] == "non-fips"
+
+
+def test_repeated_signals_let_the_check_remove_its_keys(daemon: Daemon, tmp_path: Path) -> None:
+    held = f'case "$*" in *"crypto sign"*) touch {tmp_path}/held; until [ -e {tmp_path}/go ]; do sleep 0.1; done;; esac'
+    options = ["--cli", cli_in(tmp_path, held), "--persistent-keys", "--only", "sign_without_permission", "wrap"]
+    words = [sys.executable, conformance.RUN, "--yes", "--out", tmp_path / "facts.md", *options]
+    environment = command.clean_environment(daemon.home, ALICE)
+
+    with subprocess.Popen(list(map(str, words)), env=environment, stderr=subprocess.PIPE, text=True) as process:
+        try:
+            until((tmp_path / "held").exists, "the check has its keys")
+            process.terminate()
+            assert process.stderr is not None
+            assert process.stderr.readline().startswith("Stopping.")
+            process.terminate()
+        finally:
+            (tmp_path / "go").touch()
+
+    assert process.returncode == 130
+    assert hsmbridge(daemon, "key list")["matched_keys"] == []
+    assert "key wrap" not in (tmp_path / "calls").read_text()
 
 
 def test_by_default_commands_make_only_session_keys_and_name_only_their_own(tmp_path: Path) -> None:
@@ -96,7 +159,7 @@ def test_persistent_keys_need_a_request_and_a_user_without_keys(
     target = (option, cli_in(tmp_path) if option == "--cli" else build.build(), "--only", check)
 
     assert "needs --persistent-keys" in run(daemon, tmp_path, *target, code=2)
-    assert "This user has keys" in run(daemon, tmp_path, *target, "--persistent-keys", code=1)
+    assert "This user has keys" in run(daemon, tmp_path, *target, "--persistent-keys", code=2)
     assert hsmbridge(daemon, "key list")["total_key_count"] == 1
 
 

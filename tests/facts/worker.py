@@ -15,15 +15,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-READY = "ready"  # printed by a worker once it is logged in, with the client's version
+READY = "ready"  # printed by a worker once it is logged in, with what it knows about the client
 NOT_SETTLED = "not settled: "  # in the output of a fact whose control has failed
 NOT_REMOVED = "Not removed: "  # begins a line on standard error
 
-_GAVE_UP = 1  # the exit code of a worker that ends on purpose
+_GAVE_UP = 1
+_ON_PURPOSE = (0, _GAVE_UP, -signal.SIGPIPE, 120)  # the last is Python's exit code after a broken pipe
 
 
 class NotStarted(Exception):
-    """A worker has ended, and another must not try: its login may be wrong, or it has left something behind."""
+    """A worker has ended before it ran anything. Another must not try, because the login may be wrong."""
 
 
 @dataclass
@@ -33,7 +34,8 @@ class Worker:
     Attributes:
         left: a line for each resource that it could not remove.
         crashed: the facts during which it crashed or was killed.
-        version: the client's, once it was ready.
+        client: what it has said about the client, such as its version.
+        failure: why it has given up; no other worker may run then.
     """
 
     command: Sequence[str]
@@ -41,25 +43,21 @@ class Worker:
     folder: Path
     left: list[str] = field(default_factory=list)
     crashed: list[str] = field(default_factory=list)
-    version: str = ""
+    client: str = ""
+    failure: str = ""
 
     def run(self, names: Sequence[str], timeout: float) -> dict[str, str]:
         """Run facts and return their outputs by name; raises NotStarted.
 
-        If a fact crashes the worker or exceeds the time-out, it is not settled, and a new worker runs the rest.
+        A fact that crashes the worker is not settled, and a new worker runs the rest. After a time-out, nothing runs.
         """
         outputs: dict[str, str] = {}
-        while waiting := [name for name in names if name not in outputs]:
-            finished, ending = self._run_once(waiting, timeout)
-            outputs |= finished
-            missing = [name for name in waiting if name not in outputs]
-            if missing:
-                outputs[missing[0]] = NOT_SETTLED + ending
-                self.crashed.append(missing[0])
-        return outputs
+        while not self.failure and (waiting := [name for name in names if name not in outputs]):
+            outputs |= self._run_once(waiting, timeout)
+        return {name: outputs.get(name, f"{NOT_SETTLED}not run") for name in names}
 
-    def _run_once(self, names: Sequence[str], timeout: float) -> tuple[dict[str, str], str]:
-        """Run facts until the worker ends; return their outputs, and how it ended."""
+    def _run_once(self, names: Sequence[str], timeout: float) -> dict[str, str]:
+        """Run facts until the worker ends, and return their outputs."""
         outputs: dict[str, str] = {}
         ready = timed_out = False
         with (
@@ -90,7 +88,7 @@ class Worker:
                     name, tab, seen = line.rstrip("\n").partition("\t")
                     if not tab and name.partition(" ")[0] == READY:
                         ready = True
-                        self.version = name.partition(" ")[2]
+                        self.client = name.partition(" ")[2]
                     if tab and name in names:
                         outputs[name] = seen.strip()
                         watch.cancel()
@@ -105,14 +103,21 @@ class Worker:
                 errors.seek(0)
                 stderr_lines = errors.read().strip().splitlines()
                 self.left += [line for line in stderr_lines if line.startswith(NOT_REMOVED)]
+                current = [name for name in names if name not in outputs][:1]
+                if ready and code not in _ON_PURPOSE:
+                    self.crashed += current
 
-        if timed_out:
-            ending = f"no answer in {timeout:.0f} seconds"
-        else:
-            ending = f"the program ended with code {code}"
-            # In a stack trace, this is the line with the exception.
-            reasons = [line for line in stderr_lines if not line.startswith(("\t", " "))]
-            ending += f": {reasons[-1]}" if reasons else ""
-        if not ready or code == _GAVE_UP:
+        ending = f"no answer in {timeout:.0f} seconds" if timed_out else _ending(code, stderr_lines)
+        if not ready:
             raise NotStarted(ending)
-        return outputs, ending
+        if timed_out or code == _GAVE_UP:
+            self.failure = ending
+        return outputs | dict.fromkeys(current, NOT_SETTLED + ending)
+
+
+def _ending(code: int, errors: Sequence[str]) -> str:
+    # In a stack trace, the last of these is the line with the exception.
+    reasons = [line for line in errors if not line.startswith(("\t", " "))]
+    if code == _GAVE_UP and reasons:
+        return reasons[-1]
+    return ": ".join([f"the program ended with code {code}", *reasons[-1:]])

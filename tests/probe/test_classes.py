@@ -85,7 +85,7 @@ def test_other_signatures_are_named_and_do_not_stop_the_checks(daemon, out: Path
 
 def test_report_has_the_classes_even_if_no_fact_runs(small_jar: Path, tmp_path: Path) -> None:
     login = {"HSM_USER": "carol", "HSM_PASSWORD": "correct-horse"}
-    report = run(tmp_path, "--jar", small_jar, "--only", "LoginTwice", "--yes", code=1, **login)
+    report = run(tmp_path, "--jar", small_jar, "--only", "LoginTwice", "--yes", code=2, **login)
 
     only_aws, only_ours = report.split("### Only AWS's jar has")[1].split("### Only hsmbridge's jar has")
     assert f"- `{PACKAGE}.Novel`" in only_aws

@@ -17,4 +17,4 @@ def run(folder: Path, *options: str | Path, code: int = 0, **environment: str) -
         [*map(str, (RUN, "--out", report, *options))], {**os.environ, **environment}, timeout=5 * PATIENCE
     )
     assert ran.returncode == code, ran.stdout + ran.stderr
-    return ran.stdout + report.read_text(encoding="utf-8") if report.exists() else ran.stderr
+    return ran.stdout + ran.stderr + (report.read_text(encoding="utf-8") if report.exists() else "")

@@ -4,7 +4,9 @@
 #define FACT_H
 
 __attribute__((noreturn, format(printf, 1, 2))) static void fail(const char *format, ...);
+static void require_ok(unsigned long code, const char *call);
 #define FAIL(...) fail(__VA_ARGS__)
+#define OK(call) require_ok(call, #call)
 
 #include "../../pkcs11/programs/check.h"
 

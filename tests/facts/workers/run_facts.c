@@ -29,14 +29,25 @@ static void fail(const char *format, ...) {
     exit(1);
 }
 
-static void print_code(CK_RV code) {
+static const char *name_of(CK_RV code) {
     for (size_t each = 0; each < COUNT(CODES); each++) {
-        if (CODES[each].code == code) {
-            puts(CODES[each].name);
-            return;
-        }
+        if (CODES[each].code == code) return CODES[each].name;
     }
-    printf("0x%08lx\n", code);
+    static char number[32];
+    snprintf(number, sizeof number, "0x%08lx", code);
+    return number;
+}
+
+/* `call` is source code, such as "f->C_Sign(session, …)". */
+static void require_ok(CK_RV code, const char *call) {
+    const char *function = strstr(call, "C_") ? strstr(call, "C_") : call;
+    if (code) FAIL("%.*s: %s", (int)strcspn(function, "("), function, name_of(code));
+}
+
+/* Returns whether a code is about the connection or the HSM's state, and so says nothing about a rule. */
+static bool is_of_set_up(CK_RV code) {
+    return !strncmp(name_of(code), "CKR_DEVICE_", strlen("CKR_DEVICE_")) || code == CKR_GENERAL_ERROR ||
+           code == CKR_SESSION_CLOSED || code == CKR_TOKEN_NOT_PRESENT || code == CKR_USER_NOT_LOGGED_IN;
 }
 
 /* Finds up to `*count` objects with an attribute. */
@@ -75,8 +86,9 @@ static void run(CK_RV (*fact)(CK_SESSION_HANDLE), CK_SESSION_HANDLE session) {
         after_control = &here;
         aes_key(session);
         CK_RV code = fact(session);
+        if (is_of_set_up(code)) FAIL("%s", name_of(code));
         aes_key(session);
-        print_code(code);
+        puts(name_of(code));
     }
     after_control = NULL;
 }
@@ -94,7 +106,8 @@ int main(int count, char **words) {
     OK(f->C_Initialize(&(CK_C_INITIALIZE_ARGS){.flags = CKF_OS_LOCKING_OK}));
     CK_SESSION_HANDLE first = session();
     CK_RV refused = f->C_Login(first, CKU_USER, TEXT(pin));
-    if (refused) FAIL("The login was refused with 0x%lx. Check it first: five wrong passwords lock a user.", refused);
+    if (refused == CKR_PIN_INCORRECT) FAIL("The login was refused. Check it first: five wrong passwords lock a user.");
+    require_ok(refused, "C_Login");
 
     const char *refusal = getenv("FACTS_PERSISTENT");
     if (refusal && *refusal) require_user_without_keys(first, refusal);

@@ -1,28 +1,13 @@
 # Runs cloudhsm-cli scripts: each gets one line with its output.
 # Takes a prefix for labels, and the names of the programs; CLOUDHSM_ROLE and CLOUDHSM_PIN log in. A program may use
-# the labels $1 and $1-2. worker.py has the other variables.
-prefix=$1
+# the labels $1 and $1-2. worker.py and guard.sh have the other variables.
+export FACTS_PREFIX=$1
 shift
-NOT_SETTLED=99
 
 # Runs a command that must succeed, or ends the program. In `$(…)` it ends only that, so add `|| exit`.
 control() {
-    answer=$("$@" 2>&1) || { echo "$answer" >&2; exit $NOT_SETTLED; }
+    answer=$("$@" 2>&1) || { echo "$answer" >"$FACTS_STATE/unsettled"; exit 1; }
     echo "$answer"
-}
-
-# Each command logs in. So the first one that fails here ends the run, before wrong passwords can lock the user.
-list() {
-    keys=$(cloudhsm-cli key list --filter "$@" 2>&1) || { echo $keys >&2; return 1; }
-}
-
-remove_keys() {
-    for own in "$1" "$1-2"; do
-        list "attr.label=$own" || return
-        for reference in $(echo "$keys" | sed -n 's/.*"key-reference": "\(0x[0-9a-fA-F]*\)".*/\1/p'); do
-            cloudhsm-cli key delete --filter "key-reference=$reference" "attr.label=$own" >/dev/null 2>&1 || return
-        done
-    done
 }
 
 # The control of all programs, before and after each: the cluster creates keys.
@@ -31,36 +16,58 @@ creates_keys() {
 }
 
 run() (
-    name=$1
-    set -- "$prefix$name"
+    set -- "$FACTS_PREFIX$name"
     creates_keys "$1"
     (. "./$name.sh")
-    [ $? != $NOT_SETTLED ] || exit $NOT_SETTLED
     creates_keys "$1"
 )
 
-list "attr.label=$prefix" || exit 1
+# Prints the message of an answer, which is in JSON or a text, on one line.
+message_of() {
+    printf '%s\n' "$1" | sed -n 's/^ *"data": "\(.*\)",\{0,1\}$/\1/p' | grep . || printf '%s\n' "$1" | tr '\n' ' '
+}
+
+give_up() {
+    printf '%s\n' "$(message_of "$1")" >&2
+    exit 1
+}
+
+# Not through the guard: each command logs in, and it would try a second one.
+list() {
+    keys=$("$FACTS_CLI" key list --filter "$@" 2>&1)
+}
+
+remove_keys() {
+    [ ! -e "$FACTS_STATE/stop" ] || return
+    for own in "$1" "$1-2"; do
+        list "attr.label=$own" || return
+        for reference in $(echo "$keys" | sed -n 's/.*"key-reference": "\(0x[0-9a-fA-F]*\)".*/\1/p'); do
+            "$FACTS_CLI" key delete --filter "key-reference=$reference" "attr.label=$own" >/dev/null 2>&1 || return
+        done
+    done
+}
+
+list "attr.label=$FACTS_PREFIX" || give_up "$keys"
 if [ -n "$FACTS_PERSISTENT" ]; then
     # Public keys are visible to all users.
     for class in secret-key private-key; do
-        list "attr.class=$class" --max-items 1 || exit 1
-        echo "$keys" | grep -q '"total_key_count": 0' || { echo "$FACTS_PERSISTENT" >&2; exit 1; }
+        list "attr.class=$class" --max-items 1 || give_up "$keys"
+        echo "$keys" | grep -q '"total_key_count": 0' || give_up "$FACTS_PERSISTENT"
     done
 fi
-echo "ready $(cloudhsm-cli --version | grep -o '[0-9][0-9.]*' | head -n 1)"
+echo "ready $("$FACTS_CLI" --version | head -n 1)"
 
 for name; do
     sleep "${FACTS_PAUSE:-0}"
-    outcome=
-    seen=$(run "$name" 2>&1) || outcome="not settled: "
-    if grep -q '^# Needs: .*persistent keys' "$name.sh"; then
-        remove_keys "$prefix$name" || {
-            echo "Not removed: $prefix$name or $prefix$name-2. Delete them with \`cloudhsm-cli key delete\`." >&2
-            exit 1
-        }
-    elif [ -n "$outcome" ]; then
-        list "attr.label=$prefix" || exit 1
+    rm -f "$FACTS_STATE/unsettled"
+    seen=$(run 2>&1 | awk '{gsub(/^ +|,$/, ""); printf "%s%s", (NR > 1 ? ", " : ""), $0}')
+
+    label=$FACTS_PREFIX$name
+    if grep -q '^# Needs: .*persistent keys' "$name.sh" && ! remove_keys "$label"; then
+        echo "Not removed: $label or $label-2, if they exist. Delete them with \`cloudhsm-cli key delete\`." >&2
+        [ -e "$FACTS_STATE/stop" ] || give_up "A key could not be removed."
     fi
-    seen=$(echo "$seen" | awk '{gsub(/^ +|,$/, ""); printf "%s%s", (NR > 1 ? ", " : ""), $0}')
-    printf '%s\t%s%s\n' "$name" "$outcome" "$seen"
+    [ ! -e "$FACTS_STATE/stop" ] || give_up "$(cat "$FACTS_STATE/stop")"
+    [ ! -e "$FACTS_STATE/unsettled" ] || seen="not settled: $(message_of "$(cat "$FACTS_STATE/unsettled")")"
+    printf '%s\t%s\n' "$name" "$seen"
 done

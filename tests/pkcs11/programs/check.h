@@ -21,7 +21,9 @@ static CK_BBOOL yes = CK_TRUE;
         CK_RV said = (call); \
         if (said != (code)) FAIL("%s said 0x%lx, not 0x%lx", #call, said, (CK_RV)(code)); \
     } while (0)
+#ifndef OK
 #define OK(call) EXPECT(CKR_OK, call)
+#endif
 #define ASSERT(condition) \
     do { \
         if (!(condition)) FAIL("%s", #condition); \
