@@ -67,9 +67,8 @@ class Runner:
             Result(by_name[each["name"]], CheckOutcome(each["outcome"]), each["seen"], each.get("refused"))
             for each in content["checks"]
         ]
-        return Run(
-            Door.JAVA, target.shown, results, version=content["clients"]["java"], is_emulated=content["emulated"]
-        )
+        failure = f"The probe has stopped, because {content['stopped']}." if "stopped" in content else ""
+        return Run(Door.JAVA, target.shown, results, failure, content["clients"]["java"], content["emulated"])
 
     def _run_worker(self, target: Target, facts: Sequence[Fact]) -> Run:
         chosen = list(filter(self.runs, facts))

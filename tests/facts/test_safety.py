@@ -76,6 +76,32 @@ def test_a_password_that_changes_during_a_check_is_tried_once(daemon: Daemon, tm
     assert command.run(daemon.home, ADMIN, "audit", "show").stdout.count("RET_USER_LOGIN_FAILURE") == 1
 
 
+def test_a_password_that_changes_before_a_second_try_is_tried_once(daemon: Daemon, tmp_path: Path) -> None:
+    tries = f'"$(grep -c "bytes 8 " {tmp_path}/calls)"'
+    cli = cli_in(tmp_path, f"[ {tries} -lt 2 ] || export CLOUDHSM_PIN=alice:alice-passwort")
+
+    assert "cli: Wrong password" in run(daemon, tmp_path, "--cli", cli, "--only", "aes_key_of_8_bytes", code=1)
+    assert command.run(daemon.home, ADMIN, "audit", "show").stdout.count("RET_USER_LOGIN_FAILURE") == 1
+
+
+def test_a_cluster_that_lists_no_users_without_a_login_differs(daemon: Daemon, tmp_path: Path) -> None:
+    cli = cli_in(tmp_path, '[ -n "$CLOUDHSM_PIN" ] || { echo \'"error_code": 1\'; exit 1; }')
+
+    run(daemon, tmp_path, "--cli", cli, "--only", "user_list_without_login", code=1)
+
+    assert outcomes(tmp_path) == {"user_list_without_login": "different"}
+
+
+def test_no_interface_runs_after_the_probe_has_stopped(daemon: Daemon, tmp_path: Path) -> None:
+    hsmbridge(daemon, "fault --fail destroy")
+    targets = ("--jar", jar_path(), "--cli", cli_in(tmp_path))
+
+    output = run(daemon, tmp_path, *targets, "--only", "HmacWithAesKey", "aes_key", code=1)
+
+    assert "java: The probe has stopped, because a key could not be removed." in output
+    assert not (tmp_path / "calls").exists()
+
+
 def test_the_login_is_not_that_of_an_exported_pin(daemon: Daemon, tmp_path: Path) -> None:
     options = ("--module", build.build(), "--only", "aes_sizes")
     pin = ":".join(ALICE.values())
@@ -85,8 +111,8 @@ def test_the_login_is_not_that_of_an_exported_pin(daemon: Daemon, tmp_path: Path
 
 @pytest.mark.parametrize(
     "trouble",
-    ["echo 'Failed to connect to the HSM'; exit 1", "mkdir once 2>/dev/null && exit 1"],
-    ids=["connection", "only once"],
+    ["echo 'Failed to connect to the HSM'; exit 1", "mkdir once 2>/dev/null && exit 1", "echo error $$; exit 1"],
+    ids=["connection", "only once", "another each time"],
 )
 def test_an_error_of_the_trial_alone_is_no_refusal(daemon: Daemon, tmp_path: Path, trouble: str) -> None:
     # This cluster would create the key.

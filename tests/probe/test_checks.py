@@ -115,6 +115,13 @@ def test_an_operation_that_always_fails_is_no_refusal(daemon, out, operation, ch
     assert probed.having("not-settled") == checks
 
 
+def test_a_full_hsm_settles_nothing_about_persistent_keys(daemon, out):
+    answer(run(daemon.home, {}, "fault", "--full"))
+    checks = ["StoreImportsHmacKey", "StoreMakesKeysPersistent", "TwoKeysWithOneId"]
+
+    assert probe(daemon.home, out, "--persistent-keys", "--only", *checks).having("not-settled") == checks
+
+
 def test_a_refusal_that_does_not_come_again_settles_nothing(daemon, out, tmp_path):
     probed = probe(daemon.home, out, "--only", "RsaWithoutExponent", jar=stand_in(tmp_path / "jar", FAILS_ONCE))
 

@@ -15,7 +15,7 @@ from facts.fact import Door, facts_of
 from bridge.engine import Attribute, MechanismType, Role
 from bridge.server.client import connect
 from probe.probing import command, probe
-from support.cli.command import ALICE, answer, clean_environment, run
+from support.cli.command import ADMIN, ALICE, answer, clean_environment, run
 from support.cli.pseudo_terminal import in_terminal
 from support.server.daemon import Daemon, serving, short_home
 from support.users import PASSWORDS
@@ -56,10 +56,13 @@ def state_of(home):
     return [answer(run(home, ALICE, *line.split())) for line in ("user list", "key list --verbose", "configure")]
 
 
+def audit_log(home):
+    return run(home, ADMIN, "audit", "show").stdout
+
+
 def logins(home):
     """Return the response to each login of alice."""
-    log = run(home, {"HSMBRIDGE_ADMIN_PASSWORD": PASSWORDS["admin"].decode()}, "audit", "show").stdout
-    records = [record for record in log.split("Time: ") if "CN_LOGIN" in record and "alice" in record]
+    records = [record for record in audit_log(home).split("Time: ") if "CN_LOGIN" in record and "alice" in record]
     return [re.search(r"Response : (.*)", record)[1] for record in records]
 
 
@@ -207,6 +210,29 @@ def test_it_leaves_a_busy_cluster_alone(daemon, out):
 
     assert probed.having("not-settled") == ["HmacWithAesKey", "Md5Signature"]
     assert probed.check("Md5Signature")["seen"] == "not run, because the cluster is busy"
+
+
+def test_a_lost_cluster_stops_it_and_the_earlier_result_stays(daemon, out):
+    out.write_text("the earlier result")
+
+    with started(daemon, out, "--pause", "1") as process:
+        read_until(process, "[1/")
+        answer(run(daemon.home, {}, "fault", "--unreachable"))
+        output = process.communicate(timeout=PATIENCE)[0]
+
+    assert process.returncode == 1
+    assert re.search("The probe has stopped, because (the connection is lost|a key could not be removed)", output)
+    assert out.read_text() == "the earlier result"
+
+
+def test_a_signal_in_the_pause_starts_no_further_check(daemon, out):
+    with started(daemon, out, "--pause", "99", "--only", "HmacWithAesKey") as process:
+        read_until(process, "[1/")
+        process.terminate()
+        output = process.communicate(timeout=PATIENCE)[0]
+
+    assert output.startswith("Stopping.")
+    assert "CN_GENERATE_KEY" not in audit_log(daemon.home)
 
 
 def test_a_signal_lets_the_check_remove_its_persistent_keys(daemon, out):

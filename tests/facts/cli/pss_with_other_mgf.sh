@@ -10,3 +10,4 @@ sign() {
 }
 control sign "$1" mgf1-sha256 >/dev/null
 sign "$1" mgf1-sha384 >/dev/null 2>&1 || echo refused
+control sign "$1" mgf1-sha256 >/dev/null

@@ -11,3 +11,4 @@ sign() {
 }
 control sign "$1" >/dev/null
 sign "$1-2" | grep '"error_code"'
+control sign "$1" >/dev/null

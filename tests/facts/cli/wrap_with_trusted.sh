@@ -10,3 +10,4 @@ wrap() {
 }
 control wrap "$1" "$1" >/dev/null
 wrap "$1" "$1-2" | grep '"error_code"'
+control wrap "$1" "$1" >/dev/null

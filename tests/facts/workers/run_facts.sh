@@ -1,7 +1,7 @@
 # Runs cloudhsm-cli scripts: each gets one line with its output.
 # Takes a prefix for labels, and the names of the programs; CLOUDHSM_ROLE and CLOUDHSM_PIN log in. A program may use
 # the labels $1 and $1-2. worker.py and guard.sh have the other variables.
-export FACTS_PREFIX=$1
+export FACTS_PREFIX="$1" FACTS_PIN="$CLOUDHSM_PIN"
 shift
 
 # Runs a command that must succeed, or ends the program. In `$(…)` it ends only that, so add `|| exit`.

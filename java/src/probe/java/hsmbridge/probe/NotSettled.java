@@ -35,9 +35,13 @@ final class NotSettled extends Exception {
 
     String text = Texts.of(thrown);
     boolean isOfSetUp = thrown instanceof Error || thrown instanceof LoginException;
-    if (isOfSetUp || isBusy(text) || text.contains(DISCONNECTED)) {
+    if (isOfSetUp || isBusy(text) || isDisconnected(text)) {
       throw new NotSettled("the set-up has failed", thrown);
     }
+  }
+
+  static boolean isDisconnected(String text) {
+    return text.contains(DISCONNECTED);
   }
 
   static boolean isBusy(String text) {

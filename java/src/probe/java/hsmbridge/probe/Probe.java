@@ -1,6 +1,7 @@
 package hsmbridge.probe;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -87,7 +88,15 @@ public final class Probe {
     Optional<Mode> mode = Optional.ofNullable(options.mode).or(() -> Mode.of(answers));
     Terminal.answers(answers, mode);
     Terminal.say(classes.summary());
-    result.write(client, mode, withSkipped(all, answers), classes);
+    runner
+        .ending()
+        .ifPresent(reason -> Terminal.say("The probe has stopped, because " + reason + "."));
+    if (runner.ending().isPresent() && Files.exists(result.file())) {
+      Terminal.say(result.file() + " keeps its earlier result. Run the probe again later.");
+      return DIFFERENT;
+    }
+
+    result.write(client, mode, withSkipped(all, answers), runner.ending(), classes);
     sayWhatToDo(client, result, all);
 
     Mode assumed = mode.orElse(Mode.NON_FIPS);
@@ -95,7 +104,7 @@ public final class Probe {
         answers.stream()
             .map(each -> each.outcome(assumed))
             .allMatch(outcome -> outcome == Outcome.SAME || outcome == Outcome.SKIPPED);
-    return isSame && runner.left().isEmpty() ? SAME : DIFFERENT;
+    return isSame && runner.ending().isEmpty() ? SAME : DIFFERENT;
   }
 
   private List<NamedCheck> chosen(List<NamedCheck> all) throws Stop {
@@ -124,6 +133,10 @@ public final class Probe {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     Runnable interrupt =
         () -> {
+          if (!ended.isDone()) {
+            System.err.println(
+                "Stopping. The current check first removes its keys, which may take a minute.");
+          }
           isInterrupted = true;
           runner.end("the probe was interrupted");
           ended.join();
@@ -133,10 +146,10 @@ public final class Probe {
     List<Answer> answers = new ArrayList<>();
     try {
       for (NamedCheck check : checks) {
-        if (!isInterrupted) {
+        if (runner.ending().isEmpty()) {
           Terminal.say("[" + (answers.size() + 1) + "/" + checks.size() + "] " + check.name());
-          answers.add(runner.run(check));
         }
+        answers.add(runner.run(check));
       }
     } finally {
       runner.left().forEach(key -> System.err.println("Not removed: " + key));

@@ -45,16 +45,21 @@ record ResultFile(Path file) {
     write(List.of("\"emulated\": false", "\"clients\": {}", "\"checks\": []"), classes);
   }
 
-  void write(Client client, Optional<Mode> mode, List<Answer> answers, ClassComparison classes)
+  void write(
+      Client client,
+      Optional<Mode> mode,
+      List<Answer> answers,
+      Optional<String> stopped,
+      ClassComparison classes)
       throws IOException {
     List<String> checks =
         answers.stream().map(answer -> entry(answer, mode.orElse(Mode.NON_FIPS))).toList();
-    List<String> fields =
-        List.of(
-            "\"emulated\": " + client.isEmulated(),
-            "\"mode\": " + mode.map(Mode::inJson).map(ResultFile::quoted).orElse("null"),
-            "\"clients\": {\"java\": " + quoted(client.version()) + "}",
-            "\"checks\": " + block("[", checks, "]"));
+    List<String> fields = new ArrayList<>();
+    fields.add("\"emulated\": " + client.isEmulated());
+    fields.add("\"mode\": " + mode.map(Mode::inJson).map(ResultFile::quoted).orElse("null"));
+    fields.add("\"clients\": {\"java\": " + quoted(client.version()) + "}");
+    stopped.ifPresent(reason -> fields.add("\"stopped\": " + quoted(reason)));
+    fields.add("\"checks\": " + block("[", checks, "]"));
     write(fields, classes);
   }
 

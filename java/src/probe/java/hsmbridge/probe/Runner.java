@@ -4,7 +4,9 @@ import java.security.Provider;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +15,8 @@ import java.util.concurrent.TimeoutException;
 /** Runs checks on a cluster, one at a time, and removes their keys. */
 final class Runner {
 
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final String CONTROL_FAILED = "its control has failed";
 
   private final Api api;
   private final Provider provider;
@@ -22,8 +25,8 @@ final class Runner {
   private final List<String> left = new ArrayList<>();
   private int started;
 
-  /** The reason why no further check may run, or null. */
-  private volatile String ending;
+  /** Completes with the reason why no further check may run. */
+  private final CompletableFuture<String> ending = new CompletableFuture<>();
 
   /** {@code prefix} begins all labels and IDs. */
   Runner(Api api, Provider provider, String prefix, Duration pause) {
@@ -52,7 +55,12 @@ final class Runner {
 
   /** Lets the current check finish, and runs no other. */
   void end(String reason) {
-    ending = reason;
+    ending.complete(reason);
+  }
+
+  /** Returns the reason why no further check runs, if there is one. */
+  Optional<String> ending() {
+    return Optional.ofNullable(ending.getNow(null));
   }
 
   /** Returns a line for each key that could not be removed. */
@@ -62,10 +70,11 @@ final class Runner {
 
   /** Runs a check, and removes its keys. */
   Answer run(NamedCheck check) throws InterruptedException {
-    if (ending != null) {
-      return Answer.notSettled(check, new NotSettled("not run, because " + ending));
+    String reason =
+        ending.copy().completeOnTimeout(null, pause.toMillis(), TimeUnit.MILLISECONDS).join();
+    if (reason != null) {
+      return Answer.notSettled(check, new NotSettled("not run, because " + reason));
     }
-    Thread.sleep(pause.toMillis());
 
     started++;
     OwnKeys keys = new OwnKeys(prefix + started + "-", check.fact().persistent());
@@ -82,6 +91,9 @@ final class Runner {
     }
     if (NotSettled.isBusy(answer.text())) {
       end("the cluster is busy");
+    }
+    if (answer.seen().startsWith(CONTROL_FAILED) && NotSettled.isDisconnected(answer.text())) {
+      end("the connection is lost");
     }
     return answer;
   }
@@ -118,7 +130,7 @@ final class Runner {
     } catch (Skipped e) {
       return Answer.skipped(check, e.getMessage());
     } catch (Exception | LinkageError e) {
-      throw new NotSettled("its control has failed", e);
+      throw new NotSettled(CONTROL_FAILED, e);
     }
 
     try {

@@ -18,6 +18,7 @@ final class StoreMakesKeysPersistent implements Check {
 
   @Override
   public Trial control(Hsm hsm) throws Exception {
+    hsm.aesKey(Map.of("TOKEN", true));
     String label = hsm.newLabel();
     KeyStore keys = hsm.keyStore();
     keys.setKeyEntry(label, hsm.aesKey(Map.of("LABEL", label)), null, null);
