@@ -1,6 +1,5 @@
 package hsmbridge.probe;
 
-import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.Key;
@@ -21,7 +20,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import javax.crypto.Cipher;
 import javax.crypto.KeyAgreement;
 import javax.crypto.KeyGenerator;
@@ -40,14 +38,14 @@ public final class Hsm {
 
   public static final String AES_WRAP = "AESWrap/ECB/NoPadding";
 
-  private static final String ATTRIBUTES = "provider.attributes.";
-
   private final Api api;
+  private final AttributeMaps maps;
   private final Provider provider;
   private final OwnKeys keys;
 
   Hsm(Api api, Provider provider, OwnKeys keys) {
     this.api = api;
+    this.maps = new AttributeMaps(api);
     this.provider = provider;
     this.keys = keys;
   }
@@ -86,11 +84,7 @@ public final class Hsm {
 
   /** Returns AWS's {@code KeyAttributesMap} with exactly these attributes; it is a KeySpec too. */
   public AlgorithmParameterSpec exactly(Map<String, ?> attributes) throws Exception {
-    Object map = api.create(ATTRIBUTES + "KeyAttributesMap");
-    for (Map.Entry<String, ?> each : attributes.entrySet()) {
-      put(map, each.getKey(), each.getValue());
-    }
-    return (AlgorithmParameterSpec) map;
+    return maps.of(attributes);
   }
 
   /** Returns AWS's {@code KeyAttributesMap} for a new key. */
@@ -124,11 +118,8 @@ public final class Hsm {
       throws Exception {
     Map<String, Object> namedPublic = named(ofPublic);
     Map<String, Object> namedPrivate = named(ofPrivate);
-    Object builder = api.create(ATTRIBUTES + "KeyPairAttributesMapBuilder");
-    builder = Api.call(builder, "withPublic", exactly(namedPublic));
-    builder = Api.call(builder, "withPrivate", exactly(namedPrivate));
     KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm, provider);
-    generator.initialize((AlgorithmParameterSpec) Api.call(builder, "build"));
+    generator.initialize(maps.ofPair(namedPublic, namedPrivate));
 
     KeyPair pair = generator.generateKeyPair();
     keys.add(pair.getPublic(), (String) namedPublic.get("LABEL"));
@@ -147,14 +138,14 @@ public final class Hsm {
 
   /** Returns a pair on P-256. */
   public KeyPair ecPair(Map<String, ?> ofPublic, Map<String, ?> ofPrivate) throws Exception {
-    Object curve = api.constant(ATTRIBUTES + "EcParams", "EC_CURVE_PRIME256");
+    Object curve = maps.constant("EcParams", "EC_CURVE_PRIME256");
     return pair("EC", with(Map.of("EC_PARAMS", curve), ofPublic), ofPrivate);
   }
 
   /** Returns a pair of a parameter set, such as {@code MlDsa65}, as AWS's sample makes it. */
   public KeyPair mlDsaPair(String set) throws Exception {
-    Object type = api.constant(ATTRIBUTES + "KeyType", "MLDSA");
-    Map<String, ?> ofBoth = Map.of("KEY_TYPE", type, "MLDSA_ALGORITHM", mlDsaAlgorithm(set));
+    Object type = maps.constant("KeyType", "MLDSA");
+    Map<String, ?> ofBoth = Map.of("KEY_TYPE", type, "MLDSA_ALGORITHM", maps.mlDsaAlgorithm(set));
     return pair(
         "ML-DSA",
         with(ofBoth, Map.of("VERIFY", true, "WRAP", false, "ENCRYPT", false)),
@@ -261,7 +252,7 @@ public final class Hsm {
   /** Returns whether the user has private or secret keys. Public keys are visible to all users. */
   boolean hasKeys() throws Exception {
     for (String name : List.of("SECRET_KEY", "PRIVATE_KEY")) {
-      Object keyClass = api.constant(ATTRIBUTES + "ObjectClassType", name);
+      Object keyClass = maps.constant("ObjectClassType", name);
       if (!find(Map.of("OBJECT_CLASS", keyClass)).isEmpty()) {
         return true;
       }
@@ -273,34 +264,10 @@ public final class Hsm {
     keys.removeAll(label -> find(Map.of("LABEL", label)));
   }
 
-  private void put(Object map, String name, Object value) throws Exception {
-    Object attribute = api.constant(ATTRIBUTES + "KeyAttribute", name);
-    try {
-      Api.call(map, "put", attribute, value);
-    } catch (Exception e) {
-      // It is not known whether AWS takes an ID as bytes or as text.
-      if (!(name.equals("ID") && value instanceof byte[] id)) {
-        throw e;
-      }
-      Api.call(map, "put", attribute, new String(id, StandardCharsets.US_ASCII));
-    }
-  }
-
-  /** It is not known in which of two packages AWS has this class. */
-  private Object mlDsaAlgorithm(String set) throws ReflectiveOperationException {
-    try {
-      return api.constant("jni.MldsaAlgorithm", set);
-    } catch (ClassNotFoundException e) {
-      return api.constant(ATTRIBUTES + "MldsaAlgorithm", set);
-    }
-  }
-
   private Map<String, Object> named(Map<String, ?> attributes) throws ClassNotFoundException {
     Map<String, Object> named = new HashMap<>(attributes);
     named.computeIfAbsent("LABEL", name -> keys.newLabel());
-    // Older clients have no IDs.
-    Field[] known = api.type(ATTRIBUTES + "KeyAttribute").getFields();
-    if (Stream.of(known).anyMatch(field -> field.getName().equals("ID"))) {
+    if (maps.hasIds()) {
       named.computeIfAbsent("ID", name -> keys.newName().getBytes(StandardCharsets.US_ASCII));
     }
     named.putIfAbsent("TOKEN", false);
