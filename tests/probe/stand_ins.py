@@ -49,6 +49,22 @@ ENCRYPTS_WITHOUT_LABELS = REFUSES_OAEP_LABELS._replace(
 FAILS_ONCE = NEEDS_AN_EXPONENT._replace(
     new='if (System.setProperty("failed", "once") == null) { throw new InvalidAlgorithmParameterException(); }\n}'
 )
+LETS_SUNEC_TAKE_KEYS = Change(
+    "io/hsmbridge/key/ProviderSelectionGuard.java",
+    "return decisive != null && !decisive.getClassName().startsWith(SPI) && !isAllowed(key, stack);",
+    "return false;",
+)
+SECOND_PROVIDER_IS_EMPTY = Change(
+    f"{_OF_AWS}/CloudHsmProvider.java",
+    "      ReplaceableProvider.removeOffered();",
+    '      if (System.setProperty("created", "once") != null) { clear(); }',
+)
+STORES_NO_HMAC_SHA1 = Change(
+    "io/hsmbridge/spi/KeyStoreEntrySetter.java",
+    "    Engine engine = connection.engine();\n    long handle;",
+    '    if (key.getAlgorithm().equals("HmacSHA1")) { throw new KeyStoreException(); }\n'
+    "    Engine engine = connection.engine();\n    long handle;",
+)
 BOXES_A_PARAMETER = Change(f"{_OF_AWS}/AesCmacKdfFixedInputData.java", "Data(int counter", "Data(Integer counter")
 RETURNS_ANOTHER_TYPE = Change(
     f"{_OF_AWS}/KeyStoreWithAttributes.java", "public List<Key> getKeys(", "public java.util.Collection<Key> getKeys("

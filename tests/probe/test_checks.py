@@ -8,6 +8,7 @@ from facts.fact import Door, facts_of
 from bridge.engine.findings.rules.rule import Evidence
 from bridge.engine.findings.rules.table import DOORS, FINDINGS
 from bridge.production.collection import collect
+from probe import stand_ins
 from probe.probing import STRICT, probe
 from probe.stand_ins import ENCRYPTS_WITHOUT_LABELS, FAILS_ONCE, IGNORES_OAEP_LABELS, LACKS_ONE_NAME, stand_in
 from support.cli.command import ADMIN, ALICE, answer, run
@@ -134,6 +135,25 @@ def test_parameters_that_only_some_modes_refuse_settle_nothing(daemon, out, tmp_
 
     assert probed.check("OaepLabel")["seen"] == "of 6 ways, only these work: OAEPPadding, decrypt, unwrap"
     assert "refused" not in probed.check("OaepLabel")
+
+
+@pytest.mark.parametrize(
+    ("change", "check", "is_refused"),
+    [
+        # SunEC can sign with a key that it reads in clear, but production's keys stay in the HSM.
+        (stand_ins.LETS_SUNEC_TAKE_KEYS, "EcdsaWithoutProvider", True),
+        (stand_ins.SECOND_PROVIDER_IS_EMPTY, "SecondProvider", True),
+        (stand_ins.STORES_NO_HMAC_SHA1, "StoreImportsHmacKey", None),
+    ],
+    ids=["clear keys", "second provider", "one kind of HMAC"],
+)
+def test_a_finding_is_not_removed_by_its_easiest_form(daemon, out, tmp_path, change, check, is_refused):
+    answer(run(daemon.home, ADMIN, "configure", "--enable-clear-key-extraction-in-software"))
+
+    probed = probe(daemon.home, out, "--persistent-keys", "--only", check, jar=stand_in(tmp_path / "jar", change))
+
+    assert probed.check(check).get("refused") is is_refused
+    assert "control" not in probed.check(check)["seen"]
 
 
 def test_a_finding_with_several_ways_needs_one_answer_for_all(daemon, out, tmp_path):

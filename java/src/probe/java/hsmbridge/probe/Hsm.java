@@ -62,6 +62,10 @@ public final class Hsm {
     return keys.newLabel();
   }
 
+  public byte[] newId() {
+    return keys.newName().getBytes(StandardCharsets.US_ASCII);
+  }
+
   /** Has a key destroyed that was made without this class, such as by unwrapping. */
   public <K extends Key> K own(K key) {
     // A provider may return a key of the JDK, which is not in the HSM and cannot be destroyed.
@@ -268,7 +272,7 @@ public final class Hsm {
     Map<String, Object> named = new HashMap<>(attributes);
     named.computeIfAbsent("LABEL", name -> keys.newLabel());
     if (maps.hasIds()) {
-      named.computeIfAbsent("ID", name -> keys.newName().getBytes(StandardCharsets.US_ASCII));
+      named.computeIfAbsent("ID", name -> newId());
     }
     named.putIfAbsent("TOKEN", false);
     return named;

@@ -6,6 +6,7 @@ import hsmbridge.probe.Hsm;
 import hsmbridge.probe.Trial;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.util.Map;
 
 @Fact(
     summary = "If a program names no provider, JCA may choose SunEC for an EC key of the HSM.",
@@ -16,7 +17,8 @@ final class EcdsaWithoutProvider implements Check {
 
   @Override
   public Trial control(Hsm hsm) throws Exception {
-    PrivateKey key = hsm.ecPair().getPrivate();
+    // SunEC could sign with a key that this client reads in clear.
+    PrivateKey key = hsm.ecPair(Map.of(), Map.of("EXTRACTABLE", false)).getPrivate();
     hsm.sign("SHA256withECDSA", key, new byte[16]);
 
     return Trial.of(

@@ -12,8 +12,7 @@ import javax.crypto.SecretKey;
     summary = "A key without a label cannot become a keystore entry.",
     source =
         "seen, https://github.com/RadiumGu/pix-proxy-samples, CLOUDHSM_BCB_V2_HANDOFF.zh-CN.md",
-    prints = "KeyStoreException: The given alias … does not match label \"\"…",
-    finding = "key-without-label")
+    prints = "KeyStoreException: The given alias … does not match label \"\"…")
 final class KeyWithoutLabel implements Check {
 
   @Override

@@ -6,6 +6,9 @@ import hsmbridge.probe.Hsm;
 import hsmbridge.probe.Trial;
 import java.io.OutputStream;
 import java.security.KeyStore;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 
@@ -21,7 +24,11 @@ final class StoreImportsHmacKey implements Check {
   public Trial control(Hsm hsm) throws Exception {
     store(hsm, "AES");
 
-    return Trial.of(() -> store(hsm, "HmacSHA256"));
+    Map<String, Trial.Calls> ways = new HashMap<>();
+    for (String hash : List.of("SHA1", "SHA224", "SHA256", "SHA384", "SHA512")) {
+      ways.put("Hmac" + hash, () -> store(hsm, "Hmac" + hash));
+    }
+    return Trial.ofAll(ways);
   }
 
   /** Makes the calls of {@code keytool -genseckey}. */

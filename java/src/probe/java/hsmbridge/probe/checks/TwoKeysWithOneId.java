@@ -4,7 +4,6 @@ import hsmbridge.probe.Check;
 import hsmbridge.probe.Fact;
 import hsmbridge.probe.Hsm;
 import hsmbridge.probe.Trial;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 @Fact(
@@ -17,7 +16,7 @@ final class TwoKeysWithOneId implements Check {
 
   @Override
   public Trial control(Hsm hsm) throws Exception {
-    byte[] id = hsm.newLabel().getBytes(StandardCharsets.US_ASCII);
+    byte[] id = hsm.newId();
     hsm.aesKey(Map.of("TOKEN", true));
     hsm.aesKey(Map.of("TOKEN", true, "ID", id));
 
