@@ -80,11 +80,9 @@ def probed_by(results: Iterable[Node], mode: Mode, differences: Differences, *, 
             differences.add(f"the mode is {mode.name}, but the probe has measured {measured.name}: see `--mode`")
         sources.append(source)
         settled = _settled(checks, differences)
+        _add_other_differences(result, [check for check in checks if check.finding not in settled], differences)
         for name, is_refused in settled.items():
             answers[name].add(is_refused)
-        for check in checks:
-            if check.outcome is CheckOutcome.DIFFERENT and check.finding not in settled:
-                differences.add("no verdict changes for other checks in which your cluster differs", check.name)
 
     refused = {}
     for name, seen in sorted(answers.items()):
@@ -167,6 +165,18 @@ def _settled(checks: Iterable[_Check], differences: Differences) -> dict[str, bo
         elif check.finding:
             differences.add("findings that this version cannot settle are left out", check.finding[:64])
     return {name: True in seen for name, seen in answers.items() if seen in ({True}, {False})}
+
+
+def _add_other_differences(result: Node, checks: Iterable[_Check], differences: Differences) -> None:
+    for check in checks:
+        if check.outcome is CheckOutcome.DIFFERENT:
+            differences.add("no verdict changes for other checks in which your cluster differs", check.name)
+
+    if result.child("classes").get("do-not-link"):
+        differences.add(
+            "code that is compiled against AWS's jar may meet NoSuchMethodError: see 'do-not-link' in the result",
+            result.start.file.name,
+        )
 
 
 def _can_be_settled(name: str) -> bool:

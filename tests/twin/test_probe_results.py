@@ -61,6 +61,14 @@ def test_a_mode_that_only_the_probe_knows_is_named(tmp_path):
     assert plan.notes == ("In the twin, the mode is NON_FIPS, but the probe has measured FIPS: see `--mode`.",)
 
 
+def test_calls_that_do_not_link_are_said_once(tmp_path):
+    classes = {"do-not-link": ["A: void put(); hsmbridge has Object put()"], "only-aws": ["Internal"]}
+
+    (note,) = plan_from(tmp_path, result(classes=classes), result(classes=classes, date="2027-01-01")).notes
+
+    assert "NoSuchMethodError" in note
+
+
 def test_results_add_up(tmp_path):
     skipped = check("OaepLabel", "oaep-label", outcome="skipped")
 

@@ -88,6 +88,9 @@ public final class Probe {
     Optional<Mode> mode = Optional.ofNullable(options.mode).or(() -> Mode.of(answers));
     Terminal.answers(answers, mode);
     Terminal.say(classes.summary());
+    if (classes.hasDifferences()) {
+      Terminal.say("--classes-only lists them.");
+    }
     runner
         .ending()
         .ifPresent(reason -> Terminal.say("The probe has stopped, because " + reason + "."));
