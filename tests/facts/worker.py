@@ -52,8 +52,10 @@ class Worker:
         A fact that crashes the worker is not settled, and a new worker runs the rest. After a time-out, nothing runs.
         """
         outputs: dict[str, str] = {}
-        while not self.failure and (waiting := [name for name in names if name not in outputs]):
+        waiting = list(names)
+        while waiting and not self.failure:
             outputs |= self._run_once(waiting, timeout)
+            waiting = [name for name in names if name not in outputs]
         return {name: outputs.get(name, f"{NOT_SETTLED}not run") for name in names}
 
     def _run_once(self, names: Sequence[str], timeout: float) -> dict[str, str]:

@@ -36,14 +36,18 @@ def note(handles):
     with open({file!r}, "a") as file:
         print(*handles, file=file)
 
-key, find = Context.key, KeySearch.find
-Context.key = lambda self, handle, viewer: note([handle]) or key(self, handle, viewer)
+def noting_key(context, handle, viewer):
+    note([handle])
+    return key(context, handle, viewer)
 
 def noting_find(*arguments, **options):
     found = find(*arguments, **options)
     note(found)
     return found
 
+key = Context.key
+find = KeySearch.find
+Context.key = noting_key
 KeySearch.find = functools.wraps(find)(noting_find)
 """
 
@@ -177,8 +181,8 @@ def test_without_a_terminal_it_does_not_begin(daemon, out):
     assert logins(daemon.home) == []
 
 
-@pytest.mark.parametrize("consent", ["", "no", "Y"])
-def test_at_a_terminal_it_asks_for_consent_and_the_login(daemon, out, consent):
+@pytest.mark.parametrize(("consent", "exit_code", "login_count"), [("", 2, 0), ("no", 2, 0), ("Y", 0, 1)])
+def test_at_a_terminal_it_asks_for_consent_and_the_login(daemon, out, consent, exit_code, login_count):
     java = command(out, "--only", "HmacWithAesKey")
     answers = [("Go on? [y/N]", consent)]
     if consent == "Y":
@@ -187,7 +191,8 @@ def test_at_a_terminal_it_asks_for_consent_and_the_login(daemon, out, consent):
 
     code, shown = in_terminal(program, clean_environment(daemon.home, {"TERM": "dumb"}), answers)
 
-    assert (code, len(logins(daemon.home))) == ((0, 1) if consent == "Y" else (2, 0)), shown
+    assert code == exit_code, shown
+    assert len(logins(daemon.home)) == login_count
     assert ALICE["HSM_PASSWORD"] not in shown
 
 
