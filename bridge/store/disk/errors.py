@@ -47,10 +47,12 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
     if name == "SQLITE_CANTOPEN" and not home.exists():
         return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The home {home} was removed.")
     if family in _READ_ONLY:
+        # A damaged header can give the same error. Reading it here would release this process's locks on the file.
         return HsmError(
             ReturnCode.TOKEN_WRITE_PROTECTED,
             f"The home {home} cannot be written: check the owner and the rights of the folder and its files, and "
-            "whether this process may open more files.",
+            "whether this process may open more files. If those are in order, its database may be damaged: "
+            "restore the home from a copy that is intact.",
         )
     if family in _BUSY:
         return HsmError(

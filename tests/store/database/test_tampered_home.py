@@ -20,6 +20,9 @@ from support.tampering import (
 )
 from support.users import log_in
 
+# In a database's header. A version above 2 tells SQLite that the file is read-only.
+WRITE_VERSION = slice(18, 19)
+
 
 def blob(text: str) -> str:
     return f"x'{text.encode().hex()}'"
@@ -116,10 +119,18 @@ def all_keys(home: Path) -> list[object]:
         return [hsm.get(handle) for handle in log_in(hsm, "alice").find({})]
 
 
+def test_header_that_forbids_writing_is_named_as_possible_damage(stocked):
+    content = bytearray((stocked.home / "hsm.db").read_bytes())
+    content[WRITE_VERSION] = b"\x03"
+    (stocked.home / "hsm.db").write_bytes(content)
+
+    with refused(ReturnCode.TOKEN_WRITE_PROTECTED, "may be damaged: restore the home"):
+        all_keys(stocked.home)
+
+
 def codes_for_damage(database: bytearray) -> list[ReturnCode]:
-    """A write version above 2, at offset 18 of its header, tells SQLite that a file is read-only."""
     codes = [ReturnCode.DEVICE_ERROR, ReturnCode.TOKEN_NOT_PRESENT]
-    if database[18:19] > b"\x02":
+    if database[WRITE_VERSION] > b"\x02":
         codes.append(ReturnCode.TOKEN_WRITE_PROTECTED)
     return codes
 
