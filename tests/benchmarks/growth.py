@@ -3,16 +3,19 @@
     make bench BENCH=growth
 
 Each row is common work that returns no more data and writes to no more HSMs in the larger setup. A command is measured
-from start to end, a call in the server only.
+from start to end, a call in the server only. The two setups take turns, so a slow moment of the machine affects both.
 """
 
 import resource
 import subprocess
+import sys
 import tempfile
-from collections.abc import Callable
-from contextlib import closing
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 from bridge.cluster import Cluster, hsm_lifecycle
@@ -21,7 +24,8 @@ from bridge.speed.measured_hsm import COMMAND, MeasuredHsm, measured_hsm
 from bridge.store import open_home
 from support.aws.served import Served
 
-TURNS = 5
+LIMIT = 1.5
+TURNS = 9
 CALLS = 50
 PAGE = 100
 NEW = ("generate-symmetric", "aes", "--label", "new", "--key-length-bytes", "32")
@@ -33,9 +37,12 @@ COMMANDS = {
     "cluster hsm-info": ("cluster", "hsm-info"),
 }
 
+# Does some work once, and returns its processor time in seconds.
+Timer = Callable[[], float]
 
-def costs_of_commands(place: MeasuredHsm) -> dict[str, float]:
-    """Return the lowest processor time of each command, in seconds."""
+
+def timers_of_commands(place: MeasuredHsm) -> dict[str, Timer]:
+    """Return a timer for each command."""
     name, password = place.credentials
     environment = {**place.environment, "CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"{name}:{password.decode()}"}
 
@@ -45,38 +52,42 @@ def costs_of_commands(place: MeasuredHsm) -> dict[str, float]:
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
         return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
-    return {what: min(cost(words) for _ in range(TURNS)) for what, words in COMMANDS.items()}
+    return {what: partial(cost, words) for what, words in COMMANDS.items()}
 
 
-def with_keys(number: int) -> dict[str, float]:
-    """Measure commands in an HSM with this many keys."""
+@contextmanager
+def with_keys(number: int) -> Iterator[dict[str, Timer]]:
+    """Yield timers of commands in an HSM with this many keys."""
     with measured_hsm(number) as place:
-        return costs_of_commands(place)
+        yield timers_of_commands(place)
 
 
-def with_users(number: int) -> dict[str, float]:
-    """Measure commands in an HSM with this many more users."""
+@contextmanager
+def with_users(number: int) -> Iterator[dict[str, Timer]]:
+    """Yield timers of commands in an HSM with this many more users."""
     with measured_hsm(PAGE) as place:
         with closing(open_home(place.home)) as hsm:
             (known,) = (user for user in hsm.users() if user.role is Role.CRYPTO_USER)
             with hsm.transaction() as transaction:
                 for each in range(number):
                     transaction.put(replace(known, name=f"user{each}", number=100 + each))
-        return costs_of_commands(place)
+        yield timers_of_commands(place)
 
 
-def with_hsms(number: int) -> dict[str, float]:
-    """Measure commands in a cluster of this many HSMs."""
+@contextmanager
+def with_hsms(number: int) -> Iterator[dict[str, Timer]]:
+    """Yield timers of commands in a cluster of this many HSMs."""
     with measured_hsm(PAGE) as place:
         with closing(Cluster(place.home)) as cluster:
             while len(hsm_lifecycle.members(cluster)) < number:
                 hsm_lifecycle.add(cluster)
-        found = costs_of_commands(place)
-    return {what: found[what] for what in ("key list, of one label", "cluster hsm-info")}
+        timers = timers_of_commands(place)
+        yield {what: timers[what] for what in ("key list, of one label", "cluster hsm-info")}
 
 
-def with_kms_keys(number: int) -> dict[str, float]:
-    """Measure KMS calls with this many keys, each with an alias."""
+@contextmanager
+def with_kms_keys(number: int) -> Iterator[dict[str, Timer]]:
+    """Yield timers of KMS calls with this many keys, each with an alias."""
     with tempfile.TemporaryDirectory() as folder:
         served = Served(Path(folder) / "home")
         try:
@@ -93,7 +104,7 @@ def with_kms_keys(number: int) -> dict[str, float]:
                 "Encrypt": lambda: kms.encrypt(KeyId="alias/a7", Plaintext=b"text"),
                 "CreateKey": kms.create_key,
             }
-            return {what: min(_cost(pid, call) for _ in range(TURNS)) for what, call in calls.items()}
+            yield {what: partial(_cost, pid, call) for what, call in calls.items()}
         finally:
             served.run("--stop")
 
@@ -111,16 +122,29 @@ def _processor_seconds(pid: int) -> float:
     return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
 
 
-if __name__ == "__main__":
-    print("| with | work | time | with ten times as much | ratio |\n| --- | --- | --- | --- | --- |")
-    for few, what, measure in (
+def compare(label: str, small: Timer, large: Timer) -> float:
+    """Print a row of the table, and return the median of the turns' ratios."""
+    turns = [(small(), large()) for _ in range(TURNS)]
+    ratio = median(second / first for first, second in turns)
+    times = " | ".join(f"{median(seconds) * 1000:.1f} ms" for seconds in zip(*turns, strict=True))
+    print(f"| {label} | {times} | {ratio:.2f} |", flush=True)
+    return ratio
+
+
+def main() -> int:
+    print(f"| with | work | time | with ten times as much | ratio, at most {LIMIT} |")
+    print("| --- | --- | --- | --- | --- |")
+    ratios = []
+    for few, what, setup in (
         (1600, "keys", with_keys),
         (100, "users", with_users),
         (1, "HSMs", with_hsms),
         (1000, "KMS keys", with_kms_keys),
     ):
-        small = measure(few)
-        large = measure(10 * few)
-        for work, seconds in small.items():
-            times = f"{seconds * 1000:.1f} ms | {large[work] * 1000:.1f} ms"
-            print(f"| {few:,} {what} | `{work}` | {times} | {large[work] / seconds:.2f} |", flush=True)
+        with setup(few) as small, setup(10 * few) as large:
+            ratios += [compare(f"{few:,} {what} | `{work}`", small[work], large[work]) for work in small]
+    return int(max(ratios) > LIMIT)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
