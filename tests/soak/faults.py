@@ -17,6 +17,7 @@ from support.server.door import Door
 from support.server.load import Load, loading
 
 LONGEST = 5.0  # seconds that a process is suspended, or a disk is full
+COUNTER_BYTES = 8  # a full disk still lets a process overwrite the home's change counter; only its commit fails
 
 
 class Scene:
@@ -84,7 +85,7 @@ class Scene:
         os.close(process)
 
     def _fill_disk(self) -> None:
-        self._limit_files(0)
+        self._limit_files(COUNTER_BYTES)
         self._wait()
         self._limit_files(resource.RLIM_INFINITY)
 

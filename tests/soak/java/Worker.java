@@ -121,8 +121,7 @@ final class Worker implements Runnable {
   private static Long codeOf(Throwable e) {
     for (Throwable cause = e; cause != null; cause = cause.getCause()) {
       if (cause instanceof HsmException refusal) {
-        // faults.py imitates a full disk by a limit on the size of files, for which the system has another error.
-        return refusal.getMessage().contains("File too large") ? ReturnCodes.DEVICE_MEMORY : refusal.code();
+        return refusal.code();
       }
     }
     return null;
