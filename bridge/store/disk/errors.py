@@ -47,13 +47,7 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
     if name == "SQLITE_CANTOPEN" and not home.exists():
         return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The home {home} was removed.")
     if family in _READ_ONLY:
-        # A damaged header can give the same error. Reading it here would release this process's locks on the file.
-        return HsmError(
-            ReturnCode.TOKEN_WRITE_PROTECTED,
-            f"The home {home} cannot be written: check the owner and the rights of the folder and its files, and "
-            "whether this process may open more files. If those are in order, its database may be damaged: "
-            "restore the home from a copy that is intact.",
-        )
+        return _write_protected_error(home, name)
     if family in _BUSY:
         return HsmError(
             ReturnCode.FUNCTION_FAILED,
@@ -70,6 +64,17 @@ def _from_os(home: Path, error: OSError) -> HsmError:
     if error.errno == errno.EACCES:
         message += " Run this as its owner, or name another home in HSMBRIDGE_HOME."
     return HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
+
+
+def _write_protected_error(home: Path, name: str) -> HsmError:
+    message = (
+        f"The home {home} cannot be written: check the owner and the rights of the folder and its files, "
+        "whether its file system is read-only, and whether this process may open more files."
+    )
+    if name == "SQLITE_READONLY":
+        # A damaged header gives this error too. Reading it here would release this process's locks on the file.
+        message += " If those are in order, its database may be damaged: restore the home from a copy that is intact."
+    return HsmError(ReturnCode.TOKEN_WRITE_PROTECTED, message)
 
 
 def _disk_full_error(home: Path) -> HsmError:
