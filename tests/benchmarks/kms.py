@@ -30,6 +30,7 @@ from support.aws.served import Served
 
 THREADS = 8
 SECONDS = 3.0
+LIMIT = 500  # requests a second
 
 
 class Encryption:
@@ -88,7 +89,7 @@ def moto() -> Iterator[str]:
         server.terminate()
 
 
-def main() -> None:
+def main() -> int:
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 5
     with tempfile.TemporaryDirectory(dir="/tmp") as folder, moto() as other:
         served = Served(Path(folder) / "home")
@@ -102,8 +103,9 @@ def main() -> None:
         found = sorted(each[name] for each in rates)
         print(f"{name}: {median(found):.0f} a second ({found[0]:.0f} to {found[-1]:.0f})")
     print(f"{median(each['hsmbridge'] / each['moto'] for each in rates):.2f} times moto's rate")
-    print(f"{os.cpu_count()} cores with a load of {os.getloadavg()[0]:.1f}")
+    print(f"{os.cpu_count()} cores with a load of {os.getloadavg()[0]:.1f}; the limit is {LIMIT} a second")
+    return int(median(each["hsmbridge"] for each in rates) < LIMIT)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

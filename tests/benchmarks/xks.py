@@ -24,6 +24,7 @@ from support.cli.command import process
 from support.users import PASSWORDS
 
 CONNECTIONS = 16
+LIMIT_MS = 250  # how long KMS waits for a proxy
 
 
 def measure(home: Path, rate: int, seconds: int) -> list[float]:
@@ -58,7 +59,7 @@ def measure(home: Path, rate: int, seconds: int) -> list[float]:
             return sorted(pool.map(one, range(rate * seconds)))
 
 
-def main() -> None:
+def main() -> int:
     rate, seconds = map(int, (sys.argv[1:] + ["100", "10"][len(sys.argv) - 1 :])[:2])
     with tempfile.TemporaryDirectory() as folder:
         home = Path(folder) / "home"
@@ -69,8 +70,9 @@ def main() -> None:
     shares = {f"{share}%": times[len(times) * share // 100] for share in (50, 99)} | {"most": times[-1]}
     shown = ", ".join(f"{name} {value:.1f} ms" for name, value in shares.items())
     machine = f"{os.cpu_count()} cores with a load of {os.getloadavg()[0]:.1f}"
-    print(f"{rate} requests a second for {seconds} s on {machine}: {shown}")
+    print(f"{rate} requests a second for {seconds} s on {machine}: {shown} (limit for 99%: {LIMIT_MS} ms)")
+    return int(shares["99%"] > LIMIT_MS)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())
