@@ -14,6 +14,14 @@ from support.paths import ROOT
 PASSES = "Nothing was used that AWS is known to refuse."
 PROVIDER = "com/amazonaws/cloudhsm/jce/provider/CloudHsmProvider.class"
 
+ENCRYPT_WITH_PKCS1 = """
+    KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA", hsm.provider());
+    rsa.initialize(2048);
+    var cipher = javax.crypto.Cipher.getInstance("RSA/ECB/PKCS1Padding", hsm.provider());
+    cipher.init(javax.crypto.Cipher.ENCRYPT_MODE, rsa.generateKeyPair().getPublic());
+    cipher.doFinal(new byte[32]);
+"""
+
 
 def test_every_folder_is_listed():
     readme = (EXAMPLES / "README.md").read_text()
@@ -84,6 +92,20 @@ def test_the_spring_boot_example_is_tested_with_our_jar_and_ships_the_other(tmp_
     shipped = entries_of(project.folder / "target/orders.jar")
     assert shipped.count(PROVIDER) == 1
     assert [name for name in shipped if "hsmbridge" in name] == []
+
+
+@needs("mvn")
+def test_a_call_that_fips_mode_forbids_at_springs_start_fails_the_build(tmp_path_factory):
+    project = project_of("spring-boot", tmp_path_factory)
+    line = "this.hsm = hsm;"
+    project.edit("src/main/java/com/example/orders/OrderSigner.java", line, line + ENCRYPT_WITH_PKCS1)
+
+    output = output_of(project.maven("test"), exit_code=1)
+
+    finding = output.partition("There was an error in the forked process")[2]
+    assert "This would fail in production." in finding, output
+    assert "FIPS mode" in finding
+    assert "OrderSigner.java" in finding
 
 
 @needs("mvn")
