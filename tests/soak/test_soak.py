@@ -27,7 +27,8 @@ UNREST_SECONDS = 5.0  # after a disturbance, until every thread works again
 INTERVAL = 85.0  # seconds between disturbances
 CALM = 600.0  # seconds without a disturbance at the end
 WARM_UP = 60.0  # seconds for a new process
-WARM_UP_OPERATIONS = 70_000  # until a worker's bounded tables of recent requests are full
+WARM_UP_OPERATIONS = 70_000  # until the daemon's bounded tables of recent requests are full
+TREND_SECONDS = 1200.0  # the time to which each rate of growth is scaled
 
 
 @pytest.fixture(scope="module")
@@ -68,7 +69,7 @@ def warm_up(load: Load) -> None:
 @pytest.mark.soak
 @pytest.mark.timeout(3600)
 def test_memory_stays_flat_for_twenty_minutes(pristine_home, classes, capsys):
-    """Something happens to the daemon six times, at even intervals, and nothing in the second half."""
+    """Something happens to the daemon six times, at even intervals, and then nothing for ten minutes."""
     jdk = jdks()[-1]
     with running(pristine_home) as daemon:
         with (
@@ -86,18 +87,17 @@ def test_memory_stays_flat_for_twenty_minutes(pristine_home, classes, capsys):
                 time.sleep(CALM)
         assert_right(load)
         assert_only_kept_keys(load, daemon)
-    seconds = 7 * INTERVAL + CALM
     trends = {
-        # Of those that were there in all of the second half.
-        "daemon, each process": trend(daemons.values(), 0, seconds, CALM - 2 * WARM_UP),
-        "JVM, heap after collection": trend([load.heap], WARM_UP, seconds),
+        # Of those that were there for most of the calm time.
+        "daemon, each process": trend(daemons.values(), 0, TREND_SECONDS, CALM - 2 * WARM_UP),
+        "JVM, heap after collection": trend([load.heap], WARM_UP, TREND_SECONDS),
         # Its compiler is at work for minutes.
-        "JVM, process": trend(jvm.values(), 5 * WARM_UP, seconds),
+        "JVM, process": trend(jvm.values(), 5 * WARM_UP, TREND_SECONDS),
     }
     assert all(each.is_flat(0.05) for each in trends.values()), trends
     lines = [*latencies(load.chapters), *(f"{name}: {each}" for name, each in trends.items())]
     with capsys.disabled():
-        print("\n".join(["", f"20 minutes, {THREADS} threads, JDK {release(jdk)}, HSMBRIDGE_SEED={SEED}", *lines]))
+        print("\n".join(["", f"Memory, {THREADS} threads, JDK {release(jdk)}, HSMBRIDGE_SEED={SEED}", *lines]))
 
 
 @pytest.mark.soak
