@@ -170,7 +170,7 @@ def _explain_daemon(home: Path) -> Iterator[str]:
         else:
             yield (
                 f"The cluster {hsm.cluster} has a daemon of its own, which "
-                f"`hsmbridge status{options_for_hsm(hsm.home)}` shows. This is that of the HSM in {home}:"
+                f"`hsmbridge status{options_for_hsm(hsm.home)}` shows. This is the daemon of the HSM in {home}:"
             )
 
 
