@@ -17,6 +17,7 @@ from support.waiting import PATIENCE
 
 KEYS = "bridge.engine.model.objects.HsmObject"
 CONNECTION_PARTS = ("io.hsmbridge.engine.Message", "io.hsmbridge.socket.")
+CLEAN_UPS = "io.hsmbridge.engine.Janitor$$Lambda"
 
 
 def count_objects() -> Counter[str]:
@@ -51,6 +52,9 @@ def main(classes: str, seconds: str, seed: str, threads: str) -> None:
         extra = [(name, n) for name, n in (counts - before).items() if n > 1 or "$$Lambda" not in name]
         # The observations of habits grow up to a bound, which tests/engine/test_habits.py proves.
         extra = [(name, n) for name, n in extra if not name.startswith("bridge.engine.findings.")]
+        # Each connection has two clean-ups, for its channel and its selector.
+        connections = (counts - before)["io.hsmbridge.socket.SocketWire"]
+        extra = [(name, n) for name, n in extra if n != 2 * connections or not name.startswith(CLEAN_UPS)]
         return {name: n for name, n in extra if n > int(threads) or not name.startswith(CONNECTION_PARTS)}
 
     start_provider(classes)
