@@ -47,7 +47,9 @@ class Program:
         assert self.process.stdout is not None
         ready, _, _ = select.select([self.process.stdout], [], [], PATIENCE)
         assert ready, "the program prints nothing"
-        return self.process.stdout.readline().strip()
+        line = self.process.stdout.readline()
+        assert line, f"the program has ended: {self.process.communicate(timeout=PATIENCE)[1]}"
+        return line.strip()
 
     def ask(self, *words: str) -> str:
         self.send(*words)

@@ -56,6 +56,8 @@ public final class Tls {
     Tls tls = new Tls(Path.of(args[0]));
     if (args.length > 1) {
       Security.setProperty("jdk.tls.disabledAlgorithms", "SSLv3");
+      // Plain java has it from the security properties, and the JDK inserts no second provider of that name.
+      Security.removeProvider(CloudHsmProvider.PROVIDER_NAME);
       if (Security.insertProviderAt(new CloudHsmProvider(), 1) != 1) {
         throw new IllegalStateException("The provider is not the first.");
       }
