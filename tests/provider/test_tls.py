@@ -133,6 +133,7 @@ def test_java_talks_to_openssl(program, protocol, client):
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
+@pytest.mark.both_transports
 def test_tls_leaves_no_other_keys_in_the_hsm_if_the_provider_comes_first(jdk, pristine_home, classes, tmp_path):
     """Temporary keys, the peer's keys, software keys and the keys of tickets: none of them is left in the HSM."""
     groups = [["-groups", group] for group in ("P-256", "P-384", "P-521", "X25519", "X448", "ffdhe2048")]

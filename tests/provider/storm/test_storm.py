@@ -27,6 +27,7 @@ def storm(home: Path, jdk: Path, classes: Path, seconds: int) -> None:
     assert report["leaks"] == {}, f"HSMBRIDGE_SEED={SEED}"
 
 
+@pytest.mark.both_transports
 def test_threads_get_correct_results_and_leak_nothing(home, classes):
     storm(home, jdks()[0], classes, seconds=1)
 
