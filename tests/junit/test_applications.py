@@ -67,6 +67,24 @@ def test_a_switch_is_on_where_a_test_says_so_and_the_failure_shows_how(run, file
 
 
 @pytest.fixture(scope="module")
+def registering(junit, file):
+    return junit.run("Applications$Registering", "Applications$FirstForAll", file=file)
+
+
+@pytest.mark.parametrize(
+    ("test", "runs"), [("getsItsPosition", 6), ("isToldItsPosition", 2), ("replacesNothingByCreatingAProvider", 1)]
+)
+def test_a_program_registers_its_provider_as_in_a_new_jvm(registering, test, runs):
+    assert registering.traces[f"Applications$Registering.{test}"] == [""] * runs
+
+
+def test_a_provider_that_is_put_first_does_the_work_and_is_judged(registering):
+    traces = registering.traces["Applications$FirstForAll.encryptsTooMuch"]
+
+    assert ["This would fail in production." in trace for trace in traces] == [True, True], traces
+
+
+@pytest.fixture(scope="module")
 def without_file(junit):
     names = ("InTheWay", "AfterTheStaticInitializer", "Replacing", "InitializedEarly", "WithoutAnnotation")
     return junit.run(*(f"Applications${name}" for name in names))

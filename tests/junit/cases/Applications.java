@@ -20,8 +20,11 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.crypto.Cipher;
+import javax.crypto.KeyGenerator;
 import javax.crypto.spec.IvParameterSpec;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.RepeatedTest;
@@ -31,6 +34,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests of programs with their own start-up code, which test_applications.py runs with the file and without it. */
 final class Applications {
@@ -140,6 +145,53 @@ final class Applications {
     @Test
     void createsTheProvider(TestHsm hsm) throws Exception {
       login(Program.kept(), hsm);
+    }
+  }
+
+  /** Each test finds another provider under the name: the annotation's, or that of the test before it. */
+  @CloudHsmTest
+  static class Registering {
+    private static List<Provider> others() {
+      return Stream.of(Security.getProviders()).filter(each -> !(each instanceof CloudHsmProvider)).toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1, 3, 2, 0, 0})
+    void getsItsPosition(int position) throws Exception {
+      Provider old = Security.getProvider("CloudHSM");
+      int expected = position == 0 ? others().size() + 1 : position;
+
+      Provider provider = Program.startAt(position);
+
+      assertSame(provider, Security.getProviders()[expected - 1]);
+      assertEquals(others().size() + 1, Security.getProviders().length);
+      assertEquals("CloudHSM", (old == null ? provider : old).getName());
+      assertEquals(-1, Security.addProvider(provider));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 1})
+    void isToldItsPosition(int position) throws Exception {
+      assertEquals(position, Security.insertProviderAt(new CloudHsmProvider(), position));
+    }
+
+    @Test
+    void replacesNothingByCreatingAProvider() throws Exception {
+      Provider registered = Security.getProvider("CloudHSM");
+
+      assertSame(registered, Security.getProvider(new CloudHsmProvider().getName()));
+    }
+  }
+
+  @CloudHsmTest
+  static class FirstForAll {
+    @RepeatedTest(2)
+    void encryptsTooMuch(TestHsm hsm) throws Exception {
+      login(Program.startAt(1), hsm);
+
+      Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+      cipher.init(Cipher.ENCRYPT_MODE, KeyGenerator.getInstance("AES").generateKey());
+      cipher.doFinal(new byte[20_000]);
     }
   }
 

@@ -1,9 +1,11 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.context.RunningTests;
 import java.lang.StackWalker.StackFrame;
 import java.security.Provider;
 import java.security.Security;
+import java.util.function.Predicate;
 
 /**
  * Lets a program under test register its new provider, although that name is taken: by the provider
@@ -11,9 +13,20 @@ import java.security.Security;
  *
  * <p>The old one goes only at that moment, because a program may create a provider without
  * registering it. The only code of a provider that {@link Security#insertProviderAt} calls is
- * {@link Provider#getName}, and it calls that first.
+ * {@link Provider#getName}: before the insertion to refuse a name that is taken, and after it to
+ * find the position.
+ *
+ * <p>JDK 17 asks before it reads the list of providers, but JDK 25 has read it by then, and inserts
+ * into that copy. So the old provider also gives up its name until the new one is in the list. JDK
+ * 25 then returns the old one's position if that was the lower one.
  */
 public final class Registration {
+
+  private static final String SPARE_NAME = "hsmbridge's replaced provider";
+
+  /** The provider that this thread is replacing. It may be of another class loader. */
+  private static final ThreadLocal<Provider> LEAVING =
+      JvmWide.value("leaving provider", ThreadLocal::new);
 
   private static volatile Provider ofFixture;
   private static volatile Provider fromStaticInitializer;
@@ -47,20 +60,62 @@ public final class Registration {
     return provider != null && provider == fromStaticInitializer;
   }
 
-  /** Removes the old provider if JCA is asking for the name in order to register the new one. */
-  public void whenAskedFor(String name) {
-    if (replaces && isRegistering()) {
-      replaces = false;
-      Security.removeProvider(name);
-      if (StackWalker.getInstance().walk(frames -> frames.anyMatch(Registration::isInitializer))) {
-        fromStaticInitializer = provider;
+  /** Returns the position of a provider, from 1; 0 if it is not registered. */
+  public static int positionOf(Provider provider) {
+    // Providers are maps, and `indexOf` would compare their contents.
+    Provider[] registered = Security.getProviders();
+    for (int index = 0; index < registered.length; index++) {
+      if (registered[index] == provider) {
+        return index + 1;
       }
+    }
+    return 0;
+  }
+
+  /** Returns a provider's own name, or another one while this thread is replacing the provider. */
+  public static String nameOf(Provider provider, String ownName) {
+    return LEAVING.get() == provider ? SPARE_NAME : ownName;
+  }
+
+  /** Replaces the old provider if JCA is asking for the name in order to register the new one. */
+  public void whenAskedFor(String name) {
+    if (!replaces || !isOnStack(Registration::isInsertion)) {
+      return;
+    }
+
+    int position = positionOf(provider);
+    if (position == 0) {
+      makeRoom(name);
+    } else {
+      finish(name, position);
     }
   }
 
-  private static boolean isRegistering() {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.limit(4).anyMatch(Registration::isInsertion));
+  private static void makeRoom(String name) {
+    Provider old = Security.getProvider(name);
+    if (old != null) {
+      Security.removeProvider(name);
+      LEAVING.set(old);
+    }
+  }
+
+  private void finish(String name, int position) {
+    replaces = false;
+    Security.removeProvider(SPARE_NAME);
+    LEAVING.remove();
+
+    // The position that the program has asked for does not count the old provider.
+    if (positionOf(provider) != position) {
+      Security.removeProvider(name);
+      Security.insertProviderAt(provider, position);
+    }
+    if (isOnStack(Registration::isInitializer)) {
+      fromStaticInitializer = provider;
+    }
+  }
+
+  private static boolean isOnStack(Predicate<StackFrame> wanted) {
+    return StackWalker.getInstance().walk(frames -> frames.anyMatch(wanted));
   }
 
   private static boolean isInsertion(StackFrame frame) {

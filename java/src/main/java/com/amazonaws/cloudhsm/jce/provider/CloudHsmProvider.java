@@ -164,7 +164,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     if (registration != null) {
       registration.whenAskedFor(super.getName());
     }
-    return super.getName();
+    return Registration.nameOf(this, super.getName());
   }
 
   @Override
