@@ -51,6 +51,8 @@ PROBE = Part(
 RULES = Path("bridge/locate/rules.properties")
 """The provider shares this table with Python."""
 
+WITH_HIDDEN_METHOD = "com/amazonaws/cloudhsm/jce/provider/KeyStoreWithAttributes.class"
+
 TARGET_RELEASE = 17
 
 # Gradle stamps its reproducible archives with this date too, the first that no time zone turns into 1979.
@@ -107,6 +109,7 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
         for folder in (Path(classes), root / part.folder / "resources"):
             entries.update((path.relative_to(folder).as_posix(), path.read_bytes()) for path in _files(folder))
     if part is PROVIDER:
+        entries[WITH_HIDDEN_METHOD] = _hide_deprecated(entries[WITH_HIDDEN_METHOD])
         entries[f"io/hsmbridge/locate/{RULES.name}"] = (root / RULES).read_bytes()
     if part is PROBE:
         with zipfile.ZipFile(root / PROVIDER.jar) as provider:
@@ -148,6 +151,14 @@ def compile_sources(root: Path, classes: Path, part: Part) -> None:
         run = subprocess.run(command, cwd=root, capture_output=True, text=True, errors="replace", check=False)
     if run.returncode != 0:
         raise BuildError(f"javac failed:\n{run.stdout}{run.stderr}".rstrip())
+
+
+def _hide_deprecated(class_file: bytes) -> bytes:
+    """Make the deprecated members of a class synthetic, which Java's syntax cannot say. build.gradle does the same.
+
+    The two attributes differ only in their names (JVMS 4.7.8 and 4.7.15), which stand once, after a tag and a length.
+    """
+    return class_file.replace(b"\x01\x00\x0aDeprecated", b"\x01\x00\x09Synthetic")
 
 
 def manifest(root: Path, part: Part = PROVIDER) -> bytes:

@@ -98,7 +98,7 @@ def members(loaded: Any) -> set[str]:
     if java("java.security.Key").class_.isAssignableFrom(loaded):
         return found  # programs call the methods of JCA's interfaces
     for method in loaded.getMethods():
-        if is_ours(method.getDeclaringClass()) and not method.isSynthetic() and str(method.getName()) not in hidden:
+        if is_ours(method.getDeclaringClass()) and not method.isBridge() and str(method.getName()) not in hidden:
             found.add(f"{method.getName()}{describe(method)}")
     return found
 

@@ -91,6 +91,17 @@ def test_session_keys_and_token_keys_are_found(account, store):
         assert everything.containsAll(store.getKeys(attributes(OBJECT_CLASS=secret)))
 
 
+def test_class_files_for_older_jars_find_their_method(account, store):
+    """A method handle is resolved as a call in a class file is."""
+    key = instance("KeyGenerator", "AES", account.provider).generateKey()
+    template = attributes(OBJECT_CLASS=choice("ObjectClassType", "SECRET_KEY"))
+    descriptor = java("java.lang.invoke.MethodType").methodType(java("java.security.Key"), template.getClass())
+
+    method = java("java.lang.invoke.MethodHandles").publicLookup().findVirtual(java(STORE), "getKey", descriptor)
+
+    assert method.invokeWithArguments(store, template).equals(key)
+
+
 def test_no_match_gives_null_or_an_empty_list(store):
     assert store.getKey(attributes(LABEL="none")) is None
     assert list(store.getKeys(attributes(LABEL="none"))) == []

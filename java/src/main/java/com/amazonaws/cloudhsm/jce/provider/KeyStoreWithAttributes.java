@@ -141,20 +141,15 @@ public class KeyStoreWithAttributes extends KeyStore {
   }
 
   /**
-   * Like {@link #getKey(KeySpec)}, for programs that were compiled with older releases of AWS's
-   * provider.
+   * Links the class files that were compiled against older jars, AWS's or hsmbridge's.
    *
-   * @param attributes the attributes that the key must all have
-   * @return the key; null if the user sees no such key
-   * @throws UnrecoverableKeyException if several keys have the attributes
-   * @throws InvalidKeySpecException if the map is null, or has an attribute that is secret or not
-   *     valid
-   * @throws KeyStoreException if the keystore is not loaded
-   * @throws NoSuchAlgorithmException never; declared like {@link KeyStore#getKey}
-   * @throws com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException if nobody is logged in
-   * @throws com.amazonaws.cloudhsm.jce.jni.exception.ProviderException if the connection with the
-   *     HSM is lost
+   * <p>AWS's jar has only {@link #getKey(KeySpec)} now, and a compiler must choose the same method
+   * with both jars. So both builds make the deprecated members of this class synthetic, which hides
+   * them from compilers, but not from the JVM.
+   *
+   * @hidden
    */
+  @Deprecated
   public Key getKey(KeyAttributesMap attributes)
       throws InvalidKeySpecException,
           KeyStoreException,

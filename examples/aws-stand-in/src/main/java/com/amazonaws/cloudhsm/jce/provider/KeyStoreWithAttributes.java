@@ -1,12 +1,12 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.Key;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
 import java.security.NoSuchAlgorithmException;
 import java.security.UnrecoverableKeyException;
 import java.security.spec.InvalidKeySpecException;
+import java.security.spec.KeySpec;
 
 public class KeyStoreWithAttributes extends KeyStore {
   private KeyStoreWithAttributes() {
@@ -15,6 +15,6 @@ public class KeyStoreWithAttributes extends KeyStore {
 
   public static native KeyStoreWithAttributes getInstance(String type) throws KeyStoreException;
 
-  public native Key getKey(KeyAttributesMap attributes)
+  public native Key getKey(KeySpec spec)
       throws InvalidKeySpecException, KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException;
 }
