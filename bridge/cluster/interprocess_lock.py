@@ -20,8 +20,9 @@ _PAUSE_SECONDS = 0.001
 class InterProcessLock(Locking):
     """A reentrant lock on an existing folder or file, which may be read-only."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, kind: type[PathLock] = PathLock) -> None:
         self._path = path
+        self._kind = kind
         self._file: PathLock | None = None
         renew_locks_in_forks(self)
 
@@ -48,7 +49,7 @@ class InterProcessLock(Locking):
         try:
             if not self._depth:
                 with translate_errors(self._path):
-                    self._file = PathLock(self._path)
+                    self._file = self._kind(self._path)
                 while not self._file.try_lock():
                     if time.monotonic() > end:
                         raise self._timeout_error()

@@ -3,13 +3,25 @@
 from __future__ import annotations
 
 import os
+import struct
 import sys
 from pathlib import Path
+
+from bridge.typing_override import override
 
 if sys.platform == "win32":
     from bridge.system import windows
 else:
     import fcntl
+
+# Linux's locks that belong to a descriptor (fcntl(2)). A Python that was built for an old glibc lacks their names.
+_F_OFD_GETLK = 36
+_F_OFD_SETLK = 37
+_FLOCK = struct.Struct("hhqqi0q")
+"""``struct flock``: kind, origin, start, length and process."""
+
+_OWN_BYTE = 2**62
+"""No other program begins a lock here."""
 
 
 def try_lock(descriptor: int, *, shared: bool = False) -> bool:
@@ -101,3 +113,39 @@ class PathLock:
             if not in_fork:
                 unlock(self._descriptor)
             os.close(self._descriptor)
+
+
+class SideLock(PathLock):
+    """A :class:`PathLock` for a path that users lock too, as in ``flock FILE COMMAND``. It ignores their locks.
+
+    On Linux, ``flock`` and ``fcntl`` do not see each other's locks (flock(2)). A read-only descriptor gets only a
+    shared lock from ``fcntl``, so each process takes one, and gives it back unless it is alone. On other systems, which
+    come without the command ``flock``, this is a plain :class:`PathLock`.
+    """
+
+    if sys.platform == "linux":
+
+        @override
+        def try_lock(self) -> bool:
+            try:
+                self._call(_F_OFD_SETLK, fcntl.F_RDLCK)
+            except BlockingIOError:  # a user's exclusive lock, which keeps others out in the place of ours
+                return True
+
+            kind, _, start, _, _ = self._call(_F_OFD_GETLK, fcntl.F_WRLCK)
+            is_alone = kind == fcntl.F_UNLCK or start != _OWN_BYTE
+            if not is_alone:
+                self._call(_F_OFD_SETLK, fcntl.F_UNLCK)
+            return is_alone
+
+        @override
+        def close(self, *, in_fork: bool = False) -> None:
+            try:
+                if not in_fork:
+                    self._call(_F_OFD_SETLK, fcntl.F_UNLCK)
+            finally:
+                os.close(self._descriptor)
+
+        def _call(self, command: int, kind: int) -> tuple[int, ...]:
+            request = _FLOCK.pack(kind, os.SEEK_SET, _OWN_BYTE, 1, 0)
+            return _FLOCK.unpack(fcntl.fcntl(self._descriptor, command, request))

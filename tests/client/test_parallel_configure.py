@@ -1,5 +1,6 @@
 """Configure tools that change one file at the same time, each in a process of its own."""
 
+import fcntl
 import json
 import os
 import subprocess
@@ -182,3 +183,26 @@ def test_the_own_command_loses_no_option_of_c_programs(tmp_path):
 
     (entry,) = json.loads((tmp_path / "cloudhsm-pkcs11.cfg").read_text())["clusters"]
     assert len(entry["cluster"]["options"]) == len(switches)
+
+
+@pytest.mark.parametrize("lock", [fcntl.flock, fcntl.lockf])
+@pytest.mark.parametrize("kind", [fcntl.LOCK_EX, fcntl.LOCK_SH], ids=["exclusive", "shared"])
+def test_tools_take_turns_under_their_callers_lock_on_the_file(new_tree, lock, kind):
+    file = new_tree.config("pkcs11")
+
+    with file.open("r+b") as held:
+        lock(held, kind)
+        run_together([tool(new_tree, *add(name)) for name in NAMES[:3]])
+
+    assert clusters_in(file) == NAMES[:3]
+
+
+@pytest.mark.parametrize("locked", ["app.cfg", "."])
+def test_the_own_command_runs_under_flock(tmp_path, locked):
+    file = tmp_path / "app.cfg"
+    file.write_text("{}")
+    command, variables = own_command(tmp_path / "home", "--config", file, *add("green"))
+
+    run_together([(("flock", tmp_path / locked, *command), variables)])
+
+    assert clusters_in(file) == ["green"]

@@ -15,6 +15,7 @@ from bridge.locate.config_check import Entry
 from bridge.locate.config_file import ConfigFile
 from bridge.quoting import for_shell
 from bridge.store.disk.private_files import make_folder, replace_file
+from bridge.system.locks import SideLock
 
 
 class ConfigEditor(ConfigFile):
@@ -157,9 +158,12 @@ class ConfigEditor(ConfigFile):
 
 @contextmanager
 def _locked(path: Path) -> Iterator[None]:
-    """Lock a file or folder, if it can be read. That needs no right to write, and ends with the process."""
+    """Lock a file or folder, if it can be read. That needs no right to write, and ends with the process.
+
+    A script may hold a lock of its own on either, to take turns with other scripts.
+    """
     with ExitStack() as lock:
         if (os.path.isfile(path) or os.path.isdir(path)) and os.access(path, os.R_OK):
-            with suppress(OSError):  # NFS locks only what is open for writing
-                lock.enter_context(InterProcessLock(path))
+            with suppress(OSError):  # some network file systems have no locks
+                lock.enter_context(InterProcessLock(path, SideLock))
         yield
