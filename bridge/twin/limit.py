@@ -14,6 +14,8 @@ MAX_ENTRIES = 20_000
 _KINDS = {
     "key-reference": "keys",
     "label": "keys",
+    "id": "keys",
+    "check-value": "keys",
     "username": "users",
     "HsmId": "HSMs",
     "Arn": "KMS keys",
@@ -23,9 +25,11 @@ _KINDS = {
 
 _NAME = re.compile(rf'"({"|".join(_KINDS)})"\s*+:\s*+"((?:[^"\\]++|\\.)*+)"')
 
+_PART_OF_KEY_LIST = re.compile(r'"(matched_keys|attributes|key-reference(?="\s*+:\s*+"[^"]))"\s*+:')
+
 
 class NameCounter:
-    """Counts the different names in all files of a twin.
+    """Counts the different names in all files of a twin, and in each list the keys that lack a reference.
 
     To count entries or bytes would refuse real clusters, because each user's list repeats all public keys.
     """
@@ -37,12 +41,31 @@ class NameCounter:
         """Add the names in a file's text.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` at the first name above the limit.
+            HsmError: ``ARGUMENTS_BAD`` at the first name or key above the limit.
         """
         for found in _NAME.finditer(text):
             field, name = found.groups()
             self._names[field].add(name)
             require_within_limit(len(self._names[field]), _KINDS[field], file)
+        _count_keys_without_reference(file, text)
+
+
+def _count_keys_without_reference(file: Path, text: str) -> None:
+    """Such entries of one list are different keys even if they are equal, so they need no name to be counted."""
+    first_list = text.find('"matched_keys"')
+    if first_list < 0:
+        return
+
+    count = 0
+    for found in _PART_OF_KEY_LIST.finditer(text, first_list):
+        match found[1]:
+            case "matched_keys":
+                count = 0
+            case "key-reference":
+                count -= 1
+            case "attributes":
+                count += 1
+                require_within_limit(count, "keys", file)
 
 
 def require_within_limit(count: int, kind: str, file: Path) -> None:

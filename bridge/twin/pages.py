@@ -155,7 +155,7 @@ def _keys_without_reference(
         new = _new_keys(without_reference, known, differences)
         keys += new
         if new:
-            # The count of names has missed these keys if their labels are equal, or were cut away too.
+            # The early count has missed these keys if they are in several lists, and have no names that differ.
             require_within_limit(len(others) + len(keys), "keys", new[-1].start.file)
     return keys
 

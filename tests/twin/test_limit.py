@@ -18,6 +18,10 @@ def too_many(field: str) -> str:
     return json.dumps([{field: str(number)} for number in range(20_001)])
 
 
+def nameless(length: int) -> dict:
+    return {"attributes": {"key-type": "aes", "key-length-bytes": length}}
+
+
 @pytest.fixture
 def limit_of_three(monkeypatch):
     monkeypatch.setattr(limit, "MAX_ENTRIES", 3)
@@ -33,6 +37,8 @@ def test_limit_is_above_what_a_cluster_holds(hsm_type):
     [
         ("key-reference", "keys"),
         ("label", "keys"),
+        ("id", "keys"),
+        ("check-value", "keys"),
         ("username", "users"),
         ("HsmId", "HSMs"),
         ("Arn", "KMS keys"),
@@ -76,12 +82,35 @@ def test_key_in_several_lists_counts_once(tmp_path, references):
     assert len(plan_from(tmp_path, page(*keys), page(*reversed(keys))).keys) == 3
 
 
+@pytest.mark.parametrize("reference", [{}, {"key-reference": None}, {"key-reference": ""}], ids=str)
+def test_a_list_of_keys_without_names_is_refused_without_parsing(tmp_path, monkeypatch, reference):
+    monkeypatch.delattr(files, "read_transcript")
+
+    with pytest.raises(HsmError, match="at most 20,000 keys"):
+        plan_from(tmp_path, json.dumps({"matched_keys": [reference | nameless(32)] * 20_001}))
+
+
 @pytest.mark.usefixtures("limit_of_three")
-def test_keys_without_names_are_refused_before_they_are_planned(tmp_path, monkeypatch):
+def test_keys_without_names_count_once_in_several_lists_of_a_file(tmp_path):
+    lists = [{"matched_keys": [nameless(32)] * 3}] * 2
+
+    assert len(plan_from(tmp_path, json.dumps(lists)).keys) == 3
+
+
+@pytest.mark.usefixtures("limit_of_three")
+def test_a_key_that_one_list_repeats_counts_once(tmp_path):
+    entries = [nameless(32) | {"key-reference": f"0x{number % 3}"} for number in range(9)]
+
+    assert len(plan_from(tmp_path, json.dumps({"matched_keys": entries})).keys) == 3
+
+
+@pytest.mark.usefixtures("limit_of_three")
+def test_keys_without_names_in_several_lists_are_refused_before_they_are_planned(tmp_path, monkeypatch):
     monkeypatch.delattr(plan, "planned_keys")
+    lists = [{"matched_keys": [nameless(length)] * 2} for length in (16, 32)]
 
     with pytest.raises(HsmError, match="at most 3 keys"):
-        plan_from(tmp_path, page(*[key("")] * 4))
+        plan_from(tmp_path, json.dumps(lists))
 
 
 @pytest.mark.usefixtures("limit_of_three")
