@@ -11,6 +11,7 @@ from bridge.engine import HsmError
 from bridge.system.processes import Parent
 from bridge.system.streams import has_lost_reader
 from bridge.testing.hsm_requests import Answer, DrillStopped
+from bridge.testing.temporary_folder import translate_full_disk
 from bridge.text import strip_bom_and_newline
 
 _SECONDS_TO_DIE = 0.2  # a killed client's pipes close before the system shows that it has ended
@@ -36,7 +37,8 @@ class LineProtocol:
                 return line
 
             try:
-                answer = self._handle(line)
+                with translate_full_disk():
+                    answer = self._handle(line)
             except (HsmError, OSError, ValueError, AssertionError) as error:
                 answer = {"error": str(error)}
 

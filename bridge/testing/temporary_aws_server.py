@@ -37,7 +37,7 @@ from bridge.testing.hsm_requests import Answer
 from bridge.testing.line_protocol import LineProtocol
 from bridge.testing.run_report import RunReport, usage_rows
 from bridge.testing.templates import parse_shape
-from bridge.testing.temporary_folder import TemporaryFolder, stop_daemons
+from bridge.testing.temporary_folder import TemporaryFolder, stop_daemons, translate_full_disk
 from bridge.text import setting, words
 from bridge.twin.creation import require_room_for_users
 from bridge.twin.key_files import PASSWORD_VARIABLES
@@ -58,7 +58,10 @@ def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[l
     # The client passes the uses on to another process. This part of the report only shows whether it was killed.
     report = RunReport()
 
-    with closing(TemporaryFolder()) as folder, tcp_listener(Address("127.0.0.1", 0)) as listener:
+    with translate_full_disk():
+        folder = TemporaryFolder()
+
+    with closing(folder), tcp_listener(Address("127.0.0.1", 0)) as listener:
         address = Address(*listener.getsockname()[:2])
         server = _Server(folder.path, address, parse_options)
         protocol = LineProtocol(requests, responses, server.handle)

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import secrets
 import shutil
 import tempfile
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from bridge.engine import HsmError, ReturnCode
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.server.control import stop
 from bridge.server.home_lock import LOCK
@@ -17,6 +20,8 @@ from bridge.system.files import make_private_folder, remove_folder
 from bridge.system.locks import unlock
 from bridge.system.users import is_own
 from bridge.typing_override import override
+
+_REMEDY = "Make room, or name another folder in TMPDIR."
 
 
 class TemporaryFolder(Locking):
@@ -27,8 +32,9 @@ class TemporaryFolder(Locking):
 
         Raises:
             OSError: if the parent cannot be read or written.
+            HsmError: ``DEVICE_MEMORY`` if the system has no temporary folder that can be written.
         """
-        parent = Path(parent or tempfile.gettempdir()).resolve()
+        parent = Path(parent or _system_folder()).resolve()
         _remove_abandoned(parent)
 
         self._lock: int | None = None
@@ -71,6 +77,29 @@ class TemporaryFolder(Locking):
                 unlock(lock)
                 os.close(lock)
             remove_folder(self.path)
+
+
+def _system_folder() -> str:
+    try:
+        return tempfile.gettempdir()
+    except FileNotFoundError as error:  # it lists the folders that Python has tried
+        raise HsmError(ReturnCode.DEVICE_MEMORY, f"{error.strerror}: each is full or read-only. {_REMEDY}") from None
+
+
+@contextmanager
+def translate_full_disk() -> Iterator[None]:
+    """Name the system's temporary folder if a disk is full in the block; the error of a write names no file.
+
+    Raises:
+        HsmError: ``DEVICE_MEMORY`` in the place of that error.
+    """
+    try:
+        yield
+    except OSError as error:
+        if error.errno not in (errno.ENOSPC, errno.EDQUOT):
+            raise
+        message = f"The disk that holds the temporary folder {_system_folder()} is full. {_REMEDY}"
+        raise HsmError(ReturnCode.DEVICE_MEMORY, message) from None
 
 
 def stop_daemons(folder: Path) -> None:

@@ -1,7 +1,9 @@
 """A home on a full disk, which is a small tmpfs; test_mounted_disks.py runs these tests."""
 
+import json
 import os
 import subprocess
+import sys
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
@@ -134,3 +136,23 @@ def test_home_is_created_on_a_mount_point(disk):
     assert log_in(open_home(disk), "alice").find({}) == [handle]
     assert all(path.stat().st_mode & 0o777 == (0o700 if path.is_dir() else 0o600) for path in (disk, *disk.rglob("*")))
     assert list(disk.parent.iterdir()) == [disk]
+
+
+@pytest.mark.parametrize("disk", ["2M"], indirect=True)
+def test_temporary_names_its_full_folder_and_goes_on(disk):
+    command = [sys.executable, "-m", "bridge.cli", "temporary"]
+    streams = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+    with subprocess.Popen(command, env={**os.environ, "TMPDIR": str(disk)}, **streams) as temporary:
+
+        def ask(request: str) -> dict[str, str]:
+            print(request, file=temporary.stdin, flush=True)
+            return json.loads(temporary.stdout.readline())
+
+        name = Path(ask("")["home"]).name
+        fill(disk)
+        errors = [ask(request)["error"] for request in ("", f"{name} endpoint", f"{name} pkcs11")]
+        (disk / "ballast").unlink()
+        afterwards = [ask(request) for request in ("", f"{name} endpoint", f"{name} pkcs11")]
+
+    assert [error for error in errors if f"{disk} is full" not in error] == []
+    assert [answer for answer in afterwards if "error" in answer] == []
