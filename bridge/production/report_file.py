@@ -1,17 +1,19 @@
 """The file of a run: its report in JSON, with a part for each process that has written to it.
 
 Results add up. Those of a named run are judged apart from other named runs, and a finding of a run without a name ends
-when the classes that caused it change.
+when the classes that caused it change. A test of pytest that runs again replaces its own results.
 """
 
 from __future__ import annotations
 
 import errno
 import os
+import re
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence, Set
 from datetime import UTC, datetime
 from pathlib import Path
+from types import MappingProxyType
 from typing import Any, NamedTuple, TypeVar
 
 from bridge.cluster.interprocess_lock import InterProcessLock
@@ -39,6 +41,8 @@ _SEPARATE_PARTS = 32
 _MAX_COUNT = 2**63
 _LAST_TIME = datetime(9999, 1, 1, tzinfo=UTC).timestamp()
 _UNKNOWN = "a release before 0.5.0"
+_PAIRS = re.compile(r"(?:[0-9]{1,19}+:[0-9]{1,19}+ ?)*+")
+_NOTHING: Mapping[Any, Any] = MappingProxyType({})
 
 _Value = TypeVar("_Value")
 
@@ -51,6 +55,7 @@ class Part(NamedTuple):
         run: the name of its run, or else words for the process.
         written: seconds since 1970.
         versions: of its code; none in a named run, which tests one version.
+        tests: the share of each test in ``uses``; only pytest names its tests.
     """
 
     writer: str
@@ -59,6 +64,14 @@ class Part(NamedTuple):
     is_finished: bool
     uses: Mapping[Observation, int]
     versions: Versions
+    tests: Mapping[str, Counter[Observation]] = _NOTHING
+
+    def without_tests(self, names: Set[str]) -> Part:
+        """Return this part without the observations of some tests."""
+        uses = Counter(self.uses)
+        for name in names & self.tests.keys():
+            uses.subtract(self.tests[name])
+        return self._replace(uses=+uses, tests={name: own for name, own in self.tests.items() if name not in names})
 
 
 class RunFile(NamedTuple):
@@ -88,9 +101,9 @@ class RunFile(NamedTuple):
         latest = next(filter(is_named, reversed(runs)), runs[0])
         return self._replace(parts=self.parts[runs.index(latest) :])
 
-    def report(self, declarations: Declarations) -> Report:
-        """Return the report of all parts, with these further declarations."""
-        report = report_of(declarations.applied_to(self.uses), self.rate)
+    def report(self, declarations: Declarations, of_home: Mapping[Observation, int] = _NOTHING) -> Report:
+        """Return the report of all parts, with these further declarations and observations."""
+        report = report_of(declarations.applied_to(self.uses + Counter(of_home)), self.rate)
         if not all(part.is_finished for part in self.parts):
             report["verdict"] = UNFINISHED
 
@@ -100,6 +113,16 @@ class RunFile(NamedTuple):
 
     def why_outdated(self, run: str) -> str:
         """Return a sentence if the parts are not of this run, if it has a name, or of today's code; else nothing."""
+        if why := self.why_of_other_run(run):
+            return why
+
+        latest = {path: digests for part in self.parts for path, digests in part.versions.items()}
+        if changed := Code().changed_path(latest):
+            return f"{changed} has changed since. Run its tests again, or delete the report."
+        return ""
+
+    def why_of_other_run(self, run: str) -> str:
+        """Return a sentence if this run has a name, and the parts are not its own; else nothing."""
         first = self.parts[0].run
         if run and first == _UNKNOWN:
             return "A release before 0.5.0 wrote it, and those name no run. Run the tests with this release."
@@ -108,10 +131,6 @@ class RunFile(NamedTuple):
                 f"It is from {first}, but this run is {run}. Run the tests first; "
                 f"if they do not see the same variables as this command, give both the same {RUN}."
             )
-
-        latest = {path: digests for part in self.parts for path, digests in part.versions.items()}
-        if changed := Code().changed_path(latest):
-            return f"{changed} has changed since. Run its tests again, or delete the report."
         return ""
 
 
@@ -124,13 +143,15 @@ def still_valid(parts: Sequence[Part], code: Code) -> list[Part]:
             continue
 
         uses = Counter({each: n for each, n in part.uses.items() if not code.changed_path(part.versions, each.place)})
+        tests = {name: own & uses for name, own in part.tests.items()}
         is_old = part.is_finished and not is_named(part.run) and number < len(parts) - _SEPARATE_PARTS
         key = tuple(part.versions) if is_old else number
         if earlier := valid.pop(key, None):
             uses.update(earlier.uses)
+            tests |= {name: own + tests.get(name, Counter()) for name, own in earlier.tests.items()}
             versions = {path: {**earlier.versions[path], **digests} for path, digests in part.versions.items()}
             part = part._replace(versions=versions)
-        valid[key] = part._replace(uses=uses)
+        valid[key] = part._replace(uses=uses, tests=tests)
     return list(valid.values())
 
 
@@ -166,7 +187,22 @@ def _as_json(part: Part) -> Report:
         "written": part.written,
         "finished": part.is_finished,
         "uses": rows_of(part.uses),
+        "tests": _shares_as_json(part),
     }
+
+
+def _shares_as_json(part: Part) -> dict[str, str]:
+    """Return a line for each test, of pairs ``ROW:COUNT``; its rows in full would make the file ten times as large."""
+    row_of = {each: number for number, each in enumerate(part.uses)}
+    return {name: " ".join(f"{row_of[each]}:{n}" for each, n in own.items()) for name, own in part.tests.items() if own}
+
+
+def _parse_share(pairs: str, rows: Sequence[Any]) -> Counter[Observation]:
+    """Undo :func:`_shares_as_json` for one test."""
+    if not _PAIRS.fullmatch(pairs):
+        raise TypeError
+    numbers = (map(int, pair.split(":")) for pair in pairs.split())
+    return uses_of([*rows[row][:3], count, *rows[row][4:]] for row, count in numbers)
 
 
 def rows_of(uses: Mapping[Observation, int]) -> Rows:
@@ -228,13 +264,16 @@ def _parse(content: Report, changed: float) -> RunFile:
 
 
 def _parse_part(part: Any) -> Part:
+    uses = upgraded(uses_of(part["uses"]))
+    shares = _typed(part.get("tests", {}), dict)
     return Part(
         writer=_typed(part["writer"], str),
         run=_typed(part["run"], str),
         written=_number(part["written"], 0, _LAST_TIME),
         is_finished=_typed(part["finished"], bool),
-        uses=upgraded(uses_of(part["uses"])),
+        uses=uses,
         versions={path: _typed(digests, dict) for path, digests in _typed(part.get("versions", {}), dict).items()},
+        tests={name: upgraded(_parse_share(pairs, part["uses"])) & uses for name, pairs in shares.items()},
     )
 
 

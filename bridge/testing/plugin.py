@@ -42,7 +42,8 @@ _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 _TRIAL = pytest.StashKey["Trial"]()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
-_USES = pytest.StashKey[list[Any]]()  # set once a test has used a fixture
+_USES = pytest.StashKey[list[tuple[str, "Rows"]]]()  # each with its test; set once a test has used a fixture
+_RAN = pytest.StashKey[list[str]]()  # the tests whose own code has run, with or without a fixture
 _CRASHED = pytest.StashKey[str]()
 _TWINS = pytest.StashKey[list[str]]()  # what was understood of each twin's files
 _FILE = pytest.StashKey[str]()  # the file of the run, to which other programs add too
@@ -219,12 +220,15 @@ def pytest_runtest_call_wrapper(item: pytest.Item) -> Generator[None, Any]:
 # Not `wrapper=True`: with a pluggy before 1.2, that would stop every run of pytest.
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
-    """Add the findings to the error of a test that has failed anyway."""
+    """Note that a test has run, and add the findings to its error if it has failed anyway."""
     outcome = yield
+    report = outcome.get_result()
+    is_end_of_call = call.when == "call" and not item.stash.get(_IN_CALL, False)
+    if is_end_of_call and (not report.skipped or hasattr(report, "wasxfail")):
+        _record_run(item)
     if _TRIAL not in item.stash:
         return
 
-    report = outcome.get_result()
     # The test goes on after a skipped subtest, and is judged when it ends.
     is_skipped_subtest = report.skipped and item.stash.get(_IN_CALL, False)
     if not report.passed and not is_skipped_subtest:
@@ -251,11 +255,21 @@ def _add_findings(report: pytest.TestReport, findings: str) -> None:
         report.longrepr = f"{report.longrepr}\n\n{findings}"
 
 
-def _record_uses(request: pytest.FixtureRequest, uses: list[Any]) -> None:
-    from bridge.production.report_file import rows_of, uses_of
+def _name_of(item: pytest.Item) -> str:
+    """Return a test's name in the file of the run, which projects with equal names may share."""
+    return f"{item.path}::{item.nodeid.partition('::')[2]}"
 
+
+def _record_run(item: pytest.Item) -> None:
+    if item.config.stash.get(_FILE, ""):
+        recorded = item.config.stash.setdefault(_RAN, [])
+        recorded.append(_name_of(item))
+        _send_to_controller(item.config, "cloudhsm_ran", recorded)
+
+
+def _record_uses(request: pytest.FixtureRequest, uses: Rows) -> None:
     recorded = request.config.stash.setdefault(_USES, [])
-    recorded[:] = rows_of(uses_of(recorded + uses))
+    recorded.append((_name_of(request.node), uses))
     _send_to_controller(request.config, "cloudhsm", recorded)
 
 
@@ -283,6 +297,7 @@ def pytest_testnodedown(node: Any, error: object) -> None:
     twins = output.pop("cloudhsm_twins", [])
     node.config.stash.setdefault(_TWINS, []).extend(twins)
     node.config.stash.setdefault(_CODE, []).extend(output.pop("cloudhsm_code", []))
+    node.config.stash.setdefault(_RAN, []).extend(output.pop("cloudhsm_ran", []))
     if "cloudhsm" in output:
         uses = output.pop("cloudhsm")
         node.config.stash.setdefault(_USES, []).extend(uses)
@@ -313,7 +328,8 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     part.code.update(_own_files(config), imported_by_workers)
     if not is_finished and _CRASHED not in config.stash:
         part.runner = STOPPED_PYTEST
-    text = part.publish(config.stash.setdefault(_USES, []), is_finished=is_finished)
+    _add_tests(config, part)
+    text = part.publish([], is_finished=is_finished)
 
     twins = config.stash.setdefault(_TWINS, [])
     text = "".join(dict.fromkeys(twins)) + text
@@ -322,6 +338,18 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
         terminal.write("\n")
         terminal.section("hsmbridge")
         terminal.write(config.stash.get(_CRASHED, "") + text)
+
+
+def _add_tests(config: pytest.Config, part: RunReport) -> None:
+    """Add the uses of all tests to the report, and say which tests have run."""
+    # A named run tests one version of the code. If it repeats a test with other options, it wants both results.
+    options = ""
+    if named_run():
+        options = "".join(f" {name}={value}" for name in HELP if (value := _setting(config, name)))
+
+    for test, uses in config.stash.get(_USES, []):
+        part.add_of_test(test + options, uses)
+    part.tests_run.update(test + options for test in config.stash.get(_RAN, []))
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import secrets
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -17,7 +17,7 @@ from bridge.locate.runs import named_run
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect
 from bridge.production.report import report_of
-from bridge.production.report_file import MAX_RATE, Part, Rows, rows_of, still_valid, update_run_file, uses_of
+from bridge.production.report_file import MAX_RATE, Part, Rows, RunFile, rows_of, still_valid, update_run_file, uses_of
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
@@ -67,6 +67,7 @@ class RunReport:
     Attributes:
         code: the files and folders of the tested code.
         runner: stands for a run that has no name.
+        tests_run: their results replace those of processes that had ended before this one began.
     """
 
     def __init__(
@@ -74,6 +75,9 @@ class RunReport:
     ) -> None:
         """File, rate and code default to variables."""
         self._uses = Counter[Observation]()
+        self._tests = defaultdict[str, Counter[Observation]](Counter)
+        self.tests_run: set[str] = set()
+        self._began = time.time()
         self._file = file or setting("HSMBRIDGE_REPORT")
         self._rate = (rate or setting("HSMBRIDGE_RATE")).strip()
         self._writer = secrets.token_hex(8)
@@ -86,6 +90,11 @@ class RunReport:
     def add(self, rows: Rows) -> None:
         """Add the observations of an HSM that is removed."""
         self._uses.update(uses_of(rows))
+
+    def add_of_test(self, test: str, rows: Rows) -> None:
+        """Add observations that end when a later process runs this test again."""
+        self.add(rows)
+        self._tests[test].update(uses_of(rows))
 
     def publish(self, open_rows: Rows, *, is_finished: bool = True, explained: Collection[str] = ()) -> str:
         """Return the report as text, and add it to the file. ``open_rows`` are those of the HSMs that remain."""
@@ -114,14 +123,19 @@ class RunReport:
     def _part(self, uses: Counter[Observation], *, is_finished: bool) -> Part:
         paths = [] if self._run else sorted(self.code)
         versions = self._contents.versions(paths, (each.place for each in uses))
-        return Part(self._writer, self._run or self.runner, time.time(), is_finished, uses, versions)
+        return Part(self._writer, self._run or self.runner, time.time(), is_finished, uses, versions, self._tests)
 
     def _with_part(self, parts: Sequence[Part], own: Part) -> list[Part]:
         if own.run == PYTEST and own.is_finished:
             parts = [part._replace(is_finished=True) if part.run == STOPPED_PYTEST else part for part in parts]
         if any(part.writer == own.writer for part in parts):
-            return [*(part for part in parts if part.writer != own.writer), own]
-        return [*still_valid(parts, self._contents), own]
+            others = [part for part in parts if part.writer != own.writer]
+        else:
+            others = still_valid(parts, self._contents)
+
+        of_this_run = RunFile([*others, own]).of_run(self._run).parts
+        earlier = {part.writer for part in of_this_run if part.written <= self._began}
+        return [*(part.without_tests(self.tests_run) if part.writer in earlier else part for part in others), own]
 
 
 def _class_path() -> list[str]:

@@ -12,6 +12,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
 from bridge.production.collection import record_twin
+from bridge.production.report_file import uses_of
 from bridge.store.home.retired_uses import retire_uses
 from bridge.store.home.use_counts import Uses, add_uses
 from bridge.testing.run_report import RunReport
@@ -240,16 +241,155 @@ def test_check_is_no_option_of_the_table(home):
     assert run(home, {}, "report", "--check", "--table").exit_code == 2
 
 
-@pytest.mark.parametrize(
-    "variables",
-    [
-        {"HSMBRIDGE_REPORT": "hsm.json"},
-        {"HSMBRIDGE_ENDPOINT": "localhost:9"},
-        {"HSMBRIDGE_ENDPOINT": "unix:/other.sock"},
-    ],
-    ids=str,
-)
-def test_a_home_is_checked_only_on_request_while_the_variables_name_something_else(home, variables):
+@pytest.mark.parametrize("endpoint", ["localhost:9", "unix:/other.sock"])
+def test_a_home_is_checked_only_on_request_while_the_variables_name_another_endpoint(home, endpoint):
+    variables = {"HSMBRIDGE_ENDPOINT": endpoint}
     add_uses(home, {Observation("sign", "AES"): 1})
     assert f"add `--home {home}`" in refusal(run(home, variables, "report", "--check", "--json"))
     assert run(home, variables, "report", "--check", "--home", home).exit_code == 0
+
+
+def check_both(home, file, *options, **variables):
+    return run(home, {"HSMBRIDGE_REPORT": str(file), **variables}, "report", "--check", *options)
+
+
+@pytest.mark.parametrize(
+    ("in_home", "in_file", "code"),
+    [
+        ([SIGNED], None, 0),
+        ([REFUSED], None, 3),
+        ([], None, 3),
+        ([SIGNED], [SIGNED], 0),
+        ([SIGNED], [], 0),
+        ([], [SIGNED], 0),
+        ([], [], 3),
+        ([SIGNED], [REFUSED], 3),
+        ([REFUSED], [SIGNED], 3),
+    ],
+)
+def test_a_check_judges_the_home_and_the_file_of_the_variable(home, file, in_home, in_file, code):
+    add_uses(home, uses_of(in_home))
+    if in_file is not None:
+        RunReport().publish(in_file)
+
+    result = check_both(home, file)
+
+    assert result.exit_code == code
+    assert str(home) in result.stderr
+    assert str(file) in result.stderr
+
+
+@pytest.mark.parametrize(("rows", "code"), [([SIGNED], 0), ([REFUSED], 3)])
+def test_without_a_home_it_judges_the_file(file, rows, code):
+    RunReport().publish(rows)
+    assert check_both(file.parent / "no home", file).exit_code == code
+
+
+def test_without_a_home_and_a_file_it_is_refused(file):
+    assert "There is no HSM in" in refusal(check_both(file.parent / "no home", file, "--json"))
+
+
+@pytest.fixture
+def passing_home(home):
+    add_uses(home, uses_of([SIGNED]))
+    return home
+
+
+def test_a_named_home_is_judged_alone(passing_home, file):
+    RunReport().publish([REFUSED])
+    assert check_both(passing_home, file, "--home", passing_home).exit_code == 0
+
+
+def test_a_passing_home_hides_no_unfinished_file(passing_home, file):
+    RunReport()
+    assert json.loads(check_both(passing_home, file, "--json").stdout)["data"]["verdict"] == "unfinished"
+
+
+def test_a_passing_home_hides_no_damaged_file(passing_home, file):
+    file.write_text('{"verdict": "fa')
+    assert "cannot be read" in refusal(check_both(passing_home, file, "--json"))
+
+
+def test_the_file_of_another_run_does_not_count_beside_a_home(passing_home, file, monkeypatch):
+    monkeypatch.setenv("HSMBRIDGE_RUN", "1")
+    RunReport().publish([REFUSED])
+
+    assert check_both(passing_home, file, HSMBRIDGE_RUN="1").exit_code == 3
+    assert check_both(passing_home, file, HSMBRIDGE_RUN="2").exit_code == 0
+
+
+@pytest.mark.parametrize(("changed", "code"), [("Signer", 0), ("Other", 3)])
+def test_only_the_findings_of_unchanged_classes_count_beside_a_home(passing_home, file, classes, changed, code):
+    RunReport().publish([REFUSED])
+    (classes / f"{changed}.class").write_text("second")
+
+    result = check_both(passing_home, file)
+
+    assert result.exit_code == code
+    assert "has changed since" in result.stderr
+
+
+def test_a_check_of_both_clears_only_the_home(passing_home, file):
+    RunReport().publish([SIGNED])
+
+    assert check_both(passing_home, file, "--clear").exit_code == 0
+
+    assert verdict(passing_home, "") == "empty"
+    assert check(file) == 0
+
+
+def pytest_with(results):
+    """Begin a pytest whose tests have run with these rows."""
+    report = RunReport()
+    for test, rows in results.items():
+        report.add_of_test(test, rows)
+        report.tests_run.add(test)
+    return report
+
+
+def test_equal_findings_of_two_tests_end_one_by_one(file):
+    pytest_with({"first": [REFUSED], "second": [REFUSED]}).publish([])
+
+    pytest_with({"first": [SIGNED]}).publish([])
+    assert check(file) == 3
+
+    pytest_with({"second": [SIGNED]}).publish([])
+    assert check(file) == 0
+
+
+def test_a_test_replaces_its_results_in_parts_that_were_joined(file):
+    pytest_with({"first": [REFUSED]}).publish([])
+    for number in range(40):
+        pytest_with({f"other {number}": [SIGNED]}).publish([])
+    assert check(file) == 3
+
+    pytest_with({"first": []}).publish([])
+    assert check(file) == 0
+
+
+def test_two_commands_at_the_same_time_replace_nothing(file):
+    first = pytest_with({"test": [REFUSED]})
+    second = pytest_with({"test": [SIGNED]})
+
+    first.publish([])
+    second.publish([])
+
+    assert check(file) == 3
+
+
+def test_a_test_replaces_nothing_of_another_named_run(file, monkeypatch):
+    for name, rows in {"1": [REFUSED], "2": [SIGNED]}.items():
+        monkeypatch.setenv("HSMBRIDGE_RUN", name)
+        pytest_with({"test": rows}).publish([])
+
+    assert check(file, HSMBRIDGE_RUN="1") == 3
+
+
+@pytest.mark.parametrize("share", ["7:1", "0:0", "0", "0:x", "-1:1", 5])
+def test_a_file_with_a_wrong_share_of_a_test_is_damaged(file, share):
+    pytest_with({"test": [SIGNED]}).publish([])
+    content = json.loads(file.read_text())
+    content["parts"][0]["tests"]["test"] = share
+    file.write_text(json.dumps(content))
+
+    assert "it is damaged" in refusal(run(file.parent / "no home", {}, "report", file, "--json"))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
@@ -17,10 +18,11 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import DOORS
 from bridge.locate.runs import RUN, is_named, named_run
+from bridge.production.code_versions import Code
 from bridge.production.collection import collect, folders_of
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.report import Report, report_of
-from bridge.production.report_file import MAX_RATE, Part, read_run_file, update_run_file
+from bridge.production.report_file import MAX_RATE, Part, RunFile, read_run_file, still_valid, update_run_file
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
@@ -102,6 +104,7 @@ def report(
 
     Tests with temporary HSMs write their results to the file that $HSMBRIDGE_REPORT names. Pass that FILE to see their
     report; this needs no HSM. The exit code is 1 if the file is missing or damaged, or if --check finds it outdated.
+    Without FILE, --home and --cluster-id, --check judges both the home and the file of $HSMBRIDGE_REPORT.
 
     To make a program fail at the call that AWS would refuse, run it with HSMBRIDGE_AS_AWS=true.
 
@@ -126,7 +129,9 @@ def report(
 
     with refusals_in_json(as_json):
         declarations = Declarations(parse_reasons(accept), parse_reasons(expect))
-        if file is None:
+        if file is None and check and (of_tests := _file_in_variable()):
+            found = _joint_report(of_tests, rate, declarations, clear=clear)
+        elif file is None:
             uses = _home_uses(clear=clear, check=check)
             found = report_of({} if only_clears else declarations.applied_to(uses), rate)
         else:
@@ -158,10 +163,48 @@ def _formatted(found: Report, form: str | None, *, verbose: bool) -> Iterator[st
             yield "  The file adds up earlier tests too. `hsmbridge report --clear FILE` starts anew."
 
 
-def _file_report(file: Path, rate: int | None, declarations: Declarations, *, check: bool) -> Report:
-    """Return the report of a run's file; with ``check``, refuse that of an earlier run."""
+def _file_in_variable() -> Path | None:
+    """Return the file that the variable names, unless an option chooses a home."""
+    if has_home_option() or named_cluster():
+        return None
+    return path_setting(_REPORT)
+
+
+def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, clear: bool) -> Report:
+    """Judge the home and a run's file together, because the user may mean either. ``clear`` clears only the home."""
+    home = default_home()
+    is_written = os.path.exists(file) and os.path.getsize(file) > 0
+    if is_written and not _has_hsm_or_service(home) and not other_endpoint("report --check"):
+        return _file_report(file, rate, declarations, check=True)
+
+    content = _still_current(file) if is_written else RunFile([])
+    uses = _home_uses(clear=clear, check=True)
+    if not content.parts:
+        _tell(f"This is the report of {printable(home)}. No test of this run has written {printable(file)}.")
+        return report_of(declarations.applied_to(uses), rate)
+
+    _tell(f"This is the report of {printable(home)} and of {printable(file)}. For one alone, pass --home or the file.")
+    return content._replace(rate=rate or content.rate).report(declarations, uses)
+
+
+def _still_current(file: Path) -> RunFile:
+    """Return a file without the results of other runs, and of code that has changed."""
+    content = _read(file)
+    if outdated := content.why_outdated(named_run()):
+        _tell(printable(f"What is outdated in {file} does not count. {outdated}"))
+    if content.why_of_other_run(named_run()):
+        return RunFile([])
+    return content._replace(parts=still_valid(content.parts, Code()))
+
+
+def _tell(message: str) -> None:
+    click.echo(f"hsmbridge: {message}", err=True)
+
+
+def _read(file: Path) -> RunFile:
+    """Return the parts of a file that belong to this run, or else to its latest one."""
     try:
-        content = read_run_file(file).of_run(named_run())
+        return read_run_file(file).of_run(named_run())
     except (OSError, ValueError) as error:
         why = error.strerror if isinstance(error, OSError) else error
         raise HsmError(
@@ -169,6 +212,10 @@ def _file_report(file: Path, rate: int | None, declarations: Declarations, *, ch
             f"The report {file} cannot be read: {why}. Tests that use an HSM write it if HSMBRIDGE_REPORT names it.",
         ) from None
 
+
+def _file_report(file: Path, rate: int | None, declarations: Declarations, *, check: bool) -> Report:
+    """Return the report of a run's file; with ``check``, refuse that of an earlier run."""
+    content = _read(file)
     found = content._replace(rate=rate or content.rate).report(declarations)
     outdated = content.why_outdated(named_run())
     if outdated and check:
@@ -196,12 +243,19 @@ def _clear(file: Path) -> None:
 
 
 def _home_uses(*, clear: bool, check: bool) -> Counter[Observation]:
-    """Return the observations of the home; with ``check``, refuse if the variables send the tests elsewhere."""
+    """Return the observations of the home; with ``check``, refuse if the variables name another endpoint."""
     home = _reported_home()
-    for doubt in _other_reports(home, "report --clear" if clear and not check else "report --check"):
+    command = "report --clear" if clear and not check else "report --check"
+    if doubt := other_endpoint(command):
         if check:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{doubt} To check this home, add `--home {for_shell(home)}`.")
-        click.echo(f"hsmbridge: {doubt}", err=True)
+        _tell(doubt)
+
+    if not check and (file := _file_in_variable()):
+        _tell(
+            f"This is the report of {printable(home)}. "
+            f"For the tests that wrote {_REPORT}, run `hsmbridge {command} {for_shell(file)}`."
+        )
 
     run = named_run()
     with translate_errors(home):
@@ -209,23 +263,8 @@ def _home_uses(*, clear: bool, check: bool) -> Counter[Observation]:
         leaves_out_runs = any(has_other_runs(folder, run) for folder in folders_of(home))
 
     if leaves_out_runs and (check or not clear):
-        click.echo(
-            f"hsmbridge: This is the report of {printable(run)}. It leaves out what other named runs have done here.",
-            err=True,
-        )
+        _tell(f"This is the report of {printable(run)}. It leaves out what other named runs have done here.")
     return collect(home, run, take=clear)
-
-
-def _other_reports(home: Path, command: str) -> Iterator[str]:
-    if doubt := other_endpoint(command):
-        yield doubt
-
-    file = path_setting(_REPORT)
-    if file and not has_home_option() and not named_cluster():
-        yield (
-            f"This is the report of {printable(home)}. "
-            f"For the tests that wrote {_REPORT}, run `hsmbridge {command} {for_shell(file)}`."
-        )
 
 
 def _reported_home() -> Path:
@@ -237,14 +276,22 @@ def _reported_home() -> Path:
             return home / CLUSTERS / cluster
         home = hsm_home()
 
+    if not _has_hsm_or_service(home):
+        raise _nothing_to_report(home)
+    if not _has_service(home):
+        require_home(home)
+    return home
+
+
+def _has_service(home: Path) -> bool:
     with translate_errors(home):
         # A command that has looked for a server in vain leaves the server's folder empty.
-        if clusters_in(home) or any((home / SERVICE).glob("*")):
-            return home
-        if not has_hsm(home):
-            raise _nothing_to_report(home)
-    require_home(home)
-    return home
+        return bool(clusters_in(home)) or any((home / SERVICE).glob("*"))
+
+
+def _has_hsm_or_service(home: Path) -> bool:
+    with translate_errors(home):
+        return _has_service(home) or has_hsm(home)
 
 
 def _nothing_to_report(home: Path) -> HsmError:
