@@ -86,7 +86,7 @@ def test_a_provider_that_is_put_first_does_the_work_and_is_judged(registering):
 
 @pytest.fixture(scope="module")
 def without_file(junit):
-    names = ("InTheWay", "AfterTheStaticInitializer", "Replacing", "InitializedEarly", "WithoutAnnotation")
+    names = ("InTheWay", "AfterTheStaticInitializer", "Spying", "Replacing", "InitializedEarly", "WithoutAnnotation")
     return junit.run(*(f"Applications${name}" for name in names))
 
 
@@ -102,6 +102,10 @@ def test_a_program_registers_its_provider_in_the_place_of_the_annotations(withou
 def test_the_next_class_does_not_get_the_provider_of_a_static_initializer(without_file):
     assert trace_of(without_file, "AfterTheStaticInitializer.seesTheProviderLastAgain") == ""
     assert without_file.errors.count("WARNING: A static initializer has registered the provider") == 1
+
+
+def test_a_proxy_for_the_programs_provider_takes_that_place_too(without_file):
+    assert without_file.traces["Applications$Spying.registersAProxy"] == ["", ""]
 
 
 def test_a_bare_annotation_replaces_the_one_around_it(without_file):

@@ -183,6 +183,27 @@ final class Applications {
     }
   }
 
+  /** Only without the file. */
+  @CloudHsmTest
+  static class Spying {
+    @RepeatedTest(2)
+    void registersAProxy(Provider ofAnnotation) throws Exception {
+      assertSame(ofAnnotation, Security.getProvider("CloudHSM"));
+      Provider own = new CloudHsmProvider();
+      Provider proxy =
+          new Provider("proxy", "1", "It passes calls on, as a spy of Mockito does") {
+            private static final long serialVersionUID = 1;
+
+            @Override
+            public String getName() {
+              return own.getName();
+            }
+          };
+
+      assertEquals(1, Security.insertProviderAt(proxy, 1));
+    }
+  }
+
   @CloudHsmTest
   static class FirstForAll {
     @RepeatedTest(2)

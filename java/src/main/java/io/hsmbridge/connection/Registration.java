@@ -22,6 +22,13 @@ import java.util.function.Predicate;
  */
 public final class Registration {
 
+  /** What is left to do while JCA inserts the new provider. */
+  private enum Step {
+    MAKE_ROOM,
+    FINISH,
+    NONE
+  }
+
   private static final String SPARE_NAME = "hsmbridge's replaced provider";
 
   /** The provider that this thread is replacing. It may be of another class loader. */
@@ -31,17 +38,17 @@ public final class Registration {
   private static volatile Provider ofFixture;
   private static volatile Provider fromStaticInitializer;
 
-  private final Provider provider;
   private final boolean isRestart;
-  private volatile boolean replaces;
+  private volatile Step next = Step.NONE;
 
   /** Decides for a provider that the program has just created. */
-  public Registration(Provider provider, String name) {
-    this.provider = provider;
+  public Registration(String name) {
     isRestart = !CallSite.current().isOwnCall() && Restarts.isRepeated("provider " + name);
     if (isRestart || RunningTests.hasAnnotationLoggedIn()) {
       Provider registered = Security.getProvider(name);
-      replaces = registered != null && (isRestart || registered == ofFixture);
+      if (registered != null && (isRestart || registered == ofFixture)) {
+        next = Step.MAKE_ROOM;
+      }
     }
   }
 
@@ -79,28 +86,28 @@ public final class Registration {
 
   /** Replaces the old provider if JCA is asking for the name in order to register the new one. */
   public void whenAskedFor(String name) {
-    if (!replaces || !isOnStack(Registration::isInsertion)) {
+    Step step = next;
+    if (step == Step.NONE || !isOnStack(Registration::isInsertion)) {
       return;
     }
 
-    int position = positionOf(provider);
-    if (position == 0) {
-      makeRoom(name);
-    } else {
-      finish(name, position);
-    }
-  }
-
-  private static void makeRoom(String name) {
-    Provider old = Security.getProvider(name);
-    if (old != null) {
+    // The calls below ask for names too.
+    next = Step.NONE;
+    Provider registered = Security.getProvider(name);
+    if (registered == null) {
+      next = Step.FINISH;
+    } else if (step == Step.MAKE_ROOM) {
       Security.removeProvider(name);
-      LEAVING.set(old);
+      LEAVING.set(registered);
+      next = Step.FINISH;
+    } else {
+      finish(name, registered);
     }
   }
 
-  private void finish(String name, int position) {
-    replaces = false;
+  /** Removes the old provider again, if JCA's new list has brought it back. */
+  private static void finish(String name, Provider provider) {
+    int position = positionOf(provider);
     Security.removeProvider(SPARE_NAME);
     LEAVING.remove();
 

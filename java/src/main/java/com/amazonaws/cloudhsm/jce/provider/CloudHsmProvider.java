@@ -82,7 +82,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     if (!byJdk) {
       ReplaceableProvider.removeOffered();
       connection.observer().connected();
-      registration = new Registration(this, PROVIDER_NAME);
+      registration = new Registration(PROVIDER_NAME);
       DefaultProviders.created(connection, registration.isRestart());
     }
   }
@@ -115,7 +115,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
             ConfigValues.logging(config.getCloudHsmLogging()));
     Services.of(this, connection).forEach(this::putService);
     connection.observer().connected();
-    registration = new Registration(this, super.getName());
+    registration = new Registration(super.getName());
   }
 
   private static String nameFor(CloudHsmProviderConfig config) {
