@@ -147,6 +147,12 @@ public class KeyStoreWithAttributes extends KeyStore {
    * with both jars. So both builds make the deprecated members of this class synthetic, which hides
    * them from compilers, but not from the JVM.
    *
+   * @param attributes the attributes that the key must all have
+   * @return as {@link #getKey(KeySpec)}
+   * @throws InvalidKeySpecException as that method
+   * @throws KeyStoreException as that method
+   * @throws NoSuchAlgorithmException as that method
+   * @throws UnrecoverableKeyException as that method
    * @hidden
    */
   @Deprecated
