@@ -113,16 +113,6 @@ class RunFile(NamedTuple):
 
     def why_outdated(self, run: str) -> str:
         """Return a sentence if the parts are not of this run, if it has a name, or of today's code; else nothing."""
-        if why := self.why_of_other_run(run):
-            return why
-
-        latest = {path: digests for part in self.parts for path, digests in part.versions.items()}
-        if changed := Code().changed_path(latest):
-            return f"{changed} has changed since. Run its tests again, or delete the report."
-        return ""
-
-    def why_of_other_run(self, run: str) -> str:
-        """Return a sentence if this run has a name, and the parts are not its own; else nothing."""
         first = self.parts[0].run
         if run and first == _UNKNOWN:
             return "A release before 0.5.0 wrote it, and those name no run. Run the tests with this release."
@@ -131,6 +121,10 @@ class RunFile(NamedTuple):
                 f"It is from {first}, but this run is {run}. Run the tests first; "
                 f"if they do not see the same variables as this command, give both the same {RUN}."
             )
+
+        latest = {path: digests for part in self.parts for path, digests in part.versions.items()}
+        if changed := Code().changed_path(latest):
+            return f"{changed} has changed since. Run its tests again, or delete the report."
         return ""
 
 

@@ -6,6 +6,7 @@ import faulthandler
 import inspect
 import os
 import sys
+import time
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any
@@ -44,6 +45,7 @@ _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of 
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
 _USES = pytest.StashKey[list[tuple[str, "Rows"]]]()  # each with its test; set once a test has used a fixture
 _RAN = pytest.StashKey[list[str]]()  # the tests whose own code has run, with or without a fixture
+_BEGAN = pytest.StashKey[float]()
 _CRASHED = pytest.StashKey[str]()
 _TWINS = pytest.StashKey[list[str]]()  # what was understood of each twin's files
 _FILE = pytest.StashKey[str]()  # the file of the run, to which other programs add too
@@ -96,6 +98,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_sessionstart(session: pytest.Session) -> None:
     """Find the file of the run, before a test changes the variables or the current folder."""
+    session.config.stash[_BEGAN] = time.time()
     file = _setting(session.config, "report") or setting("HSMBRIDGE_REPORT")
     session.config.stash[_FILE] = file
     if file:
@@ -224,7 +227,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     outcome = yield
     report = outcome.get_result()
     is_end_of_call = call.when == "call" and not item.stash.get(_IN_CALL, False)
-    if is_end_of_call and (not report.skipped or hasattr(report, "wasxfail")):
+    if is_end_of_call and not _has_given_up(report, call):
         _record_run(item)
     if _TRIAL not in item.stash:
         return
@@ -245,6 +248,12 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     item.stash[_RAISED] = ""
     if call.when == "teardown":
         del item.stash[_TRIAL]  # another plugin may run the test again
+
+
+def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> bool:
+    """Return whether a test has skipped itself, or has called ``pytest.xfail``. The mark xfail lets it run."""
+    has_called_xfail = call.excinfo is not None and call.excinfo.errisinstance(pytest.xfail.Exception)
+    return has_called_xfail or (report.skipped and not hasattr(report, "wasxfail"))
 
 
 def _add_findings(report: pytest.TestReport, findings: str) -> None:
@@ -349,6 +358,7 @@ def _add_tests(config: pytest.Config, part: RunReport) -> None:
 
     for test, uses in config.stash.get(_USES, []):
         part.add_of_test(test + options, uses)
+    part.began = config.stash[_BEGAN]
     part.tests_run.update(test + options for test in config.stash.get(_RAN, []))
 
 

@@ -67,7 +67,8 @@ class RunReport:
     Attributes:
         code: the files and folders of the tested code.
         runner: stands for a run that has no name.
-        tests_run: their results replace those of processes that had ended before this one began.
+        began: when this process began its tests, in seconds since 1970.
+        tests_run: their results replace those that other processes had written by then.
     """
 
     def __init__(
@@ -77,7 +78,7 @@ class RunReport:
         self._uses = Counter[Observation]()
         self._tests = defaultdict[str, Counter[Observation]](Counter)
         self.tests_run: set[str] = set()
-        self._began = time.time()
+        self.began = time.time()
         self._file = file or setting("HSMBRIDGE_REPORT")
         self._rate = (rate or setting("HSMBRIDGE_RATE")).strip()
         self._writer = secrets.token_hex(8)
@@ -134,7 +135,7 @@ class RunReport:
             others = still_valid(parts, self._contents)
 
         of_this_run = RunFile([*others, own]).of_run(self._run).parts
-        earlier = {part.writer for part in of_this_run if part.written <= self._began}
+        earlier = {part.writer for part in of_this_run if part.written <= self.began}
         return [*(part.without_tests(self.tests_run) if part.writer in earlier else part for part in others), own]
 
 

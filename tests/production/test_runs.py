@@ -261,7 +261,8 @@ def check_both(home, file, *options, **variables):
         ([], None, 3),
         ([SIGNED], [SIGNED], 0),
         ([SIGNED], [], 0),
-        ([], [SIGNED], 0),
+        ([], [SIGNED], 3),
+        ([], [REFUSED], 3),
         ([], [], 3),
         ([SIGNED], [REFUSED], 3),
         ([REFUSED], [SIGNED], 3),
@@ -316,6 +317,11 @@ def test_the_file_of_another_run_does_not_count_beside_a_home(passing_home, file
 
     assert check_both(passing_home, file, HSMBRIDGE_RUN="1").exit_code == 3
     assert check_both(passing_home, file, HSMBRIDGE_RUN="2").exit_code == 0
+
+
+def test_tests_that_do_not_know_the_name_of_the_run_count_beside_a_home(passing_home, file):
+    RunReport().publish([REFUSED])
+    assert check_both(passing_home, file, HSMBRIDGE_RUN="1").exit_code == 3
 
 
 @pytest.mark.parametrize(("changed", "code"), [("Signer", 0), ("Other", 3)])

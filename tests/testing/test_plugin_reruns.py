@@ -16,6 +16,8 @@ import pytest
 def act(hsm, variable):
     if os.environ.get(variable) == "skips":
         pytest.skip()
+    if os.environ.get(variable) == "xfails":
+        pytest.xfail()
     if os.environ.get(variable) != "mended":
         hsm.session.record_finding("hkdf", variable)
 
@@ -34,6 +36,17 @@ from _pytest.runner import runtestprotocol
 def pytest_runtest_protocol(item, nextitem):
     runtestprotocol(item, nextitem=nextitem, log=False)
     os.environ["FIRST"] = "mended"
+"""
+
+MEANWHILE = """
+import os
+import subprocess
+import sys
+
+def pytest_runtest_call(item):
+    report = f"--cloudhsm-report={item.config.getoption('cloudhsm_report')[0]}"
+    other = [sys.executable, "-m", "pytest", "--noconftest", "-p", "no:hypothesispytest", "-k", "first", report]
+    subprocess.run(other, env={**os.environ, "FIRST": ""}, check=True)
 """
 
 
@@ -56,9 +69,14 @@ def test_only_a_test_that_runs_again_loses_its_findings(findings_after, workers)
     assert findings_after("-n", workers, FIRST="mended", SECOND="skips") == ["SECOND"]
 
 
-def test_a_test_that_is_not_selected_keeps_them(findings_after):
+def test_a_test_that_is_not_selected_or_gives_up_keeps_them(findings_after):
     findings_after()
-    assert findings_after("-k", "second", FIRST="mended", SECOND="mended") == ["FIRST"]
+    assert findings_after("-k", "second", FIRST="mended", SECOND="xfails") == ["FIRST", "SECOND"]
+
+
+def test_a_command_that_ends_while_another_runs_keeps_them(findings_after, tmp_path):
+    (tmp_path / "conftest.py").write_text(MEANWHILE)
+    assert findings_after("-n", "1", "-k", "first", FIRST="mended") == ["FIRST"]
 
 
 def test_a_retry_within_one_command_keeps_them(findings_after, tmp_path):

@@ -179,22 +179,30 @@ def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, c
 
     content = _still_current(file) if is_written else RunFile([])
     uses = _home_uses(clear=clear, check=True)
+    of_home = report_of(declarations.applied_to(uses), rate)
     if not content.parts:
-        _tell(f"This is the report of {printable(home)}. No test of this run has written {printable(file)}.")
-        return report_of(declarations.applied_to(uses), rate)
+        _tell(f"This is the report of {printable(home)}. There are no results of this run in {printable(file)}.")
+        return of_home
+
+    of_both = content._replace(rate=rate or content.rate).report(declarations, uses)
+    # The tests of the file must not hide that a program has never reached the home.
+    if of_home["verdict"] == "empty" and of_both["verdict"] in _PASSING["fails"]:
+        _tell(f"This is the report of {printable(home)}. To check only {printable(file)}, pass that file.")
+        return of_home
 
     _tell(f"This is the report of {printable(home)} and of {printable(file)}. For one alone, pass --home or the file.")
-    return content._replace(rate=rate or content.rate).report(declarations, uses)
+    return of_both
 
 
 def _still_current(file: Path) -> RunFile:
-    """Return a file without the results of other runs, and of code that has changed."""
+    """Return a file without the results of other named runs, and of code that has changed."""
     content = _read(file)
     if outdated := content.why_outdated(named_run()):
-        _tell(printable(f"What is outdated in {file} does not count. {outdated}"))
-    if content.why_of_other_run(named_run()):
-        return RunFile([])
-    return content._replace(parts=still_valid(content.parts, Code()))
+        _tell(printable(f"{file} may be outdated. {outdated}"))
+
+    # Tests in a container may not know the name of their run, so a part without a name counts.
+    others = _of_other_runs(content.parts) if named_run() else []
+    return content._replace(parts=still_valid([part for part in content.parts if part not in others], Code()))
 
 
 def _tell(message: str) -> None:
