@@ -16,6 +16,8 @@ _KINDS = {
     "label": "keys",
     "id": "keys",
     "check-value": "keys",
+    "modulus": "keys",
+    "ec-point": "keys",
     "username": "users",
     "HsmId": "HSMs",
     "Arn": "KMS keys",

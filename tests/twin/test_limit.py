@@ -39,6 +39,8 @@ def test_limit_is_above_what_a_cluster_holds(hsm_type):
         ("label", "keys"),
         ("id", "keys"),
         ("check-value", "keys"),
+        ("modulus", "keys"),
+        ("ec-point", "keys"),
         ("username", "users"),
         ("HsmId", "HSMs"),
         ("Arn", "KMS keys"),
