@@ -129,7 +129,7 @@ class SideLock(PathLock):
         def try_lock(self) -> bool:
             try:
                 self._call(_F_OFD_SETLK, fcntl.F_RDLCK)
-            except BlockingIOError:  # a user's exclusive lock, which keeps others out in the place of ours
+            except BlockingIOError:  # the caller's own lock of fcntl; taking turns is then the caller's work
                 return True
 
             kind, _, start, _, _ = self._call(_F_OFD_GETLK, fcntl.F_WRLCK)
