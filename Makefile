@@ -45,8 +45,8 @@ MYPY_FOR_WINDOWS := --platform win32 --cache-dir .mypy_cache/win32 --follow-impo
 # A run of the tests starts Python hundreds of times; each start would compile the package and the tests anew.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: ready tools demo test test-all test-programs test-builds test-junit test-socket coverage soak mutants \
-	wycheproof bench repository packages check-packages image lint format update-locks clean
+.PHONY: ready tools demo test test-all test-programs test-builds test-junit test-socket test-other-jdk coverage \
+	soak mutants wycheproof bench repository packages check-packages image lint format update-locks clean
 
 ready: .venv/.ready
 	@$(BIN)/python java/build_jar.py
@@ -61,10 +61,10 @@ test: .venv/.tools ready
 	@$(PYTEST) $(if $(CHOSEN_TESTS),,-m quick) $(PYTEST_ARGS)
 
 # The large run comes last, so that its closing line, which says what the skipped tests need, ends the output.
-test-all: .venv/.tools ready $(if $(CHOSEN_TESTS),,test-junit test-socket)
+test-all: .venv/.tools ready $(if $(CHOSEN_TESTS),,test-junit test-socket test-other-jdk)
 	@$(PYTEST) -m "not soak" $(PYTEST_ARGS)
 
-# With `test`, the next two run the same tests as `test-all`.
+# With `test` and `test-other-jdk`, the next two run the same tests as `test-all`.
 test-programs: .venv/.tools ready $(if $(CHOSEN_TESTS),,test-socket)
 	@$(PYTEST) -m "not (quick or builds or soak)" $(PYTEST_ARGS)
 
@@ -78,6 +78,14 @@ test-junit: .venv/.tools
 # tests/server shows that every operation gets through a daemon. A third worker would only start one more JVM.
 test-socket: .venv/.tools ready
 	@$(PYTEST) -n 2 -m "both_transports and not soak" --transport socket $(PYTEST_ARGS) tests/provider
+
+# A process can host only one JVM, so this is a run of its own. tests/support/jdk_choice.py chooses the tests.
+test-other-jdk: .venv/.tools ready
+	@jdk=$$(PYTHONPATH=tests $(BIN)/python -P -m support.jdk_choice) || exit; \
+	test -n "$$jdk" || { echo "This machine has only one JDK, so no test runs again on another."; \
+		exit $(if $(filter --no-skips,$(PYTEST_ARGS)),1,0); }; \
+	echo "Testing with $$jdk"; \
+	JAVA_HOME="$$jdk" PATH="$$jdk/bin:$$PATH" $(PYTEST) -m "not soak" --other-jdk $(PYTEST_ARGS)
 
 coverage: .venv/.tools ready
 	@rm -rf build/coverage

@@ -19,14 +19,14 @@ from bridge.store import create_home, open_home
 from bridge.store.disk import sqlite
 from support.cli.stock import make_stock
 from support.engine.memory import Memory, in_memory
-from support.jdk_choice import tests_for_other_jdks
+from support.jdk_choice import may_run_again_on_other_jdk, runs_again_on_other_jdk, tests_for_other_jdks
 from support.once import make_once
 from support.server.door import Door, listening
 from support.shortcuts import take_shortcuts
 from support.transport import Transport, choose, over_socket
 from support.users import PASSWORDS, log_in
 
-pytest_plugins = ["support.needs_plugin", "support.suites"]
+pytest_plugins = ["support.file_times", "support.needs_plugin", "support.suites"]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -38,6 +38,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="how Java programs reach the engine",
     )
     parser.addoption("--every-jdk", action="store_true", help="run each test on all JDKs that it is for")
+    parser.addoption("--other-jdk", action="store_true", help="run only what `make test-other-jdk` repeats")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -66,6 +67,13 @@ def pytest_collection() -> Generator[None, object, object]:
         gc.enable()
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Spare the run on the other JDK the import of all other tests."""
+    if config.getoption("--other-jdk") and not may_run_again_on_other_jdk(collection_path):
+        return True
+    return None
+
+
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Deselect tests for the other transport or another JDK, and soak tests unless ``-m`` or HSMBRIDGE_SOAK=1 asks."""
 
@@ -77,6 +85,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         deselect({item for item in items if item.get_closest_marker("in_process")})
     if not config.getoption("--every-jdk"):
         deselect(set(tests_for_other_jdks(items)))
+    if config.getoption("--other-jdk"):
+        deselect({item for item in items if not runs_again_on_other_jdk(item)})
     if not config.option.markexpr and os.environ.get("HSMBRIDGE_SOAK") != "1":
         deselect({item for item in items if item.get_closest_marker("soak")})
 

@@ -9,7 +9,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest, ubuntu-24.04-arm]
-        suite: [quick, programs, builds]
+        suite: [quick, programs, builds, other-jdk]
         include:
           - {system: macos-latest, suite: quick}
     steps:

@@ -10,6 +10,7 @@ from support.paths import ROOT
 from support.short_lived import compile_java
 
 EXTENSION = ROOT / "java" / "junit" / "src" / "main"
+RELEASES = ("oldest", "compiled", "newest")
 
 
 @pytest.fixture(scope="session")
@@ -27,6 +28,14 @@ def compiled(tmp_path_factory):
     return make_once(tmp_path_factory, "extension", compile_all)
 
 
-@pytest.fixture(scope="module", params=["oldest", "compiled", "newest"])
+def pytest_generate_tests(metafunc):
+    """Run a test with each release, unless it names its own. One release shows how the other JDK behaves."""
+    names_release = any(mark.args[0] == "junit" for mark in metafunc.definition.iter_markers("parametrize"))
+    if "junit" in metafunc.fixturenames and not names_release:
+        releases = RELEASES[-1:] if metafunc.config.getoption("--other-jdk") else RELEASES
+        metafunc.parametrize("junit", releases, indirect=True)
+
+
+@pytest.fixture(scope="module")
 def junit(request, compiled, tmp_path_factory):
     return JUnit(request.param, compiled, jars_of(request.param), tmp_path_factory.mktemp("project"))

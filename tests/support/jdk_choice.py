@@ -1,7 +1,10 @@
-"""Choose the JDKs that a test runs on: all, or one to keep the run short.
+"""Choose the JDKs that a test runs on: the oldest and the newest, or one to keep the run short.
 
-Tests of how our provider works with the JDK's own run on every JDK. Each other test gets one fixed JDK, so that every
-file covers the oldest and the newest. ``--every-jdk``, which ``make soak`` passes, runs all tests on all.
+A test of what depends on the JDK's own behaviour runs on both. If it takes a JDK as a parameter, one run does that.
+Otherwise it uses the default JDK, and ``make test-other-jdk`` runs it again with the other one as the default.
+
+Each other test with such a parameter gets one fixed JDK, so that every file covers both. ``--every-jdk``, which
+``make soak`` passes, runs those on both too.
 """
 
 import os
@@ -16,13 +19,19 @@ import pytest
 
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import OLDEST, release
+from support.paths import ROOT
 
-_ON_EVERY_JDK = (
-    "tests/client/test_registered_provider.py::test_a_jvm_that_",
-    "tests/provider/test_choice.py",
-    "tests/provider/test_unnamed.py::test_attributes_reach_the_hsm",
+_ON_BOTH_JDKS = (
+    "tests/client/test_registered_provider.py",
+    "tests/junit/",
+    "tests/jvm/test_fallback.py",
+    "tests/jvm/test_own_provider.py",
+    "tests/jvm/test_strict.py",
+    "tests/production/test_stories.py",
+    "tests/provider/",
     "tests/server/java_client/test_with_daemon.py::test_tls_works_with_this_provider_first",
-    "tests/tools/test_jarsigner.py::test_missing_store_type_gets_a_remedy",
+    "tests/testing/test_java.py",
+    "tests/tools/",
 )
 
 
@@ -36,12 +45,28 @@ def jdks() -> Sequence[Path]:
     return tuple({release(home): home for home in (usable[0], usable[-1])}.values())
 
 
+def other_jdk() -> Path | None:
+    """Return the newest JDK, or the oldest if the newest is the default; None if the machine has only one."""
+    return next((home for home in reversed(jdks()) if release(home) != release(find_jdk())), None)
+
+
+def runs_again_on_other_jdk(item: pytest.Item) -> bool:
+    """Return whether ``make test-other-jdk`` repeats a test."""
+    return item.nodeid.startswith(_ON_BOTH_JDKS) and _jdk(item) is None
+
+
+def may_run_again_on_other_jdk(path: Path) -> bool:
+    """Return whether a file or folder may have such tests."""
+    listed = (ROOT / name.partition("::")[0] for name in _ON_BOTH_JDKS)
+    return any(path.is_relative_to(each) or each.is_relative_to(path) for each in listed)
+
+
 def tests_for_other_jdks(items: Sequence[pytest.Item]) -> list[pytest.Item]:
     """Return the variants of tests that this run skips."""
     groups: dict[str, list[pytest.Item]] = defaultdict(list)
     for item in items:
         jdk = _jdk(item)
-        if jdk is not None and not item.nodeid.startswith(_ON_EVERY_JDK):
+        if jdk is not None and not item.nodeid.startswith(_ON_BOTH_JDKS):
             groups[item.nodeid.replace(f"jdk{release(jdk)}", "").replace(jdk.name, "")].append(item)
     return [
         item
@@ -58,3 +83,7 @@ def _jdk(item: pytest.Item) -> Path | None:
         return None
     known = jdks()
     return next((value for value in spec.params.values() if isinstance(value, Path) and value in known), None)
+
+
+if __name__ == "__main__":
+    print(other_jdk() or "")
