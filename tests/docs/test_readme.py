@@ -33,7 +33,9 @@ def test_ci_runs_the_first_commands_and_the_linters():
     commands = [*block("demo-and-test").text.splitlines(), "make lint"]
     workflow = yaml.safe_load(text_of(".github/workflows/test.yml"))
     on_github = [step.get("run") for step in workflow["jobs"]["test"]["steps"]]
-    on_a_new_machine = re.findall(r"(?m)^(?:  as_user )?(make \w+)", text_of(".ci/demo") + text_of(".ci/first-steps"))
+    on_a_new_machine = re.findall(
+        r"(?m)(?:^| as_user )(make \w+)(?:$| )", text_of(".ci/demo") + text_of(".ci/first-steps")
+    )
 
     assert set(commands) <= set(on_github)
     assert set(commands) <= set(on_a_new_machine)

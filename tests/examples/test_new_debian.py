@@ -19,6 +19,7 @@ from support.examples.debian import Debian, install
 from support.examples.projects import EXAMPLES, commands_in, copy_of, output_of
 from support.needs import needs
 from support.paths import ROOT
+from support.short_lived import QUICK_START
 
 pytestmark = needs("root", "mount", "debootstrap")
 
@@ -86,7 +87,7 @@ def test_the_system_has_no_python_no_docker_and_no_hsmbridge(debian):
 @pytest.mark.parametrize("tool", [MAVEN, GRADLE], ids=lambda tool: tool.name)
 def test_one_dependency_signs_and_an_algorithm_that_aws_lacks_fails_the_build(debian, tool):
     project = new_project(debian, tool)
-    build = f"cd /srv/{tool.name}/first-test && {tool.command}"
+    build = f"cd /srv/{tool.name}/first-test && JAVA_TOOL_OPTIONS='{' '.join(QUICK_START)}' {tool.command}"
 
     output_of(debian.as_user(build))
 

@@ -74,7 +74,7 @@ def test_the_class_path_that_gradle_resolves_has_a_runtime_that_signs(wine):
     write_project(project, "build.gradle", wine.delivery / "maven")
     with (project / "build.gradle").open("a") as build:
         build.write("file('jars').write(configurations.testRuntimeClasspath.join('\\n'), 'UTF-8')\n")
-    output_of(run_gradle(find_gradle().command, project, {**os.environ, "LC_ALL": "C.UTF-8"}, "help"))
+    output_of(run_gradle(find_gradle().command, project, {**os.environ, "LC_ALL": "C.UTF-8"}, "--no-daemon", "help"))
 
     jars = map(Path, (project / "jars").read_text(encoding="utf-8").splitlines())
     class_path = ";".join(map(windows_path, (compile_programs(project), *jars)))

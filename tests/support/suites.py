@@ -18,6 +18,16 @@ _BUILD_TOOLS = {"debootstrap", "gradle", "mvn"}
 _BUILD_SECONDS = 3600
 """The time after which a build counts as hanging. It may first download a Debian, or compile the runtime."""
 
+_SHARED_FOLDERS = {
+    "tests/examples/test_new_debian.py": "runtime",
+    "tests/runtime/": "runtime",
+    "tests/aws/container/test_maven_repository.py": "maven",
+    "tests/docs/": "maven",
+    "tests/examples/": "maven",
+}
+"""The builds that share a folder, where a second worker would only wait: Maven's local repository, and the checkout's
+own build. Other tests need Maven only to fetch their libraries, once."""
+
 _SLOWEST_FIRST = ("soak", "builds", "programs", "smoke", "quick")
 
 
@@ -42,13 +52,11 @@ def pytest_itemcollected(item: pytest.Item) -> None:
     suite = suite_of(item)
     item.add_marker(suite)
 
+    group, _, _ = item.nodeid.partition("::")
     if suite == "builds":
-        # Builds share Maven's local repository, so a second worker would only wait for its lock.
-        item.add_marker(pytest.mark.xdist_group("builds"))
         item.add_marker(pytest.mark.timeout(_BUILD_SECONDS))
-    else:
-        file, _, _ = item.nodeid.partition("::")
-        item.add_marker(pytest.mark.xdist_group(file))
+        group = next((name for start, name in _SHARED_FOLDERS.items() if group.startswith(start)), group)
+    item.add_marker(pytest.mark.xdist_group(group))
 
 
 @pytest.hookimpl(trylast=True)

@@ -1,11 +1,13 @@
 """A copy of an example whose tests use hsmbridge-junit, and what its build leaves behind."""
 
+import atexit
 import io
 import os
 import re
 import sys
 import zipfile
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from subprocess import CompletedProcess
 from xml.etree import ElementTree
@@ -17,10 +19,13 @@ from bridge.jvm import find_jdk
 from support.docs.pages import Block, block
 from support.examples.projects import REPOSITORY, commands_in, copy_of, install_stand_in, run_gradle, run_maven
 from support.examples.publishing import published
+from support.paths import ROOT
 from support.short_lived import QUICK_START
 
 ALARM = "AWS'S PROVIDER WAS REACHED"
 """What the stand-in for AWS's jar prints when any code of its provider runs."""
+
+_IDLE_MILLIS = 600_000
 
 
 @dataclass(frozen=True)
@@ -73,8 +78,10 @@ class Project:
         return run_maven(self.folder, self._environment(), f"-DargLine={' '.join(QUICK_START)}", *arguments)
 
     def gradle(self, *arguments: str) -> CompletedProcess[str]:
-        local_repository = f"-Dmaven.repo.local={REPOSITORY}"
-        return run_gradle(find_gradle().command, self.folder, self._environment(), local_repository, *arguments)
+        """Build with a daemon that all projects share. It ends with this process, or soon if that is killed."""
+        _stop_gradle_at_exit()
+        options = (f"-Dmaven.repo.local={REPOSITORY}", "--daemon", f"-Dorg.gradle.daemon.idletimeout={_IDLE_MILLIS}")
+        return run_gradle(find_gradle().command, self.folder, self._environment(), *options, *arguments)
 
     def build_as(self, shown: Block, *options: str) -> CompletedProcess[str]:
         """Run the build of a block in the manual. Skip its line for the stand-in, which is installed once for a run."""
@@ -105,6 +112,11 @@ class Project:
             "JAVA_HOME": str(find_jdk()),
             "HSMBRIDGE_COMMAND": str(Path(sys.executable).with_name("hsmbridge")),
         }
+
+
+@cache
+def _stop_gradle_at_exit() -> None:
+    atexit.register(run_gradle, find_gradle().command, ROOT, dict(os.environ), "--stop")
 
 
 def project_of(example: str, factory: pytest.TempPathFactory) -> Project:

@@ -1,9 +1,10 @@
 """A new Debian 13 with a JDK and Maven, and an ordinary user. Only root can make and enter it."""
 
-import shutil
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
+
+from support.paths import ROOT
 
 _USER = "newcomer"
 _PACKAGES = "ca-certificates default-jdk-headless maven"
@@ -47,20 +48,13 @@ class Debian:
 
 def install(root: Path) -> Debian:
     """Download and install the system, which takes about 1 GB."""
-    subprocess.run(["debootstrap", "--variant=minbase", "trixie", root], stdout=subprocess.DEVNULL, check=True)
-    root.chmod(0o755)
-
-    # It needs this machine's host names and CA certificates to reach the internet.
-    shutil.copy("/etc/hosts", root / "etc")
-    authorities = Path("usr/local/share/ca-certificates")
-    shutil.copytree(Path("/") / authorities, root / authorities, dirs_exist_ok=True)
+    subprocess.run([ROOT / ".ci/debian", root], check=True)
 
     debian = Debian(root)
     installed = debian.as_root(
         f"""
         apt-get -qq update
-        DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Options::=--force-unsafe-io \\
-            install --no-install-recommends {_PACKAGES}
+        DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends {_PACKAGES}
         useradd --create-home {_USER}
         """
     )

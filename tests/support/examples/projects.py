@@ -60,17 +60,17 @@ def run_maven(project: Path, environment: Mapping[str, str], *arguments: str) ->
 
 def gradle(project: Path, environment: Mapping[str, str], *arguments: str) -> str:
     """Run the Gradle on the PATH, which may be Debian's old one; it must succeed. Return its output."""
-    return output_of(run_gradle("gradle", project, environment, *arguments))
+    return output_of(run_gradle("gradle", project, environment, "--no-daemon", *arguments))
 
 
 def run_gradle(
     program: str | Path, project: Path, environment: Mapping[str, str], *arguments: str
 ) -> subprocess.CompletedProcess[str]:
-    """Run Gradle without a daemon, with caches that are kept between runs."""
+    """Run Gradle with caches that are kept between runs."""
     home = ROOT / "build" / "gradle-home"
     quick = {**environment, "JAVA_HOME": str(find_jdk()), "JAVA_TOOL_OPTIONS": " ".join(QUICK_START)}
     with exclusive(home):
-        return _run([str(program), "--no-daemon", f"--gradle-user-home={home}", *arguments], project, quick)
+        return _run([str(program), f"--gradle-user-home={home}", *arguments], project, quick)
 
 
 def _run(command: list[str], cwd: Path, environment: Mapping[str, str]) -> subprocess.CompletedProcess[str]:
