@@ -108,8 +108,9 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
         entries = {"META-INF/MANIFEST.MF": manifest(root, part)}
         for folder in (Path(classes), root / part.folder / "resources"):
             entries.update((path.relative_to(folder).as_posix(), path.read_bytes()) for path in _files(folder))
-    if part is PROVIDER:
+    if WITH_HIDDEN_METHOD in entries:
         entries[WITH_HIDDEN_METHOD] = _hide_deprecated(entries[WITH_HIDDEN_METHOD])
+    if part is PROVIDER:
         entries[f"io/hsmbridge/locate/{RULES.name}"] = (root / RULES).read_bytes()
     if part is PROBE:
         with zipfile.ZipFile(root / PROVIDER.jar) as provider:
