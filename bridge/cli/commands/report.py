@@ -181,7 +181,10 @@ def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, c
     uses = _home_uses(clear=clear, check=True)
     of_home = report_of(declarations.applied_to(uses), rate)
     if not content.parts:
-        _tell(f"This is the report of {printable(home)}. There are no results of this run in {printable(file)}.")
+        _tell(
+            f"This is the report of {printable(home)}, because the file of {_REPORT} has no results of this run. "
+            f"To fail in that case, run `hsmbridge report --check {for_shell(file)}`."
+        )
         return of_home
 
     of_both = content._replace(rate=rate or content.rate).report(declarations, uses)
