@@ -51,7 +51,18 @@ PROBE = Part(
 RULES = Path("bridge/locate/rules.properties")
 """The provider shares this table with Python."""
 
-WITH_HIDDEN_METHOD = "com/amazonaws/cloudhsm/jce/provider/KeyStoreWithAttributes.class"
+WITH_BRIDGE = "com/amazonaws/cloudhsm/jce/provider/KeyStoreWithAttributes.class"
+
+_FORWARDING_METHOD = re.compile(
+    rb"""
+    \x00\x01                  # its flags: public
+    (?= .{16}                 # name, descriptor, and the head of its code (JVMS 4.6 and 4.7.3)
+        \x00\x00\x00\x06      # six bytes of code:
+        \x2a\x2b\xb6..\xb0 )  # return this.method(argument)
+    """,
+    re.VERBOSE | re.DOTALL,
+)
+_PUBLIC_SYNTHETIC_BRIDGE = b"\x10\x41"
 
 TARGET_RELEASE = 17
 
@@ -108,8 +119,8 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
         entries = {"META-INF/MANIFEST.MF": manifest(root, part)}
         for folder in (Path(classes), root / part.folder / "resources"):
             entries.update((path.relative_to(folder).as_posix(), path.read_bytes()) for path in _files(folder))
-    if WITH_HIDDEN_METHOD in entries:
-        entries[WITH_HIDDEN_METHOD] = _hide_deprecated(entries[WITH_HIDDEN_METHOD])
+    if WITH_BRIDGE in entries:
+        entries[WITH_BRIDGE] = _mark_as_bridge(entries[WITH_BRIDGE])
     if part is PROVIDER:
         entries[f"io/hsmbridge/locate/{RULES.name}"] = (root / RULES).read_bytes()
     if part is PROBE:
@@ -154,12 +165,9 @@ def compile_sources(root: Path, classes: Path, part: Part) -> None:
         raise BuildError(f"javac failed:\n{run.stdout}{run.stderr}".rstrip())
 
 
-def _hide_deprecated(class_file: bytes) -> bytes:
-    """Make the deprecated members of a class synthetic, which Java's syntax cannot say. build.gradle does the same.
-
-    The two attributes differ only in their names (JVMS 4.7.8 and 4.7.15), which stand once, after a tag and a length.
-    """
-    return class_file.replace(b"\x01\x00\x0aDeprecated", b"\x01\x00\x09Synthetic")
+def _mark_as_bridge(class_file: bytes) -> bytes:
+    """Flag a class's forwarding method as a synthetic bridge, which Java's syntax cannot say. So does build.gradle."""
+    return _FORWARDING_METHOD.sub(_PUBLIC_SYNTHETIC_BRIDGE, class_file)
 
 
 def manifest(root: Path, part: Part = PROVIDER) -> bytes:

@@ -98,7 +98,9 @@ def members(loaded: Any) -> set[str]:
     if java("java.security.Key").class_.isAssignableFrom(loaded):
         return found  # programs call the methods of JCA's interfaces
     for method in loaded.getMethods():
-        if is_ours(method.getDeclaringClass()) and not method.isBridge() and str(method.getName()) not in hidden:
+        # A deprecated bridge is ours, for older class files. The others are the compiler's.
+        is_generated = method.isSynthetic() and not method.isAnnotationPresent(java("java.lang.Deprecated"))
+        if is_ours(method.getDeclaringClass()) and not is_generated and str(method.getName()) not in hidden:
             found.add(f"{method.getName()}{describe(method)}")
     return found
 

@@ -102,6 +102,14 @@ def test_class_files_for_older_jars_find_their_method(account, store):
     assert method.invokeWithArguments(store, template).equals(key)
 
 
+def test_only_that_method_is_a_bridge(jvm):
+    """Mockito does not intercept a bridge, so a stub and a call match whichever jar each was compiled against."""
+    bridges = [method for method in java(STORE).class_.getDeclaredMethods() if method.isBridge()]
+
+    assert [(str(each.getName()), each.isSynthetic()) for each in bridges] == [("getKey", True)]
+    assert str(bridges[0].getParameterTypes()[0].getSimpleName()) == "KeyAttributesMap"
+
+
 def test_no_match_gives_null_or_an_empty_list(store):
     assert store.getKey(attributes(LABEL="none")) is None
     assert list(store.getKeys(attributes(LABEL="none"))) == []

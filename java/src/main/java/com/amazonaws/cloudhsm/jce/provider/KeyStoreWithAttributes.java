@@ -144,8 +144,8 @@ public class KeyStoreWithAttributes extends KeyStore {
    * Links the class files that were compiled against older jars, AWS's or hsmbridge's.
    *
    * <p>AWS's jar has only {@link #getKey(KeySpec)} now, and a compiler must choose the same method
-   * with both jars. So both builds make the deprecated members of this class synthetic, which hides
-   * them from compilers, but not from the JVM.
+   * with both jars. So both builds flag this method as a synthetic bridge: compilers do not see it,
+   * and Mockito lets it call the other one. They find it by its code, which must only forward.
    *
    * @param attributes the attributes that the key must all have
    * @return as {@link #getKey(KeySpec)}
