@@ -186,7 +186,7 @@ def _as_json(part: Part) -> Report:
 
 
 def _shares_as_json(part: Part) -> dict[str, str]:
-    """Return a line for each test, of pairs ``ROW:COUNT``; its rows in full would make the file ten times as large."""
+    """Return a line for each test, of pairs ``ROW:COUNT``; most tests have the same rows."""
     row_of = {each: number for number, each in enumerate(part.uses)}
     return {name: " ".join(f"{row_of[each]}:{n}" for each, n in own.items()) for name, own in part.tests.items() if own}
 

@@ -351,10 +351,8 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
 
 def _add_tests(config: pytest.Config, part: RunReport) -> None:
     """Add the uses of all tests to the report, and say which tests have run."""
-    # A named run tests one version of the code. If it repeats a test with other options, it wants both results.
-    options = ""
-    if named_run():
-        options = "".join(f" {name}={value}" for name in HELP if (value := _setting(config, name)))
+    # A test on another cluster is another test: a pass in NON_FIPS mode says nothing about FIPS mode.
+    options = "".join(f" {name}={value}" for name in HELP if (value := _setting(config, name)))
 
     for test, uses in config.stash.get(_USES, []):
         part.add_of_test(test + options, uses)

@@ -90,7 +90,8 @@ def test_a_test_of_the_same_name_in_another_project_is_another_test(findings_aft
     assert findings_after(FIRST="mended", SECOND="mended") == ["FIRST", "SECOND"]
 
 
-def test_a_named_run_keeps_the_results_for_each_cluster(findings_after):
-    findings_after("--cloudhsm-mode=fips", HSMBRIDGE_RUN="1")
+@pytest.mark.parametrize("name_of_run", ["", "1"])
+def test_the_results_for_each_cluster_stay(findings_after, name_of_run):
+    findings_after("--cloudhsm-mode=fips", HSMBRIDGE_RUN=name_of_run)
     assert findings_after("--cloudhsm-mode=non-fips", FIRST="mended") == ["FIRST", "SECOND"]
     assert findings_after("--cloudhsm-mode=fips") == ["SECOND"]
