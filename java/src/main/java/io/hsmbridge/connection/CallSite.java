@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The place from which the program has called the provider, and the calls that led there. */
@@ -36,6 +37,11 @@ final class CallSite {
   /** Returns the call site of the current thread. */
   static CallSite current() {
     return new CallSite(WALKER.walk(Stream::toList));
+  }
+
+  /** Returns whether any caller in the current thread matches, at whatever depth. */
+  static boolean isOnStack(Predicate<StackFrame> wanted) {
+    return StackWalker.getInstance().walk(frames -> frames.anyMatch(wanted));
   }
 
   /** Returns whether the program has called the provider itself, and not through the JDK. */

@@ -36,11 +36,12 @@ public final class JdkProviderLoader {
 
   /** Returns whether the JDK is loading any provider in this thread. */
   public static boolean isLoading() {
-    return isOnStack(JdkProviderLoader::isLoader);
+    return CallSite.isOnStack(JdkProviderLoader::isLoader);
   }
 
   private static boolean isLoadingForTls() {
-    return isLoading() && isOnStack(frame -> frame.getClassName().startsWith("sun.security.ssl."));
+    return isLoading()
+        && CallSite.isOnStack(frame -> frame.getClassName().startsWith("sun.security.ssl."));
   }
 
   /** Tests the code that has called the provider's constructor. */
@@ -49,10 +50,6 @@ public final class JdkProviderLoader {
         .walk(
             frames ->
                 frames.dropWhile(JdkProviderLoader::isConstruction).limit(1).anyMatch(caller));
-  }
-
-  private static boolean isOnStack(Predicate<StackFrame> wanted) {
-    return StackWalker.getInstance().walk(frames -> frames.anyMatch(wanted));
   }
 
   private static boolean isConstruction(StackFrame frame) {

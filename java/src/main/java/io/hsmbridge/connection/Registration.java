@@ -5,7 +5,6 @@ import io.hsmbridge.context.RunningTests;
 import java.lang.StackWalker.StackFrame;
 import java.security.Provider;
 import java.security.Security;
-import java.util.function.Predicate;
 
 /**
  * Lets a program under test register its new provider, although that name is taken: by the provider
@@ -87,7 +86,7 @@ public final class Registration {
   /** Replaces the old provider if JCA is asking for the name in order to register the new one. */
   public void whenAskedFor(String name) {
     Step step = next;
-    if (step == Step.NONE || !isOnStack(Registration::isInsertion)) {
+    if (step == Step.NONE || !CallSite.isOnStack(Registration::isInsertion)) {
       return;
     }
 
@@ -116,13 +115,9 @@ public final class Registration {
       Security.removeProvider(name);
       Security.insertProviderAt(provider, position);
     }
-    if (isOnStack(Registration::isInitializer)) {
+    if (CallSite.isOnStack(Registration::isInitializer)) {
       fromStaticInitializer = provider;
     }
-  }
-
-  private static boolean isOnStack(Predicate<StackFrame> wanted) {
-    return StackWalker.getInstance().walk(frames -> frames.anyMatch(wanted));
   }
 
   private static boolean isInsertion(StackFrame frame) {
