@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterator
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
+from pathlib import Path
 
 import pytest
 
@@ -17,12 +18,16 @@ TREE = re.compile(r"^(bridge[\w/]*)/\n((?:  .*\n)+)", re.MULTILINE)
 PACKAGES_WITH_FOLDERS = ["bridge", "bridge.aws", "bridge.cli", "bridge.engine", "bridge.store"]
 
 
+def java_code(source: Path) -> str:
+    return JAVA_COMMENT.sub("", source.read_text(encoding="utf-8"))
+
+
 def java_imports() -> dict[str, set[str]]:
     """Return the packages that each Java package uses."""
     imports: dict[str, set[str]] = {}
     for source in SOURCES.rglob("*.java"):
         package = ".".join(source.parent.relative_to(SOURCES).parts)
-        used = JAVA_PACKAGE.findall(JAVA_COMMENT.sub("", source.read_text(encoding="utf-8")))
+        used = JAVA_PACKAGE.findall(java_code(source))
         imports.setdefault(package, set()).update(set(used) - {package})
     return imports
 
@@ -106,3 +111,10 @@ def test_each_part_imports_only_from_lines_below_it(package):
                 upwards.append(f"{module} imports {name}")
 
     assert upwards == []
+
+
+def test_only_one_java_package_reads_the_stack():
+    reading = re.compile(r"StackWalker|StackFrame|getAllStackTraces|(?<!original)\.getStackTrace\(")
+    sources = [source for folder in ("src", "*/src") for source in ROOT.glob(f"java/{folder}/main/**/*.java")]
+
+    assert {source.parent.name for source in sources if reading.search(java_code(source))} == {"caller"}

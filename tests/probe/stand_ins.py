@@ -51,8 +51,8 @@ FAILS_ONCE = NEEDS_AN_EXPONENT._replace(
 )
 LETS_SUNEC_TAKE_KEYS = Change(
     "io/hsmbridge/key/ProviderSelectionGuard.java",
-    "return decisive != null && !decisive.getClassName().startsWith(SPI) && !isAllowed(key, stack);",
-    "return false;",
+    "return KeyRead.ofOtherProvider().filter(read -> !isAllowed(key, read));",
+    "return Optional.empty();",
 )
 SECOND_PROVIDER_IS_EMPTY = Change(
     f"{_OF_AWS}/CloudHsmProvider.java",

@@ -2,6 +2,7 @@ package io.hsmbridge.connection;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.LoginAdvice;
 import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
@@ -51,7 +52,14 @@ public final class Connection {
   private volatile String systemUser;
   private ExplicitLogin explicitLogin;
   private volatile boolean ownLogin;
-  private volatile boolean justLoggedIn;
+  private volatile boolean isForOwnProvider;
+
+  /** The constructor of the provider, whose class is in a package above this one. */
+  @FunctionalInterface
+  public interface ProviderConstructor {
+    /** Returns a new provider for the default HSM. */
+    Provider create() throws IOException, ProviderInitializationException, LoginException;
+  }
 
   /** A call of {@code login}, with the program's line that has made it. */
   private record ExplicitLogin(String user, String line) {}
@@ -105,6 +113,26 @@ public final class Connection {
   }
 
   /**
+   * Creates a provider that has this connection and its login. It is hsmbridge's own, so the report
+   * does not count it among the program's.
+   */
+  public Provider createOwnProvider(ProviderConstructor constructor)
+      throws IOException, ProviderInitializationException, LoginException {
+    isForOwnProvider = true;
+    try {
+      lendToNextProvider(this);
+      return constructor.create();
+    } finally {
+      isForOwnProvider = false;
+    }
+  }
+
+  /** Returns whether {@link #createOwnProvider} is running. */
+  public boolean isForOwnProvider() {
+    return isForOwnProvider;
+  }
+
+  /**
    * Lends the connection of a registered provider to the next new provider, so that both share one
    * login.
    */
@@ -123,8 +151,7 @@ public final class Connection {
     RunningTests.prepare();
 
     Connection lent = LENT.getAndSet(null);
-    if (lent != null && (lent.ownLogin || lent.justLoggedIn)) {
-      lent.justLoggedIn = false;
+    if (lent != null && (lent.ownLogin || lent.isForOwnProvider)) {
       return lent;
     }
 
@@ -199,10 +226,7 @@ public final class Connection {
     return Objects.equals(systemUser, other.systemUser);
   }
 
-  /**
-   * Logs in with the system credentials, if any, for the next provider. Closes the session if the
-   * login fails.
-   */
+  /** Logs in with the system credentials, if any. Closes the session if the login fails. */
   public void useSystemLogin() throws LoginException {
     useSystemLogin(Credentials.ofSystem());
   }
@@ -214,7 +238,6 @@ public final class Connection {
       release();
       throw e;
     }
-    justLoggedIn = true;
   }
 
   /** Ignores the system credentials, because the host logs in itself. */

@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.RunningTests;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -23,13 +24,12 @@ public final class DefaultProviders {
    * each new HSM.
    */
   public static void created(Connection connection, boolean isRestart) {
-    CallSite site = CallSite.current();
-    if (site.isOwnCall()) {
+    if (connection.isForOwnProvider()) {
       CREATED.set(NEVER);
       return;
     }
 
-    boolean isOfOneProgram = site.isOutsideTests() || RunningTests.areChecked();
+    boolean isOfOneProgram = CallSite.current().isOutsideTests() || RunningTests.areChecked();
     long now = RunningTests.checks();
     if (isOfOneProgram && CREATED.getAndSet(now) == now && !isRestart) {
       connection.recordFinding("second-provider", "");

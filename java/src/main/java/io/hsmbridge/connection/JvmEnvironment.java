@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.caller.JdkProviderLoader;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.OperatingSystem;
 import java.security.Provider;

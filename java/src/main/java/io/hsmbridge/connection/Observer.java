@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
@@ -198,7 +199,7 @@ public final class Observer {
     tell(
         engine -> {
           CallSite site = CallSite.current();
-          engine.noteRequest(request, subject, site.path(), site.place());
+          engine.noteRequest(request, subject, site.path(RunningTests.areChecked()), site.place());
         });
   }
 

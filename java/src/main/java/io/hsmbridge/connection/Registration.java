@@ -1,8 +1,8 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.caller.Calls;
 import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.context.RunningTests;
-import java.lang.StackWalker.StackFrame;
 import java.security.Provider;
 import java.security.Security;
 
@@ -40,9 +40,9 @@ public final class Registration {
   private final boolean isRestart;
   private volatile Step next = Step.NONE;
 
-  /** Decides for a provider that the program has just created. */
-  public Registration(String name) {
-    isRestart = !CallSite.current().isOwnCall() && Restarts.isRepeated("provider " + name);
+  /** Decides for a provider that has just been created; {@code isOwn} if hsmbridge has done so. */
+  public Registration(String name, boolean isOwn) {
+    isRestart = !isOwn && Restarts.isRepeated("provider " + name);
     if (isRestart || RunningTests.hasAnnotationLoggedIn()) {
       Provider registered = Security.getProvider(name);
       if (registered != null && (isRestart || registered == ofFixture)) {
@@ -86,7 +86,7 @@ public final class Registration {
   /** Replaces the old provider if JCA is asking for the name in order to register the new one. */
   public void whenAskedFor(String name) {
     Step step = next;
-    if (step == Step.NONE || !CallSite.isOnStack(Registration::isInsertion)) {
+    if (step == Step.NONE || !Calls.isInInsertionOfProvider()) {
       return;
     }
 
@@ -115,17 +115,8 @@ public final class Registration {
       Security.removeProvider(name);
       Security.insertProviderAt(provider, position);
     }
-    if (CallSite.isOnStack(Registration::isInitializer)) {
+    if (Calls.isInStaticInitializer()) {
       fromStaticInitializer = provider;
     }
-  }
-
-  private static boolean isInsertion(StackFrame frame) {
-    return frame.getClassName().equals(Security.class.getName())
-        && frame.getMethodName().equals("insertProviderAt");
-  }
-
-  private static boolean isInitializer(StackFrame frame) {
-    return frame.getMethodName().equals("<clinit>");
   }
 }

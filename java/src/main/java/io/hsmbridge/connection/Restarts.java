@@ -1,5 +1,6 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;

@@ -1,8 +1,8 @@
 package io.hsmbridge.context;
 
+import io.hsmbridge.caller.Runners;
 import java.nio.file.Path;
 import java.util.Deque;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
@@ -10,15 +10,6 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** The tests that run in this JVM now, as {@code hsmbridge-junit} reports them. */
 public final class RunningTests {
-
-  private static final List<String> RUNNERS =
-      List.of(
-          "org.junit.",
-          "junit.framework.",
-          "org.testng.",
-          "org.spockframework.",
-          "io.kotest.",
-          "io.cucumber.");
 
   /** The identifiers of the running tests, and of the classes and engines around them. */
   private static final Deque<String> RUNNING = JvmWide.value("tests", ConcurrentLinkedDeque::new);
@@ -51,21 +42,9 @@ public final class RunningTests {
     return RUNNING.contains(identifier);
   }
 
-  /** Returns whether a class belongs to a test runner. */
-  public static boolean isRunner(String className) {
-    for (String prefix : RUNNERS) {
-      if (className.startsWith(prefix)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   /** Returns whether the caller is a test, also of a runner that reports nothing here. */
   public static boolean isCallerATest() {
-    return !RUNNING.isEmpty()
-        || StackWalker.getInstance()
-            .walk(frames -> frames.anyMatch(frame -> isRunner(frame.getClassName())));
+    return !RUNNING.isEmpty() || Runners.isCalling();
   }
 
   /** Returns whether a check follows each test, so that the engine counts anew for each. */

@@ -1,13 +1,12 @@
 package io.hsmbridge.key;
 
+import io.hsmbridge.caller.KeyRead;
 import io.hsmbridge.engine.ExceptionMapping;
-import java.lang.StackWalker.StackFrame;
 import java.security.InvalidKeyException;
 import java.security.interfaces.ECPrivateKey;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.Pattern;
+import java.util.Optional;
 
 /**
  * Makes other providers refuse a private key of the HSM while JCA looks for a provider that can use
@@ -22,26 +21,11 @@ import java.util.regex.Pattern;
  */
 public final class ProviderSelectionGuard {
 
-  /**
-   * The number of stack frames to search: JCA's loop is not far above another provider's
-   * initialisation.
-   */
-  private static final int DEPTH = 17;
+  /** JCA's attempt to give a key to another provider, with that provider's reads so far. */
+  private record Attempt(String serviceType, long handle, List<KeyRead> reads) {}
 
-  private static final StackWalker WALKER =
-      StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
-  private static final String SPI = "io.hsmbridge.spi.";
-  private static final String JSSE = "sun.security.ssl.";
-  private static final Pattern JCA =
-      Pattern.compile("java(x.crypto.(Cipher|Mac|KeyAgreement)|.security.Signature.*)");
-
-  /**
-   * The allowed attempt: service type plus key handle, and its reads so far. A read is the
-   * provider's method that JCA called, followed by the frames. It is thread-local because JCA
-   * passes nothing else between providers.
-   */
-  private static final ThreadLocal<Map.Entry<String, List<List<String>>>> ALLOWED =
-      new ThreadLocal<>();
+  /** It is thread-local because JCA passes nothing else between providers. */
+  private static final ThreadLocal<Attempt> ALLOWED = new ThreadLocal<>();
 
   private ProviderSelectionGuard() {}
 
@@ -51,7 +35,7 @@ public final class ProviderSelectionGuard {
    */
   public static boolean allowNextTry(String type, HsmKey key) {
     boolean extractable = !(key instanceof HsmPublicKey) && key.getFormat() != null;
-    ALLOWED.set(extractable ? Map.entry(type + key.handle(), new ArrayList<>()) : null);
+    ALLOWED.set(extractable ? new Attempt(type, key.handle(), new ArrayList<>()) : null);
     return extractable;
   }
 
@@ -63,14 +47,13 @@ public final class ProviderSelectionGuard {
    * always catches it.
    */
   public static void check(HsmKey key) {
-    List<StackFrame> stack = callers();
-    if (!blocks(key, stack)) {
+    Optional<KeyRead> read = forbiddenRead(key);
+    if (read.isEmpty()) {
       return;
     }
 
     // AWS documents TLS with EC keys, where nobody can name a provider.
-    if (key instanceof ECPrivateKey
-        && stack.stream().noneMatch(at -> at.getClassName().startsWith(JSSE))) {
+    if (key instanceof ECPrivateKey && !read.get().isForTls()) {
       key.connection.recordFinding("provider-by-key-ec", "");
     }
 
@@ -91,17 +74,11 @@ public final class ProviderSelectionGuard {
    * key.
    */
   static boolean blocksCaller(HsmKey key) {
-    return blocks(key, callers());
+    return forbiddenRead(key).isPresent();
   }
 
-  private static List<StackFrame> callers() {
-    return WALKER.walk(frames -> frames.limit(DEPTH).toList());
-  }
-
-  private static boolean blocks(HsmKey key, List<StackFrame> stack) {
-    StackFrame decisive =
-        stack.stream().filter(ProviderSelectionGuard::isDecisive).findFirst().orElse(null);
-    return decisive != null && !decisive.getClassName().startsWith(SPI) && !isAllowed(key, stack);
+  private static Optional<KeyRead> forbiddenRead(HsmKey key) {
+    return KeyRead.ofOtherProvider().filter(read -> !isAllowed(key, read));
   }
 
   /**
@@ -109,34 +86,21 @@ public final class ProviderSelectionGuard {
    * later attempt is for another service or key, starts with JCA's check of the key's format,
    * starts in another method, or repeats a read.
    */
-  private static boolean isAllowed(HsmKey key, List<StackFrame> stack) {
-    if (ALLOWED.get() == null) {
+  private static boolean isAllowed(HsmKey key, KeyRead read) {
+    Attempt attempt = ALLOWED.get();
+    if (attempt == null) {
       return false;
     }
 
-    List<List<String>> reads = ALLOWED.get().getValue();
-    List<StackFrame> inside =
-        stack.stream().takeWhile(at -> !JCA.matcher(at.getClassName()).matches()).toList();
-    StackFrame entry = inside.get(inside.size() - 1);
-    List<String> read =
-        new ArrayList<>(
-            List.of(entry.getClassName() + entry.getMethodName() + entry.getDescriptor()));
-    inside.forEach(at -> read.add(at.getMethodName() + at.getByteCodeIndex()));
-    String type = stack.get(inside.size()).getClassName().replaceAll(".*[.]|[$].*", "");
-
-    if (!ALLOWED.get().getKey().equals(type + key.handle())
-        || entry.getMethodName().equals("supportsParameter")
-        || reads.contains(read)
-        || !reads.isEmpty() && !reads.get(0).get(0).equals(read.get(0))) {
+    List<KeyRead> reads = attempt.reads();
+    if (!attempt.serviceType().equals(read.serviceType())
+        || attempt.handle() != key.handle()
+        || read.isCheckOfFormat()
+        || !reads.isEmpty() && !reads.get(0).entry().equals(read.entry())
+        || reads.contains(read)) {
       ALLOWED.remove();
       return false;
     }
     return reads.add(read);
-  }
-
-  private static boolean isDecisive(StackFrame frame) {
-    String name = frame.getClassName();
-    return name.startsWith(SPI)
-        || frame.getMethodName().equals("chooseProvider") && JCA.matcher(name).matches();
   }
 }

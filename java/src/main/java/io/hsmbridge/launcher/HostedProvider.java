@@ -44,8 +44,7 @@ public final class HostedProvider {
       connection.useOwnLogin();
     }
 
-    Connection.lendToNextProvider(connection);
-    Provider provider = new CloudHsmProvider();
+    Provider provider = connection.createOwnProvider(CloudHsmProvider::new);
     int position = first ? Security.insertProviderAt(provider, 1) : Security.addProvider(provider);
     if (position < 0) {
       throw new ProviderInitializationException(

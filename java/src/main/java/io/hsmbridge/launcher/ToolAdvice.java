@@ -1,7 +1,7 @@
 package io.hsmbridge.launcher;
 
+import io.hsmbridge.caller.JdkTools;
 import java.io.PrintStream;
-import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 
 /** Adds advice to the error messages of keytool and jarsigner, which may be in any language. */
@@ -12,11 +12,7 @@ public final class ToolAdvice {
   /** Prints advice when keytool, which will run in this thread, exits with any error. */
   public static void adviseKeytool(String advice) {
     Thread main = Thread.currentThread();
-    printAtExit(
-        advice,
-        () ->
-            Arrays.stream(main.getStackTrace())
-                .anyMatch(frame -> frame.getClassName().endsWith(".keytool.Main")));
+    printAtExit(advice, () -> JdkTools.isInKeytool(main));
   }
 
   /** Prints advice when jarsigner exits because the alias has no certificate. */
@@ -51,16 +47,8 @@ public final class ToolAdvice {
 
     @Override
     public void print(String text) {
-      hasRefusedAlias |= isInside("getAliasInfo") && isInside("error");
+      hasRefusedAlias |= JdkTools.isRefusingAlias();
       original.print(text); // in the terminal's charset
-    }
-
-    private static boolean isInside(String method) {
-      return Arrays.stream(Thread.currentThread().getStackTrace())
-          .anyMatch(
-              frame ->
-                  frame.getClassName().endsWith(".jarsigner.Main")
-                      && frame.getMethodName().equals(method));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.caller.Calls;
 import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.locate.ClusterConfig;
@@ -14,7 +15,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Leads each provider of a test to the test's HSM, under the {@link RunFile} or an annotation. All
@@ -58,7 +58,7 @@ public final class TestLocator {
     boolean mayBeProduction =
         cluster != null && !cluster.servers().isEmpty() && !Locator.isHosted();
     if (mayBeProduction
-        && isInAnnotatedInitializer()
+        && Calls.isInStaticInitializerWith("io.hsmbridge.junit.CloudHsmTest")
         && !OwnServers.in(cluster).equals(cluster.servers())) {
       throw new ProviderInitializationException(
           "This provider is created before @CloudHsmTest has started, and its server may be"
@@ -66,21 +66,6 @@ public final class TestLocator {
               + " it the test's HSM.",
           null);
     }
-  }
-
-  /** Compares names, because this jar does not depend on that of the annotation. */
-  private static boolean isInAnnotatedInitializer() {
-    return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-        .walk(
-            frames ->
-                frames
-                    .filter(frame -> frame.getMethodName().equals("<clinit>"))
-                    .flatMap(frame -> Stream.of(frame.getDeclaringClass().getAnnotations()))
-                    .anyMatch(
-                        each ->
-                            each.annotationType()
-                                .getName()
-                                .equals("io.hsmbridge.junit.CloudHsmTest")));
   }
 
   /** Returns the file if it describes the HSM that new providers get, and so their environment. */

@@ -1,10 +1,9 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Work;
 import io.hsmbridge.software.Software;
-import java.lang.StackWalker.StackFrame;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -12,10 +11,6 @@ import java.util.regex.Pattern;
 
 /** A program's calls of {@code getInstance}, as far as the report needs them. */
 final class AlgorithmRequests {
-
-  /** The descriptor of a {@code getInstance} that takes a provider or its name. */
-  static final Pattern WITH_PROVIDER =
-      Pattern.compile("\\(Ljava/lang/String;L[^;]*/(String|Provider);\\).*");
 
   /** Libraries ask any provider for the other types, such as certificates, and then the JDK. */
   private static final Set<String> WORK_OF_AN_HSM =
@@ -33,9 +28,6 @@ final class AlgorithmRequests {
   private static final Pattern KIND_OF_KEY =
       Pattern.compile("RSA|EC(?=DSA|DH|$)|^ED|^ML|^X|^PB|DSA|^DH|^DIFFIE");
 
-  private static final StackWalker WALKER =
-      StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
-
   private AlgorithmRequests() {}
 
   /** Returns a number that is equal for the algorithms of a type for the same kind of key. */
@@ -51,7 +43,7 @@ final class AlgorithmRequests {
     boolean isPart = type.equals("Cipher") && algorithm.matches("[^/]*//?[^/]*");
     if (WORK_OF_AN_HSM.contains(type)
         && !isPart
-        && namesProvider()
+        && ServiceRequest.hasProgramNamedProvider()
         && Software.has(type, algorithm)) {
       refuse(connection, type, algorithm);
     }
@@ -64,24 +56,5 @@ final class AlgorithmRequests {
         .observer()
         .refused("unsupported-algorithm", algorithm, new Work("getInstance", family));
     connection.observer().askedForAlgorithm(family);
-  }
-
-  /** Returns whether code outside the JDK has called a {@code getInstance} with a provider. */
-  private static boolean namesProvider() {
-    List<StackFrame> calls = WALKER.walk(frames -> frames.limit(12).toList());
-    StackFrame called = null;
-    for (StackFrame frame : calls) {
-      if (isOfJdk(frame) && frame.getMethodName().matches("get(Instance|Impl|Service)")) {
-        called = frame;
-      } else if (called != null) {
-        return !isOfJdk(frame) && WITH_PROVIDER.matcher(called.getDescriptor()).matches();
-      }
-    }
-    return called != null && WITH_PROVIDER.matcher(called.getDescriptor()).matches();
-  }
-
-  private static boolean isOfJdk(StackFrame frame) {
-    return String.valueOf(frame.getDeclaringClass().getModule().getName())
-        .matches("(java|jdk)\\..*");
   }
 }

@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.Calls;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
@@ -7,7 +8,6 @@ import io.hsmbridge.engine.ReturnCodes;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import javax.crypto.BadPaddingException;
-import javax.crypto.CipherOutputStream;
 import javax.crypto.CipherSpi;
 import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.ShortBufferException;
@@ -153,9 +153,7 @@ abstract class DataCipher extends CipherSpi {
    * is closing.
    */
   private void reportIfSwallowed() {
-    String stream = CipherOutputStream.class.getName();
-    if (StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(stream)))) {
+    if (Calls.isInCipherOutputStream()) {
       connection.recordFinding("swallowed-refusal", "");
     }
   }

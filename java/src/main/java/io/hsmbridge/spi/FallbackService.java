@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.ProviderSelectionGuard;
@@ -45,15 +46,7 @@ final class FallbackService extends Provider.Service {
     boolean offered =
         WITH_KEY.contains(type)
             && !algorithm.contains("//")
-            && StackWalker.getInstance()
-                .walk(
-                    frames ->
-                        frames
-                            .limit(4)
-                            .anyMatch(
-                                at ->
-                                    at.getClassName()
-                                        .startsWith("sun.security.jca.ProviderList$")));
+            && ServiceRequest.isPutToAllProviders();
 
     return offered
         ? Software.service(type, algorithm)

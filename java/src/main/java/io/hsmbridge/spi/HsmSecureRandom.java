@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.Calls;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
@@ -7,10 +8,7 @@ import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.io.NotSerializableException;
-import java.lang.StackWalker.StackFrame;
-import java.security.SecureRandom;
 import java.security.SecureRandomSpi;
-import java.util.function.Predicate;
 
 /**
  * Random bytes of the HSM. Another provider generates them for TLS connections with the HSM itself,
@@ -23,22 +21,10 @@ final class HsmSecureRandom extends SecureRandomSpi {
   private static final int MAX_REQUEST = 1 << 16;
 
   private final transient Connection connection;
-  private final transient boolean anySource = isForConstructor();
+  private final transient boolean anySource = Calls.isInNewSecureRandom();
 
   HsmSecureRandom(Connection connection) {
     this.connection = connection;
-  }
-
-  /**
-   * Returns whether the program called {@code new SecureRandom()}, and not {@code getInstance} with
-   * this algorithm.
-   */
-  private static boolean isForConstructor() {
-    Predicate<StackFrame> isConstructor =
-        frame ->
-            frame.getMethodName().equals("<init>")
-                && frame.getClassName().equals(SecureRandom.class.getName());
-    return StackWalker.getInstance().walk(frames -> frames.anyMatch(isConstructor));
   }
 
   /** Does nothing: the HSM seeds its generator itself. */

@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.JvmEnvironment;
 import io.hsmbridge.engine.Attributes;
@@ -68,7 +69,7 @@ final class KeyStoreEntrySetter {
     if (chain != null && chain.length > 0) {
       certificates.put(alias, key instanceof PrivateKey, List.of(chain));
     }
-    if (isForKeypasswd()) {
+    if (JvmEnvironment.TOOL.equals("keytool") && JdkTools.isChangingKeyPassword()) {
       System.err.println(
           "Warning: -keypasswd changes nothing. The key \""
               + Quoting.printable(alias)
@@ -76,13 +77,6 @@ final class KeyStoreEntrySetter {
               + " with `cloudhsm-cli user change-password`, or the file's password with"
               + " -storepasswd.");
     }
-  }
-
-  /** Returns whether keytool sets the entry again, only to give it another password. */
-  private static boolean isForKeypasswd() {
-    return JvmEnvironment.TOOL.equals("keytool")
-        && StackWalker.getInstance()
-            .walk(frames -> frames.anyMatch(at -> at.getMethodName().equals("doChangeKeyPasswd")));
   }
 
   <E extends Exception> void reportEcInTool(Key key, Function<HsmException, E> exception) throws E {

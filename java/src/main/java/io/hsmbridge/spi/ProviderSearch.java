@@ -1,16 +1,15 @@
 package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import io.hsmbridge.connection.JdkProviderLoader;
+import io.hsmbridge.caller.JdkProviderLoader;
+import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.engine.DerivationSpec;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.software.Software;
-import java.lang.StackWalker.StackFrame;
 import java.security.KeyPairGeneratorSpi;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.security.spec.KeySpec;
-import java.util.List;
 import java.util.logging.Level;
 
 /**
@@ -32,7 +31,7 @@ final class ProviderSearch {
   /** Returns whether JCA is asking for an SPI in such a search, and has other providers to try. */
   static boolean isUnderWay(String type, String algorithm) {
     // Listing the providers while the JDK is loading one would make it drop that one.
-    return callers().indexOf("nextSpi") == 0
+    return ServiceRequest.isTrial()
         && !JdkProviderLoader.isLoading()
         && Software.has(type, algorithm);
   }
@@ -55,8 +54,7 @@ final class ProviderSearch {
     }
 
     Object spi = own.create(false);
-    boolean isFirstChoice = callers().contains("<init>");
-    if (spi instanceof FailoverFactory factory && !isFirstChoice) {
+    if (spi instanceof FailoverFactory factory && !ServiceRequest.isFirstTrial()) {
       factory.logRefusals();
     }
     return spi;
@@ -71,17 +69,5 @@ final class ProviderSearch {
               + " CloudHSM to getInstance to get this one.",
           refusal.getMessage());
     }
-  }
-
-  /** Returns the names of the two nearest methods outside the provider. */
-  private static List<String> callers() {
-    return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames
-                    .dropWhile(frame -> frame.getClassName().startsWith("io.hsmbridge."))
-                    .limit(2)
-                    .map(StackFrame::getMethodName)
-                    .toList());
   }
 }

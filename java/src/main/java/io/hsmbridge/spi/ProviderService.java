@@ -1,7 +1,8 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.caller.JdkProviderLoader;
+import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.connection.JdkProviderLoader;
 import io.hsmbridge.connection.Observer;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
@@ -11,11 +12,9 @@ import io.hsmbridge.quorum.ApprovalHandler;
 import io.hsmbridge.quorum.AsksForApprovals;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.software.SoftwareOnlyThreads;
-import java.lang.StackWalker.StackFrame;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** One service of the provider; creates its SPI without reflection. */
 final class ProviderService extends Provider.Service implements AsksForApprovals {
@@ -30,23 +29,6 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   /** The services that work without a connection, so that any JVM has them at any time. */
   private static final Set<String> WITHOUT_CONNECTION =
       Set.of("AlgorithmParameters", "MessageDigest", "SecureRandom");
-
-  /**
-   * Classes that need keys for themselves: the JDK's own, except its tools, which act for a user.
-   * Of XML signatures, also in Apache's library and OpenSAML, only those that read a KeyValue
-   * count: the others use the program's keys.
-   */
-  private static final Pattern INTERNAL =
-      Pattern.compile(
-          "(sun\\.security\\.(?!tools\\.)|com\\.sun\\.(crypto\\.provider|security)\\.).*|java\\.security\\.KeyRep"
-              + "|(org\\.jcp|(com\\.sun\\.)?org\\.apache(\\.jcp)?)\\.xml\\..*KeyValue.*"
-              + "|org\\.opensaml\\..*\\.KeyInfoSupport");
-
-  private static final Pattern OWN =
-      Pattern.compile("(io\\.hsmbridge|com\\.amazonaws\\.cloudhsm\\.jce)\\..*");
-
-  private static final StackWalker WALKER =
-      StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
   private final ServiceRow row;
   private final Connection connection;
@@ -100,7 +82,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       throw new NoSuchAlgorithmException(
           "The connection with the HSM needs algorithms of other providers.");
     }
-    if (isKeptFromTheJdk() && isForTheJdk()) {
+    if (isKeptFromTheJdk() && ServiceRequest.isForTheJdk()) {
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
 
@@ -144,7 +126,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    * libraries look those up, to choose a format.
    */
   boolean isHiddenFromCaller() {
-    if (finding == null || !row.type().equals("Signature") || !isLookUpOfProgram()) {
+    if (finding == null || !row.type().equals("Signature") || !ServiceRequest.isDirect()) {
       return false;
     }
     try {
@@ -153,15 +135,6 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     } catch (NoSuchAlgorithmException refusal) {
       return true;
     }
-  }
-
-  private static boolean isLookUpOfProgram() {
-    return WALKER
-        .walk(
-            frames ->
-                frames.map(StackFrame::getClassName).dropWhile(OWN.asMatchPredicate()).findFirst())
-        .filter(caller -> isJca(caller) || caller.startsWith("java.security."))
-        .isEmpty();
   }
 
   /** Has each use of a new SPI reported, with the finding that its name is, if any. */
@@ -212,43 +185,11 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    * provider.
    */
   private boolean isNeeded() {
-    boolean named = false;
-    for (StackFrame frame : WALKER.walk(frames -> frames.limit(16).toList())) {
-      if (!isJca(frame.getClassName()) && !frame.getClassName().startsWith("java.security.")) {
-        // The JDK's XML signatures ask for the P1363 format, and convert DER if the provider lacks
-        // that.
-        boolean hasFallback =
-            frame.getClassName().contains("DOMSignatureMethod")
-                && frame.getMethodName().startsWith("get");
-        return !hasFallback
-            && (named || !JdkProviderLoader.isLoading() && !Software.has(row.type(), requested));
-      }
-
-      named |=
-          frame.getMethodName().equals("chooseProvider")
-              || frame.getMethodName().equals("getInstance")
-                  && AlgorithmRequests.WITH_PROVIDER.matcher(frame.getDescriptor()).matches();
+    if (ServiceRequest.isByXmlSignature()) {
+      return false;
     }
-
-    return named || !Software.has(row.type(), requested);
-  }
-
-  private static boolean isForTheJdk() {
-    return StackWalker.getInstance()
-        .walk(
-            frames -> frames.map(StackFrame::getClassName).filter(name -> !isJca(name)).findFirst())
-        .filter(INTERNAL.asMatchPredicate())
-        .isPresent();
-  }
-
-  /** Returns whether a class is between the caller and the service. */
-  private static boolean isJca(String className) {
-    return className.equals(ProviderService.class.getName())
-        || className.startsWith("sun.security.jca.")
-        || className.startsWith("javax.crypto.")
-        || className.startsWith("java.security.KeyFactory")
-        || className.startsWith("java.security.KeyPairGenerator")
-        || className.startsWith("java.security.Signature");
+    return ServiceRequest.isForThisProvider()
+        || !JdkProviderLoader.isLoading() && !Software.has(row.type(), requested);
   }
 
   /** Accepts keys of this HSM, and software keys only if no other provider has the algorithm. */

@@ -1,5 +1,6 @@
 package io.hsmbridge.testing;
 
+import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.fixture.LocalHsm;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -56,14 +57,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
   }
 
   private static String caller() {
-    return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames
-                    .map(StackWalker.StackFrame::getClassName)
-                    .dropWhile(TemporaryHsm.class.getName()::equals)
-                    .findFirst()
-                    .orElse(""));
+    return CallSite.current().className();
   }
 
   /**

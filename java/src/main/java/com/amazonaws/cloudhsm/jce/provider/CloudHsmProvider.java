@@ -1,10 +1,10 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.caller.JdkProviderLoader;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.Credentials;
 import io.hsmbridge.connection.DefaultProviders;
-import io.hsmbridge.connection.JdkProviderLoader;
 import io.hsmbridge.connection.LoginCallbacks;
 import io.hsmbridge.connection.Registration;
 import io.hsmbridge.connection.ReplaceableProvider;
@@ -82,7 +82,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     if (!byJdk) {
       ReplaceableProvider.removeOffered();
       connection.observer().connected();
-      registration = new Registration(PROVIDER_NAME);
+      registration = new Registration(PROVIDER_NAME, connection.isForOwnProvider());
       DefaultProviders.created(connection, registration.isRestart());
     }
   }
@@ -115,7 +115,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
             ConfigValues.logging(config.getCloudHsmLogging()));
     Services.of(this, connection).forEach(this::putService);
     connection.observer().connected();
-    registration = new Registration(super.getName());
+    registration = new Registration(super.getName(), false);
   }
 
   private static String nameFor(CloudHsmProviderConfig config) {

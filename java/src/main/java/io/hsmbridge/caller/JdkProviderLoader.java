@@ -1,8 +1,8 @@
-package io.hsmbridge.connection;
+package io.hsmbridge.caller;
 
 import java.lang.StackWalker.StackFrame;
+import java.util.List;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 
 /**
  * Detects that the JDK, and not the program, creates a provider. It does so for {@code
@@ -10,11 +10,8 @@ import java.util.regex.Pattern;
  */
 public final class JdkProviderLoader {
 
-  /** The classes between a provider's constructor and the code that has called it. */
-  private static final Pattern CONSTRUCTION =
-      Pattern.compile(
-          "io\\.hsmbridge\\.connection\\..*|com\\.amazonaws\\..*\\.CloudHsmProvider"
-              + "|java\\.lang\\..*|jdk\\.internal\\.reflect\\..*");
+  /** The JDK creates a provider by reflection. */
+  private static final List<String> REFLECTION = List.of("java.lang.", "jdk.internal.reflect.");
 
   private JdkProviderLoader() {}
 
@@ -30,30 +27,27 @@ public final class JdkProviderLoader {
    * Returns whether the JDK has called the constructor because the jar declares a service. A
    * program's own service that creates a provider does not count.
    */
-  static boolean isCreatorAsService() {
+  public static boolean isCreatorAsService() {
     return isCalledBy(frame -> frame.getClassName().startsWith("java.util.ServiceLoader"));
   }
 
   /** Returns whether the JDK is loading any provider in this thread. */
   public static boolean isLoading() {
-    return CallSite.isOnStack(JdkProviderLoader::isLoader);
+    return Frames.contains(JdkProviderLoader::isLoader);
   }
 
   private static boolean isLoadingForTls() {
-    return isLoading()
-        && CallSite.isOnStack(frame -> frame.getClassName().startsWith("sun.security.ssl."));
+    return isLoading() && Frames.contains(Frames::isOfTls);
   }
 
   /** Tests the code that has called the provider's constructor. */
   private static boolean isCalledBy(Predicate<StackFrame> caller) {
-    return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.dropWhile(JdkProviderLoader::isConstruction).limit(1).anyMatch(caller));
-  }
-
-  private static boolean isConstruction(StackFrame frame) {
-    return CONSTRUCTION.matcher(frame.getClassName()).matches();
+    return Frames.walkFromCaller(
+        frames ->
+            frames
+                .dropWhile(frame -> Frames.startsWithAny(frame.getClassName(), REFLECTION))
+                .limit(1)
+                .anyMatch(caller));
   }
 
   private static boolean isLoader(StackFrame frame) {

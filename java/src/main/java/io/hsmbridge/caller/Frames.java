@@ -1,0 +1,80 @@
+package io.hsmbridge.caller;
+
+import java.lang.StackWalker.StackFrame;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Walks the stack of the current thread, and says whose a frame is. Walks are lazy. */
+final class Frames {
+
+  private static final StackWalker WALKER =
+      StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+
+  private static final List<String> OWN = List.of("io.hsmbridge.", "com.amazonaws.cloudhsm.jce.");
+  private static final List<String> JDK_MODULES = List.of("java.", "jdk.");
+  private static final List<String> JCA =
+      List.of("java.security.", "javax.crypto.", "sun.security.jca.");
+
+  /** It is in a package of JCA, but calls JCA like any program, to deserialize a key. */
+  static final String KEY_REP = "java.security.KeyRep";
+
+  private Frames() {}
+
+  /** Walks all frames, the nearest first. */
+  static <T> T walk(Function<Stream<StackFrame>, T> search) {
+    return WALKER.walk(search);
+  }
+
+  /** Walks from the frame that has called hsmbridge, so that our own calls change no count. */
+  static <T> T walkFromCaller(Function<Stream<StackFrame>, T> search) {
+    return walk(frames -> search.apply(frames.dropWhile(Frames::isOwn)));
+  }
+
+  /** Returns whether the frame that has called hsmbridge matches; false if Python has called. */
+  static boolean isCaller(Predicate<StackFrame> wanted) {
+    return walkFromCaller(frames -> frames.limit(1).anyMatch(wanted));
+  }
+
+  /** Returns whether any frame matches, at whatever depth. */
+  static boolean contains(Predicate<StackFrame> wanted) {
+    return walk(frames -> frames.anyMatch(wanted));
+  }
+
+  static boolean isOwn(StackFrame frame) {
+    return startsWithAny(frame.getClassName(), OWN);
+  }
+
+  static boolean isOfJdk(StackFrame frame) {
+    String module = frame.getDeclaringClass().getModule().getName();
+    return module != null && startsWithAny(module, JDK_MODULES);
+  }
+
+  /** Returns whether a frame may stand between a provider and the code that uses it. */
+  static boolean isOfJca(StackFrame frame) {
+    return startsWithAny(frame.getClassName(), JCA) && !frame.getClassName().equals(KEY_REP);
+  }
+
+  static boolean isOfTls(StackFrame frame) {
+    return frame.getClassName().startsWith("sun.security.ssl.");
+  }
+
+  /** Returns whether a frame is JCA's loop that gives a key to one provider after the other. */
+  static boolean isChoiceByKey(StackFrame frame) {
+    return isOfJca(frame) && frame.getMethodName().equals("chooseProvider");
+  }
+
+  static boolean is(StackFrame frame, Class<?> type, String method) {
+    return frame.getDeclaringClass() == type && frame.getMethodName().equals(method);
+  }
+
+  static boolean startsWithAny(String name, List<String> prefixes) {
+    for (String prefix : prefixes) {
+      if (name.startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,35 @@
+package io.hsmbridge.caller;
+
+import java.util.Arrays;
+
+/**
+ * What keytool and jarsigner are doing. Their messages do not tell: they may be in any language.
+ */
+public final class JdkTools {
+
+  private static final String KEYTOOL = "sun.security.tools.keytool.Main";
+  private static final String JARSIGNER = "sun.security.tools.jarsigner.Main";
+
+  private JdkTools() {}
+
+  /** Returns whether keytool is carrying out {@code -keypasswd}. */
+  public static boolean isChangingKeyPassword() {
+    return isIn(KEYTOOL, "doChangeKeyPasswd");
+  }
+
+  /** Returns whether jarsigner is reporting that its alias has no certificate. */
+  public static boolean isRefusingAlias() {
+    return isIn(JARSIGNER, "getAliasInfo") && isIn(JARSIGNER, "error");
+  }
+
+  /** Returns whether a thread is still in keytool. While the JVM ends, that means an error. */
+  public static boolean isInKeytool(Thread thread) {
+    return Arrays.stream(thread.getStackTrace())
+        .anyMatch(frame -> frame.getClassName().equals(KEYTOOL));
+  }
+
+  private static boolean isIn(String tool, String method) {
+    return Frames.contains(
+        frame -> frame.getClassName().equals(tool) && frame.getMethodName().equals(method));
+  }
+}

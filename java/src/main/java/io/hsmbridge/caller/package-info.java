@@ -1,0 +1,10 @@
+/**
+ * Questions about the caller that only the stack can answer. No other package reads the stack, or
+ * knows a private name of the JDK.
+ *
+ * <p>A new JDK may change an answer without an error. So the tests in {@code tests/provider/caller}
+ * ask each question on each JDK.
+ *
+ * <p>Internal: it may change in any release.
+ */
+package io.hsmbridge.caller;
