@@ -4,8 +4,8 @@ import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.LoginAdvice;
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
@@ -386,7 +386,7 @@ public final class Connection {
   }
 
   public synchronized void login(Credentials credentials) throws LoginException {
-    String line = RunFile.exists() ? CallSite.current().line() : "";
+    String line = TestProperties.exists() ? CallSite.current().line() : "";
     boolean isRestart = Restarts.isRepeated("login " + line);
     try {
       if (isRestart && new ExplicitLogin(credentials.user(), line).equals(explicitLogin)) {

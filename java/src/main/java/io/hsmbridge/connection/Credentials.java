@@ -1,6 +1,6 @@
 package io.hsmbridge.connection;
 
-import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.run.TestLocator;
@@ -59,7 +59,7 @@ public final class Credentials implements AutoCloseable {
 
   /** In a test, the environment is that of production, and not that of the developer's terminal. */
   private static Optional<Credentials> ofEnvironment() {
-    Optional<RunFile> file = TestLocator.fileInForce();
+    Optional<TestProperties> file = TestLocator.fileInForce();
     if (file.isEmpty()) {
       return of(System::getenv).map(Credentials::orFromRawEnvironment);
     }

@@ -2,8 +2,8 @@ package io.hsmbridge.connection;
 
 import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.JvmWide;
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.context.TestProperties;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +32,7 @@ final class Restarts {
    */
   static boolean isRepeated(String step) {
     Optional<String> test = RunningTests.innermost();
-    if (test.isEmpty() || !RunFile.exists()) {
+    if (test.isEmpty() || !TestProperties.exists()) {
       return false;
     }
 

@@ -10,36 +10,36 @@ public final class LoginAdvice {
     if (RunningTests.hasAnnotationLoggedIn()) {
       return " @CloudHsmTest has set them, and has registered a provider. If the program logs in"
           + " itself, create src/test/resources/"
-          + RunFile.NAME
+          + TestProperties.NAME
           + ": hsmbridge then does neither. See docs/testing.md.";
     }
-    return RunFile.find()
-        .flatMap(RunFile::environmentLogin)
+    return TestProperties.find()
+        .flatMap(TestProperties::environmentLogin)
         .map(
             user ->
                 " If production sets no HSM_USER, remove environment-login from "
-                    + RunFile.NAME
+                    + TestProperties.NAME
                     + ".")
         .orElse("");
   }
 
   /** Says how a test gets production's variables. */
   public static String forMissingLogin() {
-    return RunFile.find()
+    return TestProperties.find()
         .filter(file -> file.environmentLogin().isEmpty())
         .map(
             file ->
                 " In a test, the line `environment-login = USER` in "
-                    + RunFile.NAME
+                    + TestProperties.NAME
                     + " stands for those variables.")
         .orElse("");
   }
 
   /** Says where a test's users come from. */
   public static String forWrongPassword() {
-    return RunFile.exists()
+    return TestProperties.exists()
         ? " Each login of a test needs a line `user.NAME = PASSWORD` in "
-            + RunFile.NAME
+            + TestProperties.NAME
             + ". Quotes and # in it are a part of the password."
         : "";
   }

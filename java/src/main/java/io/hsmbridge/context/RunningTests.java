@@ -49,7 +49,7 @@ public final class RunningTests {
 
   /** Returns whether a check follows each test, so that the engine counts anew for each. */
   public static boolean areChecked() {
-    return annotatedHome().isPresent() || !RUNNING.isEmpty() && RunFile.exists();
+    return annotatedHome().isPresent() || !RUNNING.isEmpty() && TestProperties.exists();
   }
 
   /** Returns the number of checks so far. What happens between two of them is one test's. */
@@ -82,7 +82,7 @@ public final class RunningTests {
 
   /** Returns whether an annotation has registered a provider, and has set the login. */
   public static boolean hasAnnotationLoggedIn() {
-    return annotatedHome().isPresent() && !RunFile.exists();
+    return annotatedHome().isPresent() && !TestProperties.exists();
   }
 
   /** Sets what must happen before the program creates its next provider; null cancels it. */

@@ -1,7 +1,7 @@
 package io.hsmbridge.locate;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.socket.LocalEndpoint;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
@@ -142,7 +142,7 @@ record Home(Path folder) {
           + ", which has no HSM. Correct that property, or remove it.";
     }
     return "This test has no HSM. Create the file src/test/resources/"
-        + RunFile.NAME
+        + TestProperties.NAME
         + ", which may be empty, or annotate the test with @CloudHsmTest; see docs/testing.md.";
   }
 

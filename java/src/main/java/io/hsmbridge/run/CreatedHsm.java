@@ -1,8 +1,8 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.Shape;
 import io.hsmbridge.context.Switches;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.locate.Locator;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,10 +29,12 @@ public final class CreatedHsm {
     return create(List.of(options), Switches.NONE);
   }
 
-  /** Creates an HSM with the users of the {@link RunFile}, if any. Each check includes it. */
+  /**
+   * Creates an HSM with the users of the {@link TestProperties}, if any. Each check includes it.
+   */
   public static CreatedHsm of(Shape shape) throws IOException {
     List<String> options = new ArrayList<>(shape.options());
-    Map<String, String> users = RunFile.find().map(RunFile::users).orElse(Map.of());
+    Map<String, String> users = TestProperties.find().map(TestProperties::users).orElse(Map.of());
     users.forEach((name, password) -> options.add("--user=" + name + "=" + password));
 
     CreatedHsm hsm = create(options, shape.switches());

@@ -1,7 +1,7 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.Switches;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.RefusalTexts;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,10 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
   public enum Form {
     /** The file, which applies under every runner. */
     FILE(
-        "add to " + RunFile.NAME, "accept.%s = REASON", "expect.%s = REASON", "configure-jce = %s"),
+        "add to " + TestProperties.NAME,
+        "accept.%s = REASON",
+        "expect.%s = REASON",
+        "configure-jce = %s"),
 
     /** The annotations of a test or its class. */
     ANNOTATIONS(
@@ -88,7 +91,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
    */
   public AssertionError asError(Form form, Throwable thrown) {
     List<String> paragraphs = new ArrayList<>(List.of(text));
-    Form ofSwitches = RunFile.exists() ? Form.FILE : form;
+    Form ofSwitches = TestProperties.exists() ? Form.FILE : form;
     Switches.namedIn(text)
         .map(ofSwitches.configure::formatted)
         .ifPresent(line -> paragraphs.add(ofSwitches.advice("production has this switch", line)));
@@ -126,7 +129,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
    */
   private static String advice(String condition, Form form, Function<Form, String> line) {
     String advice = form.advice(condition, line.apply(form));
-    if (form == Form.ANNOTATIONS && RunFile.exists()) {
+    if (form == Form.ANNOTATIONS && TestProperties.exists()) {
       advice +=
           "\n"
               + Form.FILE.advice(

@@ -1,7 +1,7 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.context.TestProperties;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -43,13 +43,13 @@ public final class RunChecks {
   }
 
   /**
-   * Judges a test as the {@link RunFile} says, unless an annotation has it judged. It costs nothing
-   * until a test has used an HSM.
+   * Judges a test as the {@link TestProperties} says, unless an annotation has it judged. It costs
+   * nothing until a test has used an HSM.
    *
    * @throws IllegalStateException as {@link RunHsm#get} and {@link #check}
    */
   public static Optional<Failure> checkByFile(String test) {
-    if (RunningTests.annotatedHome().isPresent() || !RunFile.exists()) {
+    if (RunningTests.annotatedHome().isPresent() || !TestProperties.exists()) {
       return Optional.empty();
     }
 
@@ -61,7 +61,7 @@ public final class RunChecks {
       return Optional.empty();
     }
 
-    String failOn = RunFile.find().orElseThrow().failOn();
+    String failOn = TestProperties.find().orElseThrow().failOn();
     return check(test, failOn, RunHsm.get(), List.of());
   }
 }

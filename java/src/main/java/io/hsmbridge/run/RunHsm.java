@@ -1,7 +1,7 @@
 package io.hsmbridge.run;
 
 import io.hsmbridge.context.JvmWide;
-import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.TestProperties;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -9,7 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The HSM that the {@link RunFile} describes. Its first use creates it, and it ends with the JVM.
+ * The HSM that the {@link TestProperties} describes. Its first use creates it, and it ends with the
+ * JVM.
  */
 public final class RunHsm {
 
@@ -33,13 +34,13 @@ public final class RunHsm {
   public static CreatedHsm get() {
     synchronized (ANSWER) {
       if (ANSWER.get() == null) {
-        ANSWER.set(create(RunFile.find().orElseThrow()).answer());
+        ANSWER.set(create(TestProperties.find().orElseThrow()).answer());
       }
       return new CreatedHsm(ANSWER.get());
     }
   }
 
-  private static CreatedHsm create(RunFile file) {
+  private static CreatedHsm create(TestProperties file) {
     try {
       CreatedHsm hsm = CreatedHsm.of(file.shape());
       declare(hsm, file);
@@ -52,7 +53,7 @@ public final class RunHsm {
     }
   }
 
-  private static void declare(CreatedHsm hsm, RunFile file) throws IOException {
+  private static void declare(CreatedHsm hsm, TestProperties file) throws IOException {
     try {
       hsm.control().accept(file.accepted());
       hsm.control().expect(file.expected());

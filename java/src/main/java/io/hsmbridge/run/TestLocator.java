@@ -2,8 +2,8 @@ package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.caller.Calls;
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Identification;
 import io.hsmbridge.locate.Locator;
@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Leads each provider of a test to the test's HSM, under the {@link RunFile} or an annotation. All
- * other programs go straight to {@link Locator}.
+ * Leads each provider of a test to the test's HSM, under the {@link TestProperties} or an
+ * annotation. All other programs go straight to {@link Locator}.
  */
 public final class TestLocator {
 
@@ -69,12 +69,13 @@ public final class TestLocator {
   }
 
   /** Returns the file if it describes the HSM that new providers get, and so their environment. */
-  public static Optional<RunFile> fileInForce() {
-    return applies() && !hasChosenAnother() ? RunFile.find() : Optional.empty();
+  public static Optional<TestProperties> fileInForce() {
+    return applies() && !hasChosenAnother() ? TestProperties.find() : Optional.empty();
   }
 
   private static boolean applies() {
-    return (RunningTests.annotatedHome().isPresent() || RunFile.exists()) && !Locator.isHosted();
+    return (RunningTests.annotatedHome().isPresent() || TestProperties.exists())
+        && !Locator.isHosted();
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.Shape;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.fixture.JvmState;
 import io.hsmbridge.fixture.LocalHsm;
 import io.hsmbridge.run.CreatedHsm;
@@ -152,7 +152,7 @@ final class ManagedHsm {
       makeCurrent();
       JvmState jvm = checkpoints.pop().jvm;
       // With the file, providers and properties are the program's, which may set them only once.
-      if (!RunFile.exists()) {
+      if (!TestProperties.exists()) {
         rollBack(jvm);
       }
       control().restore();
@@ -213,7 +213,7 @@ final class ManagedHsm {
 
   /** Returns whether tests have had the file's cluster and another, each with its own providers. */
   static boolean hasOtherThanRunHsm() {
-    return RunFile.exists() && ALL.stream().anyMatch(each -> each != ofRun);
+    return TestProperties.exists() && ALL.stream().anyMatch(each -> each != ofRun);
   }
 
   void close() {

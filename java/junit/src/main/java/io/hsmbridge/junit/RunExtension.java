@@ -1,6 +1,6 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
@@ -31,7 +31,7 @@ public final class RunExtension
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
     Class<?> type = parameter.getParameter().getType();
     return (type == TestHsm.class || type == TemporaryHsm.class)
-        && RunFile.exists()
+        && TestProperties.exists()
         && Settings.of(context).isEmpty();
   }
 

@@ -1,7 +1,7 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.testing.TemporaryHsm;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,7 +91,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     }
 
     // Without the file, nobody judges the tests between annotated ones.
-    if (scope.outer.isEmpty() && !RunFile.exists()) {
+    if (scope.outer.isEmpty() && !TestProperties.exists()) {
       scope.hsm.check("", FailOn.NEVER, List.of());
     }
     if (!scope.isSetUpByFramework()) {
@@ -125,7 +125,9 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   /** Returns whether beans are created after this scope opens. Their keys must not be undone. */
   private boolean isSetUpByFramework() {
     return owner == Owner.SPRING
-        || owner != Owner.THIS_SCOPE && RunFile.exists() && Framework.of(context).isPresent();
+        || owner != Owner.THIS_SCOPE
+            && TestProperties.exists()
+            && Framework.of(context).isPresent();
   }
 
   /** Returns the HSMs of the scopes around this one. */

@@ -3,9 +3,9 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 import static org.junit.platform.commons.support.AnnotationSupport.findRepeatableAnnotations;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.Shape;
 import io.hsmbridge.context.Switches;
+import io.hsmbridge.context.TestProperties;
 import java.lang.reflect.AnnotatedElement;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -37,10 +37,10 @@ record Settings(
 
   /** Returns those of the file, or else the defaults. */
   static Settings ofRun() {
-    return RunFile.find().map(Settings::of).orElse(DEFAULTS);
+    return TestProperties.find().map(Settings::of).orElse(DEFAULTS);
   }
 
-  private static Settings of(RunFile file) {
+  private static Settings of(TestProperties file) {
     FailOn failOn = FailOn.of(file.failOn());
     return new Settings(Optional.empty(), file.shape(), failOn, file.accepted(), file.expected());
   }
@@ -64,7 +64,7 @@ record Settings(
     }
 
     // Without the file, a declaration alone gives a test no HSM.
-    boolean applies = RunFile.exists() ? !settings.equals(ofRun) : settings.test.isPresent();
+    boolean applies = TestProperties.exists() ? !settings.equals(ofRun) : settings.test.isPresent();
     return applies ? Optional.of(settings) : Optional.empty();
   }
 
@@ -72,7 +72,7 @@ record Settings(
     Shape named = shapeOf(annotation);
 
     // Tests without the file rely on an annotation to replace the one around it.
-    boolean hasFile = RunFile.exists();
+    boolean hasFile = TestProperties.exists();
     boolean isBare =
         named.equals(Shape.DEFAULT)
             && annotation.failOn() == FailOn.DEFAULT
@@ -125,6 +125,6 @@ record Settings(
 
   /** Returns whether these describe the HSM of the file. */
   boolean describeRunHsm() {
-    return RunFile.exists() && shape.equals(ofRun().shape);
+    return TestProperties.exists() && shape.equals(ofRun().shape);
   }
 }

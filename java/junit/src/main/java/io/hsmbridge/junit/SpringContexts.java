@@ -3,8 +3,8 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotatedMethods;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.Shape;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.run.Failure;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -122,7 +122,7 @@ final class SpringContexts implements ContextCustomizerFactory {
     if (own.isPresent()) {
       return new Customizer(own.get().shape());
     }
-    return RunFile.exists() ? new OnRunHsm() : null;
+    return TestProperties.exists() ? new OnRunHsm() : null;
   }
 
   private static List<Class<?>> fromOutside(Class<?> type) {

@@ -1,6 +1,6 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.junit.RunExtension;
 import java.util.ServiceLoader;
 import org.junit.jupiter.api.extension.Extension;
@@ -25,7 +25,7 @@ final class Autodetection implements LauncherDiscoveryListener {
   @Override
   public void launcherDiscoveryStarted(LauncherDiscoveryRequest request) {
     boolean isChosenByProject = request.getConfigurationParameters().get(ENABLED).isPresent();
-    if (RunFile.exists() && !isChosenByProject && findsOnlyOurs()) {
+    if (TestProperties.exists() && !isChosenByProject && findsOnlyOurs()) {
       System.setProperty(ENABLED, "true");
       System.setProperty(INCLUDE, RunExtension.class.getName());
     }

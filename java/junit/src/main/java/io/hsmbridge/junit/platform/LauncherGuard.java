@@ -1,6 +1,6 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.TestProperties;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestPlan;
 
@@ -22,7 +22,7 @@ public final class LauncherGuard implements TestExecutionListener {
     if (TestExecutionListener.class.getResource("LauncherSessionListener.class") == null) {
       // Not the console: that Surefire shows only what goes to System.err.
       System.err.println("hsmbridge: WARNING: " + TOO_OLD);
-      if (RunFile.exists()) {
+      if (TestProperties.exists()) {
         throw new IllegalStateException(TOO_OLD);
       }
     }

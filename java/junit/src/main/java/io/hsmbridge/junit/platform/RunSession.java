@@ -1,6 +1,6 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.RunFile;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.run.TestLocator;
 import java.util.List;
@@ -44,7 +44,7 @@ public final class RunSession implements LauncherSessionListener {
   }
 
   private static void checkSetUp() {
-    if (RunFile.find().isPresent()) {
+    if (TestProperties.find().isPresent()) {
       ProviderJar.requireOurs();
       if (TestLocator.fileInForce().isEmpty()) {
         Console.warn(BYPASSED);
@@ -66,7 +66,7 @@ public final class RunSession implements LauncherSessionListener {
 
   /** A project without the file may have had such tests before it got this version. */
   private void failOrWarn(String message) {
-    if (RunFile.exists()) {
+    if (TestProperties.exists()) {
       failures.add(message);
     } else {
       Console.warn(message);

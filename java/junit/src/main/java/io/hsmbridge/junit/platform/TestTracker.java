@@ -1,7 +1,7 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.RunFile;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.text.Quoting;
@@ -70,7 +70,7 @@ final class TestTracker implements TestExecutionListener {
       if (failedForFinding.remove(test.getUniqueId())) {
         atEnd.accept(nameOf(test) + PASSED_WHEN_REPEATED);
       }
-    } else if (hasFinding && RunFile.exists()) {
+    } else if (hasFinding && TestProperties.exists()) {
       failedForFinding.add(test.getUniqueId());
     }
   }

@@ -18,8 +18,10 @@ import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses a {@link RunFile}. A mistake is an {@link IllegalArgumentException} with a clause. */
-final class RunFileParser {
+/**
+ * Parses a {@link TestProperties}. A mistake is an {@link IllegalArgumentException} with a clause.
+ */
+final class TestPropertiesParser {
 
   /** Those that end with a dot are followed by the name of a user or a finding. */
   private static final List<String> KEYS =
@@ -35,7 +37,8 @@ final class RunFileParser {
           "expect.",
           "fail-on");
 
-  private static final List<String> LEVELS = List.of(RunFile.DEFAULT_LEVEL, "fails", "never");
+  private static final List<String> LEVELS =
+      List.of(TestProperties.DEFAULT_LEVEL, "fails", "never");
 
   /** Web pages and chats put it into the lines that people copy. */
   private static final char NO_BREAK_SPACE = '\u00a0';
@@ -48,7 +51,7 @@ final class RunFileParser {
   /** The values by their keys, which have the spelling of {@link #KEYS}. */
   private final Map<String, String> values = new LinkedHashMap<>();
 
-  RunFileParser(byte[] content) throws IOException {
+  TestPropertiesParser(byte[] content) throws IOException {
     String text = withSlashesInTwin(decode(content).replace(NO_BREAK_SPACE, ' '));
 
     // Properties knows neither the order of its keys, nor that one stands twice.
@@ -106,7 +109,7 @@ final class RunFileParser {
             .formatted(Quoting.printable(given), nearest));
   }
 
-  RunFile parse(String place) {
+  TestProperties parse(String place) {
     Shape shape =
         new Shape(
             Shape.DEFAULT.asAws(),
@@ -119,7 +122,7 @@ final class RunFileParser {
     Optional<String> login =
         Optional.of(word("environment-login").toLowerCase(Locale.ROOT))
             .filter(name -> !name.isEmpty());
-    return new RunFile(
+    return new TestProperties(
         place, shape, users(login), login, named("accept."), named("expect."), failOn());
   }
 

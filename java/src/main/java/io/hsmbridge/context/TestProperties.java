@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param expected the same for expected refusals
  * @param failOn {@code may-fail}, {@code fails} or {@code never}
  */
-public record RunFile(
+public record TestProperties(
     String place,
     Shape shape,
     Map<String, String> users,
@@ -35,9 +35,9 @@ public record RunFile(
   /** A class loader that cannot see the file gets it from one that can. */
   private static final AtomicReference<URL> FOUND = JvmWide.value("file", AtomicReference::new);
 
-  private static final ClassLoader OWN_LOADER = RunFile.class.getClassLoader();
+  private static final ClassLoader OWN_LOADER = TestProperties.class.getClassLoader();
 
-  private static volatile RunFile parsed;
+  private static volatile TestProperties parsed;
 
   static {
     lookIn(OWN_LOADER);
@@ -64,17 +64,17 @@ public record RunFile(
    *
    * @throws IllegalStateException if it cannot be read, or has a mistake
    */
-  public static Optional<RunFile> find() {
+  public static Optional<TestProperties> find() {
     if (parsed == null && exists()) {
       parsed = read(FOUND.get());
     }
     return Optional.ofNullable(parsed);
   }
 
-  private static RunFile read(URL file) {
+  private static TestProperties read(URL file) {
     String place = NAME + " (" + file + ")";
     try (InputStream stream = file.openStream()) {
-      return new RunFileParser(Text.read(stream)).parse(place);
+      return new TestPropertiesParser(Text.read(stream)).parse(place);
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalStateException(place + " cannot be used: " + Quoting.reason(e) + ".");
     }

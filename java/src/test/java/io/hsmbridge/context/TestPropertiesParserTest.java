@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class RunFileParserTest {
+class TestPropertiesParserTest {
 
   private static final String FILE =
       """
@@ -33,17 +33,17 @@ class RunFileParserTest {
       fail-on = fails
       """;
 
-  private static RunFile parse(byte[] content) throws IOException {
-    return new RunFileParser(content).parse("the file");
+  private static TestProperties parse(byte[] content) throws IOException {
+    return new TestPropertiesParser(content).parse("the file");
   }
 
-  private static RunFile parse(String text) throws IOException {
+  private static TestProperties parse(String text) throws IOException {
     return parse(text.getBytes(UTF_8));
   }
 
   @Test
   void readsEachKey() throws IOException {
-    RunFile file = parse(FILE);
+    TestProperties file = parse(FILE);
 
     List<Path> twin = List.of(Path.of("src/test/production"), Path.of("keys.json"));
     Switches switches =
@@ -63,7 +63,7 @@ class RunFileParserTest {
 
   @Test
   void anEmptyFileNamesNothing() throws IOException {
-    RunFile file = parse("");
+    TestProperties file = parse("");
 
     assertEquals(Shape.DEFAULT, file.shape());
     assertEquals("may-fail", file.failOn());
