@@ -82,7 +82,7 @@ public final class Observer {
 
   /** Records that the provider itself refuses a call because of a rule of CloudHSM. */
   public void refused(String name, String detail, Work work) {
-    tellOrDoubt(engine -> engine.recordRefusal(name, detail, place(), work));
+    sendOrRecordOlderDaemon(engine -> engine.recordRefusal(name, detail, place(), work));
   }
 
   /** Gives the engine the place of a call that it may have recorded as a refusal. */
@@ -191,7 +191,7 @@ public final class Observer {
 
     String place = place();
     long subject = hasOtherIv ? 0 : 1;
-    tellOrDoubt(engine -> engine.noteRequest("new-iv", subject, 0, place));
+    sendOrRecordOlderDaemon(engine -> engine.noteRequest("new-iv", subject, 0, place));
     return () -> tell(engine -> engine.noteRequest("iv", subject, 0, place));
   }
 
@@ -204,7 +204,7 @@ public final class Observer {
   }
 
   /** Sends what a verdict must not miss; a daemon that is too old for it records that instead. */
-  private void tellOrDoubt(Consumer<Engine> message) {
+  private void sendOrRecordOlderDaemon(Consumer<Engine> message) {
     if (!tell(message)) {
       found("older-daemon", "", "", Work.NONE, ExceptionMapping::unchecked);
     }
