@@ -22,7 +22,7 @@ QUEUE = "Unexpected error with the Provider: The HSM could not queue the request
 
 @pytest.fixture
 def errors(jvm: Jvm) -> Any:
-    return java("io.hsmbridge.engine.ExceptionMapping")
+    return java("io.hsmbridge.connection.ExceptionMapping")
 
 
 def refusal(code: int) -> Any:

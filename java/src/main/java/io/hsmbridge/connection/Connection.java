@@ -7,7 +7,6 @@ import io.hsmbridge.context.LoginAdvice;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Work;

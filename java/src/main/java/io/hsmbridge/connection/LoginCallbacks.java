@@ -3,7 +3,6 @@ package io.hsmbridge.connection;
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import com.amazonaws.cloudhsm.jce.jni.UserType;
 import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
-import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
 import java.security.AuthProvider;

@@ -3,7 +3,6 @@ package io.hsmbridge.connection;
 import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;

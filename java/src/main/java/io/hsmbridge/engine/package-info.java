@@ -1,7 +1,6 @@
 /**
  * The operations of an HSM as messages to Python, and their errors. Java calls Python only through
- * {@link io.hsmbridge.engine.Engine}, and only {@link io.hsmbridge.engine.ExceptionMapping} turns a
- * return code into an exception of JCA.
+ * {@link io.hsmbridge.engine.Engine}.
  *
  * <p>Internal: it may change in any release.
  */

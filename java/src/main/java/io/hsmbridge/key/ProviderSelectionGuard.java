@@ -1,7 +1,7 @@
 package io.hsmbridge.key;
 
 import io.hsmbridge.caller.KeyRead;
-import io.hsmbridge.engine.ExceptionMapping;
+import io.hsmbridge.connection.ExceptionMapping;
 import java.security.InvalidKeyException;
 import java.security.interfaces.ECPrivateKey;
 import java.util.ArrayList;

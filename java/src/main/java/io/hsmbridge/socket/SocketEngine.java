@@ -2,7 +2,6 @@ package io.hsmbridge.socket;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.MessageReader;
@@ -67,7 +66,9 @@ public final class SocketEngine extends Engine {
       return engine;
     } catch (IOException e) {
       String message = "No daemon answers at " + endpoint + ": " + Quoting.reason(e) + ".";
-      throw ExceptionMapping.withCause(new HsmException(ReturnCodes.DEVICE_REMOVED, message), e);
+      HsmException failure = new HsmException(ReturnCodes.DEVICE_REMOVED, message);
+      failure.initCause(e);
+      throw failure;
     }
   }
 

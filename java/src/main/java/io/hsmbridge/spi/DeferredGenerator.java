@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
-import io.hsmbridge.engine.ExceptionMapping;
+import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.software.OwnProvider;
 import java.security.GeneralSecurityException;

@@ -1,8 +1,8 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.connection.JvmEnvironment;
-import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Work;
 import io.hsmbridge.text.Quoting;

@@ -2,9 +2,9 @@ package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;

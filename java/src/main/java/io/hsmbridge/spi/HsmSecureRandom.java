@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.caller.Calls;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.ExceptionMapping;
+import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.software.Software;

@@ -2,10 +2,10 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.connection.JvmEnvironment;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Work;

@@ -1,7 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.ExceptionMapping;
+import io.hsmbridge.connection.ExceptionMapping;
 import java.security.InvalidAlgorithmParameterException;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.hsmbridge.engine;
+package io.hsmbridge.connection;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.AccountAlreadyLoggedInException;
 import com.amazonaws.cloudhsm.jce.jni.exception.AccountLockedException;
@@ -11,6 +11,8 @@ import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import io.hsmbridge.context.LoginAdvice;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.ReturnCodes;
 import java.io.IOException;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;

@@ -1,4 +1,4 @@
-package io.hsmbridge.engine;
+package io.hsmbridge.connection;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -16,6 +16,8 @@ import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
+import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.ReturnCodes;
 import java.security.InvalidParameterException;
 import java.util.function.Function;
 import java.util.stream.Stream;
