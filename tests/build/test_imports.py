@@ -118,3 +118,15 @@ def test_only_one_java_package_reads_the_stack():
     sources = [source for folder in ("src", "*/src") for source in ROOT.glob(f"java/{folder}/main/**/*.java")]
 
     assert {source.parent.name for source in sources if reading.search(java_code(source))} == {"caller"}
+
+
+def test_only_the_class_that_chooses_the_environment_knows_the_fixtures():
+    fixtures = {f"io.hsmbridge.{name}" for name in ("context", "run", "fixture", "testing")}
+    knowing = [
+        source.stem
+        for source in SOURCES.rglob("*.java")
+        if ".".join(source.parent.relative_to(SOURCES).parts) not in fixtures
+        and fixtures & set(JAVA_PACKAGE.findall(java_code(source)))
+    ]
+
+    assert knowing == ["Environments"]

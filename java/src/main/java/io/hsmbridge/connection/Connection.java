@@ -3,20 +3,16 @@ package io.hsmbridge.connection;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.caller.CallSite;
-import io.hsmbridge.context.LoginAdvice;
-import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Work;
+import io.hsmbridge.environment.Environment.Problem;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
-import io.hsmbridge.run.TestLocator;
 import java.io.IOException;
 import java.lang.ref.Reference;
-import java.nio.file.Path;
 import java.security.Provider;
 import java.util.Locale;
 import java.util.Map;
@@ -46,7 +42,7 @@ public final class Connection {
   /** Null until a deferred connection is open. It is set last, and so publishes the next two. */
   private volatile SharedSession session;
 
-  private JvmEnvironment environment;
+  private JvmFindings jvmFindings;
   private boolean hasLimits;
   private volatile String systemUser;
   private ExplicitLogin explicitLogin;
@@ -66,7 +62,7 @@ public final class Connection {
   private Connection(Locator.Result found, ClusterConfig cluster) {
     this.cluster = cluster;
     this.deferred = null;
-    this.environment = new JvmEnvironment(found.finding());
+    this.jvmFindings = new JvmFindings(found.finding());
     this.hasLimits = appliesLimits(found.engine());
     this.session = new SharedSession(found);
     Connections.add(this);
@@ -82,16 +78,20 @@ public final class Connection {
     return new Connection(new DeferredOpening(provider));
   }
 
-  /** Opens a session with the default HSM, see {@link TestLocator}. */
+  /** Opens a session with the default HSM, see {@link Environment#openSession}. */
   public static Connection open() throws IOException, ProviderInitializationException {
-    return new Connection(TestLocator.find(null, null), null);
+    return new Connection(openSession(null, null), null);
   }
 
-  /** Opens a session with a test's HSM, and logs in for the next provider. */
-  public static Connection forFixture(Path home, String user, String password)
-      throws IOException, ProviderInitializationException, LoginException {
-    Connection connection =
-        new Connection(Locator.findInTestHome(home, ClusterConfig.NONE, null), null);
+  private static Locator.Result openSession(ClusterConfig cluster, LogConfig logging)
+      throws IOException, ProviderInitializationException {
+    return Environments.choose().openSession(cluster, logging);
+  }
+
+  /** Returns a connection with a new session, which logs in as a user and as nobody else. */
+  public static Connection loggedIn(Locator.Result session, String user, String password)
+      throws LoginException {
+    Connection connection = new Connection(session, null);
     connection.useOwnLogin();
     try (Credentials credentials = new Credentials(user, password.toCharArray())) {
       connection.loginOnce(credentials, "");
@@ -105,8 +105,8 @@ public final class Connection {
    */
   public static Connection forCluster(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException, LoginException {
-    RunningTests.prepare();
-    Connection connection = new Connection(TestLocator.find(cluster, logging), cluster);
+    Environments.choose().beforeNewProvider();
+    Connection connection = new Connection(openSession(cluster, logging), cluster);
     connection.useSystemLogin();
     return connection;
   }
@@ -147,7 +147,7 @@ public final class Connection {
    */
   public static Connection forNewProvider()
       throws IOException, ProviderInitializationException, LoginException {
-    RunningTests.prepare();
+    Environments.choose().beforeNewProvider();
 
     Connection lent = LENT.getAndSet(null);
     if (lent != null && (lent.ownLogin || lent.isForOwnProvider)) {
@@ -204,7 +204,7 @@ public final class Connection {
       return;
     }
     Connection opened = deferred.open();
-    environment = opened.environment;
+    jvmFindings = opened.jvmFindings;
     hasLimits = opened.hasLimits;
     systemUser = opened.systemUser;
     session = opened.session;
@@ -271,14 +271,12 @@ public final class Connection {
     return observer;
   }
 
-  /**
-   * Reports the findings in a provider's environment to the engine, on the provider's first use.
-   */
-  public void reportEnvironment(Provider provider) {
+  /** Reports the findings about a provider's JVM to the engine, on the provider's first use. */
+  public void reportJvm(Provider provider) {
     if (!isOpen()) {
       return;
     }
-    environment.report(
+    jvmFindings.report(
         provider,
         deferred != null && deferred.isAsService(),
         (name, detail) -> observer.found(name, detail, "", Work.NONE, ExceptionMapping::unchecked));
@@ -380,13 +378,14 @@ public final class Connection {
     }
     if (systemUser != null) {
       throw new IllegalStateException(
-          "Explict login unavailable using system credentials." + LoginAdvice.forSystemLogin());
+          "Explict login unavailable using system credentials."
+              + Environments.current().adviceAfter(Problem.LOGIN_BESIDE_SYSTEM_LOGIN));
     }
   }
 
   public synchronized void login(Credentials credentials) throws LoginException {
-    String line = TestProperties.exists() ? CallSite.current().line() : "";
-    boolean isRestart = Restarts.isRepeated("login " + line);
+    String line = CallSite.current().line();
+    boolean isRestart = Environments.current().isRestart("login " + line);
     try {
       if (isRestart && new ExplicitLogin(credentials.user(), line).equals(explicitLogin)) {
         verify(credentials);
@@ -412,7 +411,7 @@ public final class Connection {
   /** Tries a login in another session, because beans of an earlier start may still use this one. */
   private void verify(Credentials credentials) throws LoginException {
     try {
-      Engine other = TestLocator.find(cluster, null).engine();
+      Engine other = openSession(cluster, null).engine();
       try {
         credentials.passTo(other::login);
       } finally {
@@ -435,7 +434,7 @@ public final class Connection {
   public synchronized void logout() throws LoginException {
     try {
       if (session.leave()) {
-        session = new SharedSession(TestLocator.find(null, null));
+        session = new SharedSession(openSession(null, null));
       } else {
         engine().logout();
       }

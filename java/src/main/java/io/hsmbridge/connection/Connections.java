@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 
-/** All connections of this JVM, for the fixtures: a provider may outlive its HSM. */
+/** All connections of this JVM, because a provider may outlive its HSM. */
 public final class Connections {
 
   private static final Set<Connection> ALL = Collections.newSetFromMap(new WeakHashMap<>());

@@ -1,9 +1,7 @@
 package io.hsmbridge.connection;
 
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
-import io.hsmbridge.run.TestLocator;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
 import java.nio.ByteBuffer;
@@ -11,7 +9,6 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -57,16 +54,11 @@ public final class Credentials implements AutoCloseable {
     return ofEnvironment().or(() -> CredentialsFile.find().flatMap(Credentials::ofFile));
   }
 
-  /** In a test, the environment is that of production, and not that of the developer's terminal. */
   private static Optional<Credentials> ofEnvironment() {
-    Optional<TestProperties> file = TestLocator.fileInForce();
-    if (file.isEmpty()) {
-      return of(System::getenv).map(Credentials::orFromRawEnvironment);
-    }
-    Map<String, String> passwords = file.get().users();
-    return file.get()
-        .environmentLogin()
-        .map(user -> new Credentials(user, passwords.get(user).toCharArray()));
+    return Environments.current()
+        .loginVariables()
+        .map(variables -> of(variables::get))
+        .orElseGet(() -> of(System::getenv).map(Credentials::orFromRawEnvironment));
   }
 
   private static Optional<Credentials> ofFile(CredentialsFile file) {

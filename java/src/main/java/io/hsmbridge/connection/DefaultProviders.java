@@ -1,7 +1,7 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.caller.CallSite;
-import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.environment.Environment;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -13,7 +13,8 @@ public final class DefaultProviders {
   private static final long NEVER = -1;
 
   /**
-   * The number of checks when the program last created one. Each test may, as a new program would.
+   * The number of the test in which the program last created one. Each test may, as a new program
+   * would.
    */
   private static final AtomicLong CREATED = new AtomicLong(NEVER);
 
@@ -29,8 +30,9 @@ public final class DefaultProviders {
       return;
     }
 
-    boolean isOfOneProgram = CallSite.current().isOutsideTests() || RunningTests.areChecked();
-    long now = RunningTests.checks();
+    Environment environment = Environments.current();
+    boolean isOfOneProgram = CallSite.current().isOutsideTests() || environment.judgesEachTest();
+    long now = environment.testNumber();
     if (isOfOneProgram && CREATED.getAndSet(now) == now && !isRestart) {
       connection.recordFinding("second-provider", "");
     }

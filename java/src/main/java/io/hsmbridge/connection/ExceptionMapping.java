@@ -9,10 +9,9 @@ import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
-import io.hsmbridge.context.LoginAdvice;
-import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.environment.Environment.Problem;
 import java.io.IOException;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
@@ -30,11 +29,6 @@ import javax.security.auth.login.LoginException;
 /** Converts refusals of the engine into the exceptions that JCA specifies; nothing else does. */
 public final class ExceptionMapping {
 
-  private static final String UNDONE_KEY =
-      " @CloudHsmTest removes the keys that a test has created. If a static field or a bean keeps"
-          + " such a key, write @CloudHsmTest(rollback = false): it then stays until the class ends."
-          + " To keep it for all classes, use hsmbridge.properties without the annotation.";
-
   private ExceptionMapping() {}
 
   /** Maps a refusal of login or logout; throws if the HSM is busy. */
@@ -43,7 +37,7 @@ public final class ExceptionMapping {
       return new FailedLoginException(
           "Incorrect credentials are passed for this operation: Incorrect authentication credentials. "
               + e.getMessage()
-              + LoginAdvice.forWrongPassword(),
+              + adviceAfter(Problem.WRONG_PASSWORD),
           e);
     }
     if (e.code() == ReturnCodes.PIN_LOCKED) {
@@ -165,7 +159,7 @@ public final class ExceptionMapping {
     if (code == ReturnCodes.USER_NOT_LOGGED_IN) {
       return new AuthenticationException(
           "Log in first: set HSM_USER and HSM_PASSWORD, or call login() on the provider."
-              + LoginAdvice.forMissingLogin(),
+              + adviceAfter(Problem.NO_LOGIN),
           AuthenticationExceptionCause.UNAUTHENTICATED,
           e);
     }
@@ -194,11 +188,10 @@ public final class ExceptionMapping {
     }
 
     if (e.isMissingKey()) {
-      String advice = RunningTests.annotatedHome().isPresent() ? UNDONE_KEY : "";
-
       // Another thread or program has destroyed the key. Programs drop a cached key on this class
       // and these words.
-      return new KeyUsageException("Key not found. " + message + advice, e);
+      return new KeyUsageException(
+          "Key not found. " + message + adviceAfter(Problem.MISSING_KEY), e);
     }
 
     if (code == ReturnCodes.PIN_INCORRECT || code == ReturnCodes.PIN_LOCKED) {
@@ -222,6 +215,10 @@ public final class ExceptionMapping {
       return new ProviderException(message, e);
     }
     return new InternalException(withAwsPrefix(e), e);
+  }
+
+  private static String adviceAfter(Problem problem) {
+    return Environments.current().adviceAfter(problem);
   }
 
   /** Puts AWS's words before a message about the connection with the HSM. */

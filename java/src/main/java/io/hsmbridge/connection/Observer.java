@@ -1,7 +1,6 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.caller.CallSite;
-import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.RefusalTexts;
@@ -178,7 +177,7 @@ public final class Observer {
    */
   public Runnable madeIv(boolean hasOtherIv) {
     long now = System.nanoTime();
-    long test = RunningTests.checks();
+    long test = Environments.current().testNumber();
     if (now - ivsSince > TimeUnit.SECONDS.toNanos(1) || test != testOfIvs) {
       ivsSince = now;
       testOfIvs = test;
@@ -198,7 +197,8 @@ public final class Observer {
     tell(
         engine -> {
           CallSite site = CallSite.current();
-          engine.noteRequest(request, subject, site.path(RunningTests.areChecked()), site.place());
+          long path = site.path(Environments.current().judgesEachTest());
+          engine.noteRequest(request, subject, path, site.place());
         });
   }
 

@@ -31,8 +31,12 @@ final class SharedSession {
     engine = found.engine();
     engine.onRefusal(Observer::locateRefusal);
     terms = found.terms();
-    // A daemon's session ends with its sockets, which need no code of this jar to be closed.
-    if (!(engine instanceof SocketEngine)) {
+
+    if (engine instanceof SocketEngine socket) {
+      // A test that is judged gets the remedy with its failure.
+      socket.logRemediesUnless(() -> Environments.current().judgesEachTest());
+    } else {
+      // A daemon's session ends with its sockets, which need no code of this jar to be closed.
       Janitor.whenUnreachable(this, engine::close);
     }
   }

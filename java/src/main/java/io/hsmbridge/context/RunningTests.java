@@ -1,7 +1,6 @@
 package io.hsmbridge.context;
 
 import io.hsmbridge.caller.Runners;
-import java.nio.file.Path;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -16,8 +15,6 @@ public final class RunningTests {
 
   private static final AtomicLong CHECKS = JvmWide.value("checks", AtomicLong::new);
   private static final AtomicLong FAILED_CHECKS = JvmWide.value("failed checks", AtomicLong::new);
-  private static final AtomicReference<Path> ANNOTATED_HOME =
-      JvmWide.value("annotated home", AtomicReference::new);
   private static final AtomicReference<Runnable> PREPARATION =
       JvmWide.value("preparation", AtomicReference::new);
 
@@ -47,11 +44,6 @@ public final class RunningTests {
     return !RUNNING.isEmpty() || Runners.isCalling();
   }
 
-  /** Returns whether a check follows each test, so that the engine counts anew for each. */
-  public static boolean areChecked() {
-    return annotatedHome().isPresent() || !RUNNING.isEmpty() && TestProperties.exists();
-  }
-
   /** Returns the number of checks so far. What happens between two of them is one test's. */
   public static long checks() {
     return CHECKS.get();
@@ -68,21 +60,6 @@ public final class RunningTests {
 
   public static void countFailedCheck() {
     FAILED_CHECKS.incrementAndGet();
-  }
-
-  /** Returns the home of the HSM that an annotation has given the running test. */
-  public static Optional<Path> annotatedHome() {
-    return Optional.ofNullable(ANNOTATED_HOME.get());
-  }
-
-  /** Sets that home; null ends it. */
-  public static void setAnnotatedHome(Path home) {
-    ANNOTATED_HOME.set(home);
-  }
-
-  /** Returns whether an annotation has registered a provider, and has set the login. */
-  public static boolean hasAnnotationLoggedIn() {
-    return annotatedHome().isPresent() && !TestProperties.exists();
   }
 
   /** Sets what must happen before the program creates its next provider; null cancels it. */

@@ -30,7 +30,11 @@ public record TestProperties(
     String failOn) {
 
   public static final String NAME = "hsmbridge.properties";
-  public static final String DEFAULT_LEVEL = "may-fail";
+
+  static final String DEFAULT_LEVEL = "may-fail";
+  static final TestProperties DEFAULTS =
+      new TestProperties(
+          "", Shape.DEFAULT, Map.of(), Optional.empty(), Map.of(), Map.of(), DEFAULT_LEVEL);
 
   /** A class loader that cannot see the file gets it from one that can. */
   private static final AtomicReference<URL> FOUND = JvmWide.value("file", AtomicReference::new);
@@ -51,7 +55,7 @@ public record TestProperties(
   }
 
   /** Returns whether this JVM has the file. */
-  public static boolean exists() {
+  static boolean exists() {
     ClassLoader ofThread = Thread.currentThread().getContextClassLoader();
     if (ofThread != OWN_LOADER) {
       lookIn(ofThread);
@@ -59,16 +63,12 @@ public record TestProperties(
     return FOUND.get() != null;
   }
 
-  /**
-   * Returns the file, if this JVM has one.
-   *
-   * @throws IllegalStateException if it cannot be read, or has a mistake
-   */
-  public static Optional<TestProperties> find() {
-    if (parsed == null && exists()) {
+  /** Returns the file, which must exist. */
+  static TestProperties ofFile() {
+    if (parsed == null) {
       parsed = read(FOUND.get());
     }
-    return Optional.ofNullable(parsed);
+    return parsed;
   }
 
   private static TestProperties read(URL file) {

@@ -3,7 +3,7 @@ package io.hsmbridge.launcher;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.connection.JvmEnvironment;
+import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.connection.ReplaceableProvider;
 import java.io.IOException;
 import java.security.Provider;
@@ -27,7 +27,7 @@ public final class HostedProvider {
    */
   public static Provider register(boolean first, boolean systemLogin, boolean replaceable)
       throws IOException, ProviderInitializationException, LoginException {
-    JvmEnvironment.generatesForKeytool = first;
+    JvmFindings.generatesForKeytool = first;
     Provider present = Security.getProvider(CloudHsmProvider.PROVIDER_NAME);
     if (present instanceof CloudHsmProvider) {
       if (first) {

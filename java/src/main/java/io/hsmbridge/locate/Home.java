@@ -1,7 +1,5 @@
 package io.hsmbridge.locate;
 
-import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.socket.LocalEndpoint;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
@@ -104,7 +102,7 @@ record Home(Path folder) {
   }
 
   /** Returns the advice for a home whose daemon does not answer. */
-  String remedy() {
+  String remedy(Locator.EmptyHomeRemedy ifEmpty) {
     Path address = endpoint().file();
     if (Files.exists(address) && !Files.isWritable(address)) {
       return "Choose a home of your own with HSMBRIDGE_HOME, or have the owner of "
@@ -122,28 +120,16 @@ record Home(Path folder) {
           + folder
           + " belong to clusters.";
     }
-    if (RunningTests.isCallerATest()) {
-      return remedyInTest();
-    }
+    return ifEmpty.of(folder).orElseGet(this::remedyOfInit);
+  }
+
+  private String remedyOfInit() {
     return "Run "
         + command("init")
         + ": there is no HSM in "
         + folder
         + " yet. "
         + Rules.error("no_login");
-  }
-
-  /** A lasting HSM is no remedy for a test, because nobody would judge it. */
-  private String remedyInTest() {
-    if (Variables.HOME.isProperty()) {
-      return Variables.HOME
-          + " names "
-          + folder
-          + ", which has no HSM. Correct that property, or remove it.";
-    }
-    return "This test has no HSM. Create the file src/test/resources/"
-        + TestProperties.NAME
-        + ", which may be empty, or annotate the test with @CloudHsmTest; see docs/testing.md.";
   }
 
   private String command(String verb) {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.logging.Level;
 
 /**
@@ -38,6 +39,13 @@ public final class Locator {
    */
   public record Result(Engine engine, List<Object> terms, String finding) {}
 
+  /** Replaces the advice to run {@code hsmbridge init}. */
+  @FunctionalInterface
+  public interface EmptyHomeRemedy {
+    /** Returns the remedy for a home that has no HSM; nothing for the usual one. */
+    Optional<String> of(Path home);
+  }
+
   /**
    * Opens a session with the HSM.
    *
@@ -49,6 +57,12 @@ public final class Locator {
    *     and the attempts
    */
   public static Result find(ClusterConfig cluster, LogConfig logging)
+      throws IOException, ProviderInitializationException {
+    return find(cluster, logging, home -> Optional.empty());
+  }
+
+  /** The same, with another remedy for a home that has no HSM. */
+  public static Result find(ClusterConfig cluster, LogConfig logging, EmptyHomeRemedy ifEmpty)
       throws IOException, ProviderInitializationException {
     ClusterConfig wanted = cluster == null ? ClusterConfig.NONE : cluster;
     if (isHosted()) {
@@ -85,7 +99,7 @@ public final class Locator {
     Route route;
     if (config.servers().isEmpty()) {
       HsmChoice choice = HsmChoice.of(home, wanted.identifier(), identifier);
-      route = Route.toHome(choice.home(), file, identifier);
+      route = Route.toHome(choice.home(), file, identifier, ifEmpty);
       identifier = choice.identifier();
     } else {
       TlsRemedy remedy =
@@ -107,7 +121,8 @@ public final class Locator {
    * configured. No variable takes part, and the cluster must have no servers; otherwise as {@link
    * #find}.
    */
-  public static Result findInTestHome(Path folder, ClusterConfig wanted, LogConfig logging)
+  public static Result findInTestHome(
+      Path folder, ClusterConfig wanted, LogConfig logging, EmptyHomeRemedy ifEmpty)
       throws IOException, ProviderInitializationException {
     Home home = new Home(folder);
     ConfigFile file = ConfigFile.read(configurationIn(folder), "");
@@ -118,7 +133,7 @@ public final class Locator {
     ClusterConfig config =
         wanted.orElse(Objects.requireNonNullElse(file.cluster(null), ClusterConfig.NONE));
     HsmChoice choice = HsmChoice.of(home, wanted.identifier(), null);
-    Route route = Route.toHome(choice.home(), file, wanted.identifier());
+    Route route = Route.toHome(choice.home(), file, wanted.identifier(), ifEmpty);
     return open(
         route,
         new ClientOptions(config.retries(), choice.identifier(), config.rulesWithSwitches()),

@@ -29,7 +29,9 @@ record Route(Endpoint endpoint, List<String> skipped, Function<IOException, Stri
   }
 
   /** Returns the route to the daemon of a home; the configuration file may be null. */
-  static Route toHome(Home home, ConfigFile file, String identifier) throws IOException {
+  static Route toHome(
+      Home home, ConfigFile file, String identifier, Locator.EmptyHomeRemedy ifEmpty)
+      throws IOException {
     List<String> skipped = new ArrayList<>(List.of(NOT_HOSTED));
     skipped.add("the configuration file " + whySkipped(home, file, identifier));
 
@@ -40,7 +42,9 @@ record Route(Endpoint endpoint, List<String> skipped, Function<IOException, Stri
     }
 
     return new Route(
-        autostart ? new OnDemandEndpoint(daemon, home) : daemon, skipped, failure -> home.remedy());
+        autostart ? new OnDemandEndpoint(daemon, home) : daemon,
+        skipped,
+        failure -> home.remedy(ifEmpty));
   }
 
   private static String whySkipped(Home home, ConfigFile file, String identifier) {

@@ -87,16 +87,17 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
   /**
    * Returns the error of the test, with the declarations that would make it pass.
    *
+   * @param forms those that the test can use, the nearest first
    * @param thrown the exception that has ended the test, which becomes the cause; or null
    */
-  public AssertionError asError(Form form, Throwable thrown) {
+  public AssertionError asError(List<Form> forms, Throwable thrown) {
     List<String> paragraphs = new ArrayList<>(List.of(text));
-    Form ofSwitches = TestProperties.exists() ? Form.FILE : form;
+    Form ofSwitches = forms.get(forms.size() - 1);
     Switches.namedIn(text)
         .map(ofSwitches.configure::formatted)
         .ifPresent(line -> paragraphs.add(ofSwitches.advice("production has this switch", line)));
     if (!names.isEmpty()) {
-      declarationFor(names.get(0), form, thrown).ifPresent(paragraphs::add);
+      declarationFor(names.get(0), forms, thrown).ifPresent(paragraphs::add);
     }
     return new AssertionError(String.join("\n\n", paragraphs), ShortCause.of(thrown));
   }
@@ -105,12 +106,12 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
    * Accepting lifts only the strict mode's refusals, and changes the path of a program that catches
    * one. Expecting does not help a test that the refusal has ended.
    */
-  private Optional<String> declarationFor(String name, Form form, Throwable thrown) {
+  private Optional<String> declarationFor(String name, List<Form> forms, Throwable thrown) {
     boolean isRefused = refusals.contains(name);
     if (isRefused && thrown == null) {
       String condition =
           "the program is meant to meet this refusal, as a probe or a negative test is";
-      return Optional.of(advice(condition, form, each -> each.expect.formatted(name)));
+      return Optional.of(advice(condition, forms, each -> each.expect.formatted(name)));
     }
 
     boolean isLifted =
@@ -121,19 +122,18 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
       return Optional.empty();
     }
     return Optional.of(
-        advice("this does no harm in your production", form, each -> each.accept.formatted(name)));
+        advice("this does no harm in your production", forms, each -> each.accept.formatted(name)));
   }
 
   /**
    * Any test can be the first to run the start-up code, so only the file can declare its findings.
    */
-  private static String advice(String condition, Form form, Function<Form, String> line) {
-    String advice = form.advice(condition, line.apply(form));
-    if (form == Form.ANNOTATIONS && TestProperties.exists()) {
+  private static String advice(String condition, List<Form> forms, Function<Form, String> line) {
+    Form nearest = forms.get(0);
+    String advice = nearest.advice(condition, line.apply(nearest));
+    for (Form wider : forms.subList(1, forms.size())) {
       advice +=
-          "\n"
-              + Form.FILE.advice(
-                  "that holds for all tests, or for start-up code", line.apply(Form.FILE));
+          "\n" + wider.advice("that holds for all tests, or for start-up code", line.apply(wider));
     }
     return advice;
   }

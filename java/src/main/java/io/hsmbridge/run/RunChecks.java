@@ -1,7 +1,8 @@
 package io.hsmbridge.run;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
+import io.hsmbridge.run.Failure.Form;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -22,10 +23,10 @@ public final class RunChecks {
    * @throws IllegalStateException if the command does not answer
    */
   public static Optional<Failure> check(
-      String test, String failOn, CreatedHsm own, List<CreatedHsm> allowed) {
+      String test, String failOn, LocalHsm own, List<LocalHsm> allowed) {
     String names =
         Stream.concat(Stream.of(own), allowed.stream())
-            .map(CreatedHsm::name)
+            .map(hsm -> hsm.control().name())
             .collect(Collectors.joining(" "));
     try {
       HsmCommand.ENDPOINTS.values().forEach(endpoint -> HsmCommand.addUses(endpoint.apply("uses")));
@@ -43,25 +44,34 @@ public final class RunChecks {
   }
 
   /**
-   * Judges a test as the {@link TestProperties} says, unless an annotation has it judged. It costs
-   * nothing until a test has used an HSM.
+   * Judges a test as the file says, unless an annotation has it judged. It costs nothing until a
+   * test has used an HSM.
    *
-   * @throws IllegalStateException as {@link RunHsm#get} and {@link #check}
+   * @throws IllegalStateException as {@link OpenHsms#ofRun} and {@link #check}
    */
-  public static Optional<Failure> checkByFile(String test) {
-    if (RunningTests.annotatedHome().isPresent() || !TestProperties.exists()) {
+  public static Optional<Failure> checkByFile(LoginMode mode, String test) {
+    if (mode == LoginMode.FIXTURE || OpenHsms.annotatedHome().isPresent()) {
       return Optional.empty();
     }
 
-    Optional<String> error = RunHsm.takeError();
+    Optional<String> error = OpenHsms.takeRunError();
     if (error.isPresent()) {
       return error.map(Failure::of);
     }
-    if (!RunHsm.isWanted()) {
+    if (!OpenHsms.isRunHsmWanted()) {
       return Optional.empty();
     }
+    return check(test, mode.properties().failOn(), OpenHsms.ofRun(), List.of());
+  }
 
-    String failOn = TestProperties.find().orElseThrow().failOn();
-    return check(test, failOn, RunHsm.get(), List.of());
+  /** Judges a test that asks for it, and returns the error with the declarations that apply. */
+  public static Optional<AssertionError> checkOnRequest(String test, LocalHsm hsm) {
+    Optional<Failure> failure = check(test, hsm.mode().properties().failOn(), hsm, List.of());
+    if (hsm.kind() == LocalHsm.Kind.TEMPORARY) {
+      return failure.map(each -> new AssertionError(each.text()));
+    }
+
+    List<Form> forms = List.of(hsm.mode() == LoginMode.PROGRAM ? Form.FILE : Form.ANNOTATIONS);
+    return failure.map(each -> each.asError(forms, null));
   }
 }

@@ -2,8 +2,6 @@ package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.caller.Calls;
-import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Identification;
 import io.hsmbridge.locate.Locator;
@@ -16,37 +14,48 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/**
- * Leads each provider of a test to the test's HSM, under the {@link TestProperties} or an
- * annotation. All other programs go straight to {@link Locator}.
- */
+/** Leads each provider of a test to the test's HSM, and never to a server of production. */
 public final class TestLocator {
 
   private TestLocator() {}
 
-  /** Opens a session, as {@link Locator#find} does. */
-  public static Locator.Result find(ClusterConfig cluster, LogConfig logging)
+  /** Opens a session as {@link Locator#find} does, if the file or an annotation has an HSM. */
+  static Locator.Result findTestHsm(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
-    if (!applies()) {
-      requireNoEarlyDialling(cluster);
-      return Locator.find(cluster, logging);
-    }
-
     ClusterConfig wanted = Objects.requireNonNullElse(cluster, ClusterConfig.NONE);
     Optional<Path> ofCa = Identification.testHomeOf(wanted);
     if (ofCa.isPresent()) {
-      return Locator.findInTestHome(ofCa.get(), wanted.withServers(List.of()), logging);
+      return findIn(ofCa.get(), wanted, logging);
     }
 
     List<Server> own = OwnServers.in(wanted);
     if (!own.isEmpty()) {
-      return Locator.find(wanted.withServers(own), logging);
+      return find(wanted.withServers(own), logging);
     }
 
     if (hasChosenAnother()) {
-      return Locator.find(wanted.servers().isEmpty() ? wanted : wanted.withoutAddress(), logging);
+      return find(wanted.servers().isEmpty() ? wanted : wanted.withoutAddress(), logging);
     }
-    return Locator.findInTestHome(testHome(), wanted.withServers(List.of()), logging);
+    return findIn(testHome(), wanted, logging);
+  }
+
+  /** Opens a session with the HSM in a test's home, whatever servers the cluster has. */
+  static Locator.Result findIn(Path home, ClusterConfig cluster, LogConfig logging)
+      throws IOException, ProviderInitializationException {
+    return Locator.findInTestHome(
+        home, cluster.withServers(List.of()), logging, TestAdvice::forEmptyHome);
+  }
+
+  /** Opens a session as {@link Locator#find} does, if neither has an HSM for it. */
+  static Locator.Result findOtherHsm(ClusterConfig cluster, LogConfig logging)
+      throws IOException, ProviderInitializationException {
+    requireNoEarlyDialling(cluster);
+    return find(cluster, logging);
+  }
+
+  private static Locator.Result find(ClusterConfig cluster, LogConfig logging)
+      throws IOException, ProviderInitializationException {
+    return Locator.find(cluster, logging, TestAdvice::forEmptyHome);
   }
 
   /**
@@ -68,14 +77,9 @@ public final class TestLocator {
     }
   }
 
-  /** Returns the file if it describes the HSM that new providers get, and so their environment. */
-  public static Optional<TestProperties> fileInForce() {
-    return applies() && !hasChosenAnother() ? TestProperties.find() : Optional.empty();
-  }
-
-  private static boolean applies() {
-    return (RunningTests.annotatedHome().isPresent() || TestProperties.exists())
-        && !Locator.isHosted();
+  /** Returns whether new providers get another HSM than the file or the annotation describes. */
+  public static boolean isBypassed() {
+    return Locator.isHosted() || hasChosenAnother();
   }
 
   /**
@@ -83,7 +87,7 @@ public final class TestLocator {
    * names that of its test. Other variables may be left from the developer's own work.
    */
   private static boolean hasChosenAnother() {
-    Optional<Path> home = RunningTests.annotatedHome();
+    Optional<Path> home = OpenHsms.annotatedHome();
     if (home.isEmpty() && Identification.inheritedTestHome().isPresent()) {
       return true;
     }
@@ -98,7 +102,7 @@ public final class TestLocator {
 
   private static Path testHome() throws ProviderInitializationException {
     try {
-      return RunningTests.annotatedHome().orElseGet(() -> RunHsm.get().home());
+      return OpenHsms.annotatedHome().orElseGet(() -> OpenHsms.ofRun().home());
     } catch (IllegalStateException e) {
       throw new ProviderInitializationException(e.getMessage(), null);
     }

@@ -1,7 +1,6 @@
 package io.hsmbridge.socket;
 
 import io.hsmbridge.caller.Calls;
-import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.Method;
@@ -16,7 +15,7 @@ final class RefusalLog {
 
   private RefusalLog() {}
 
-  static void log(Method method, HsmException refusal) {
+  static void log(Method method, HsmException refusal, boolean withRemedy) {
     // A signature that does not match is a result.
     if (refusal.code() == ReturnCodes.SIGNATURE_INVALID) {
       return;
@@ -24,12 +23,8 @@ final class RefusalLog {
     // A refused export makes getEncoded() return null, which Tomcat and the JDK take as an answer.
     Level level = method == Method.EXPORT ? Level.WARNING : Level.SEVERE;
     String call = Calls.ofApi().orElse(method.toString());
-    Log.LOGGER.log(level, "%s: 0x%08x %s".formatted(call, refusal.code(), textOf(refusal)));
-  }
-
-  /** A test that is judged gets the remedy with its failure. */
-  private static String textOf(HsmException refusal) {
     String message = refusal.getMessage();
-    return RunningTests.areChecked() ? RefusalTexts.withoutStrictMode(message) : message;
+    String text = withRemedy ? message : RefusalTexts.withoutStrictMode(message);
+    Log.LOGGER.log(level, "%s: 0x%08x %s".formatted(call, refusal.code(), text));
   }
 }

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 
@@ -40,6 +41,7 @@ public final class SocketEngine extends Engine {
   private final SessionKeeper sessions;
   private final LinkPool pool;
   private volatile String closeReason;
+  private volatile BooleanSupplier omitsRemedies = () -> false;
 
   private SocketEngine(Endpoint endpoint, ClientOptions options) {
     this.endpoint = endpoint;
@@ -70,6 +72,11 @@ public final class SocketEngine extends Engine {
       failure.initCause(e);
       throw failure;
     }
+  }
+
+  /** Leaves the strict mode's remedies out of the log while a condition holds. */
+  public void logRemediesUnless(BooleanSupplier condition) {
+    omitsRemedies = condition;
   }
 
   @Override
@@ -134,7 +141,7 @@ public final class SocketEngine extends Engine {
         throw new HsmException(ReturnCodes.SESSION_CLOSED, closeReason);
       }
       if (logsRefusals) {
-        RefusalLog.log(method, e);
+        RefusalLog.log(method, e, !omitsRemedies.getAsBoolean());
       }
       throw e;
     }

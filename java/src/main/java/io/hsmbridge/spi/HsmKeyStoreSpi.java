@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
-import io.hsmbridge.connection.JvmEnvironment;
+import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Work;
 import io.hsmbridge.text.Quoting;
@@ -167,7 +167,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
               + " `hsmbridge keys` lists them, and"
               + " `hsmbridge key set-attribute --filter key-reference=0x… --name label --value NEW` renames one.");
     }
-    if (all.size() > 1 && JvmEnvironment.TOOL.isEmpty()) {
+    if (all.size() > 1 && JvmFindings.TOOL.isEmpty()) {
       connection.recordFinding(
           "one-label-for-a-pair",
           "",

@@ -3,7 +3,7 @@ package io.hsmbridge.spi;
 import io.hsmbridge.caller.JdkTools;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
-import io.hsmbridge.connection.JvmEnvironment;
+import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
@@ -69,7 +69,7 @@ final class KeyStoreEntrySetter {
     if (chain != null && chain.length > 0) {
       certificates.put(alias, key instanceof PrivateKey, List.of(chain));
     }
-    if (JvmEnvironment.TOOL.equals("keytool") && JdkTools.isChangingKeyPassword()) {
+    if (JvmFindings.TOOL.equals("keytool") && JdkTools.isChangingKeyPassword()) {
       System.err.println(
           "Warning: -keypasswd changes nothing. The key \""
               + Quoting.printable(alias)
@@ -80,8 +80,8 @@ final class KeyStoreEntrySetter {
   }
 
   <E extends Exception> void reportEcInTool(Key key, Function<HsmException, E> exception) throws E {
-    if (!JvmEnvironment.TOOL.isEmpty() && key instanceof ECPrivateKey) {
-      connection.recordFinding("keytool-ec", JvmEnvironment.TOOL, exception);
+    if (!JvmFindings.TOOL.isEmpty() && key instanceof ECPrivateKey) {
+      connection.recordFinding("keytool-ec", JvmFindings.TOOL, exception);
     }
   }
 
@@ -131,7 +131,7 @@ final class KeyStoreEntrySetter {
     if (label.isEmpty()) {
       requireFree(alias);
       reportTypeInKeytool(key);
-      String finding = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
+      String finding = JvmFindings.generatesForKeytool ? "keytool-inside" : "key-without-label";
       connection.recordFinding(
           finding, Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
       key.relabel(alias);
@@ -219,7 +219,7 @@ final class KeyStoreEntrySetter {
 
   /** Reports a new key of a type that keytool does not bring into AWS's HSM. */
   private void reportTypeInKeytool(Key key) throws KeyStoreException {
-    if (!JvmEnvironment.TOOL.equals("keytool")) {
+    if (!JvmFindings.TOOL.equals("keytool")) {
       return;
     }
 

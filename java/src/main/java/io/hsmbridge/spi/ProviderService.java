@@ -101,7 +101,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       }
     }
 
-    connection.reportEnvironment(getProvider());
+    connection.reportJvm(getProvider());
     Object spi = row.factory().create(connection);
     observe(spi, finding != null && isNeeded);
     return spi;

@@ -1,7 +1,9 @@
 package io.hsmbridge.testing;
 
 import io.hsmbridge.caller.CallSite;
-import io.hsmbridge.fixture.LocalHsm;
+import io.hsmbridge.fixture.Fixtures;
+import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.RunChecks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Provider;
@@ -49,7 +51,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    * @throws IllegalStateException for a wrong option, and as {@link #TemporaryHsm()} does
    */
   public TemporaryHsm(String... options) {
-    this(LocalHsm.temporary(caller(), options));
+    this(Fixtures.temporary(caller(), options));
   }
 
   TemporaryHsm(LocalHsm hsm) {
@@ -76,7 +78,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
 
   @Override
   public Provider provider() {
-    return hsm.provider();
+    return Fixtures.providerOf(hsm);
   }
 
   /**
@@ -85,37 +87,37 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    * @return an absolute path; set {@code HSMBRIDGE_HOME} to it for programs that the test starts
    */
   public Path home() {
-    return hsm.created().home();
+    return hsm.home();
   }
 
   @Override
   public String user() {
-    return hsm.created().user();
+    return hsm.user();
   }
 
   @Override
   public String password() {
-    return hsm.created().password();
+    return hsm.password();
   }
 
   @Override
   public String adminPassword() {
-    return hsm.created().adminPassword();
+    return hsm.adminPassword();
   }
 
   @Override
   public String host() {
-    return hsm.created().control().endpoint().host();
+    return hsm.control().endpoint().host();
   }
 
   @Override
   public int port() {
-    return hsm.created().control().endpoint().port();
+    return hsm.control().endpoint().port();
   }
 
   @Override
   public Path caFile() {
-    return hsm.created().control().endpoint().caFile();
+    return hsm.control().endpoint().caFile();
   }
 
   /**
@@ -126,7 +128,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public Path pkcs11Library() {
-    return hsm.created().control().pkcs11Library();
+    return hsm.control().pkcs11Library();
   }
 
   /**
@@ -136,7 +138,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void assertNoFindings() {
-    Optional<AssertionError> error = hsm.check(caller());
+    Optional<AssertionError> error = RunChecks.checkOnRequest(caller(), hsm);
     if (error.isPresent()) {
       throw error.get();
     }
@@ -149,7 +151,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void reset() {
-    hsm.created().control().reset();
+    hsm.control().reset();
   }
 
   /**
@@ -159,7 +161,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public Map<String, Long> operations(String label) {
-    return hsm.created().control().operations(label);
+    return hsm.control().operations(label);
   }
 
   /**
@@ -169,7 +171,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void fault(String... options) {
-    hsm.created().control().fault(options);
+    hsm.control().fault(options);
   }
 
   /**
@@ -179,7 +181,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public Outcome drill(Drill drill, Drill.Program program) {
-    return hsm.created().control().drill(drill, program::call, Outcome::new);
+    return hsm.control().drill(drill, program::call, Outcome::new);
   }
 
   /**
@@ -189,7 +191,7 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public String report() {
-    return hsm.created().control().report();
+    return hsm.control().report();
   }
 
   /**
@@ -200,6 +202,6 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
    */
   @Override
   public void close() {
-    hsm.close();
+    Fixtures.close(hsm);
   }
 }

@@ -1,6 +1,7 @@
 package io.hsmbridge.testing;
 
-import io.hsmbridge.fixture.LocalHsm;
+import io.hsmbridge.fixture.Fixtures;
+import io.hsmbridge.run.LocalHsm;
 import java.nio.file.Path;
 import java.security.Provider;
 import java.util.Map;
@@ -21,7 +22,8 @@ public interface TestHsm {
   static TestHsm current() {
     String none =
         "This test has no HSM. Create the file src/test/resources/hsmbridge.properties, which may be empty.";
-    return new TemporaryHsm(LocalHsm.current().orElseThrow(() -> new IllegalStateException(none)));
+    LocalHsm hsm = Fixtures.ofNewProviders().orElseThrow(() -> new IllegalStateException(none));
+    return hsm.facade(TemporaryHsm.class, () -> new TemporaryHsm(hsm));
   }
 
   /**

@@ -6,44 +6,32 @@ import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
-import java.lang.reflect.Method;
 import java.security.Provider;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.extension.AfterAllCallback;
-import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
-import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
-import org.junit.jupiter.api.extension.ParameterResolver;
-import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
-import org.opentest4j.TestAbortedException;
 
 /**
  * Ties a {@link Scope} to each class and test with annotations of this package. Which callback
  * comes first depends on the life cycle of the instance and on JUnit's release, so each of them
  * enters it.
  */
-final class CloudHsmExtension
+final class CloudHsmExtension extends JudgingExtension
     implements ExecutionCondition,
         BeforeAllCallback,
         TestInstancePreConstructCallback,
         TestTemplateInvocationContextProvider,
-        BeforeEachCallback,
-        ParameterResolver,
-        InvocationInterceptor,
-        AfterEachCallback,
-        AfterAllCallback {
+        BeforeEachCallback {
 
   /** From JUnit 5.12 on, this makes the constructor of an instance a part of its test. */
   @Override
@@ -54,28 +42,28 @@ final class CloudHsmExtension
   /** Disables nothing. This is the only callback that comes before each framework's start. */
   @Override
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
-    if (context.getTestMethod().isEmpty() && Settings.of(context).isPresent()) {
+    if (context.getTestMethod().isEmpty() && Settings.of(mode, context).isPresent()) {
       ProviderJar.requireOurs();
-      Scope.enterOnDemand(context);
+      Scope.enterOnDemand(mode, context);
     }
     return ConditionEvaluationResult.enabled(null);
   }
 
   @Override
   public void beforeAll(ExtensionContext context) throws ClassNotFoundException {
-    Optional<Scope> scope = Scope.enter(context);
+    Optional<Scope> scope = Scope.enter(mode, context);
     if (scope.isPresent()) {
       // The first test would do this otherwise, and its end would undo the keys of static fields.
       Class<?> type = context.getRequiredTestClass();
       Class.forName(type.getName(), true, type.getClassLoader());
-      scope.get().requireNoFindings(context);
+      Findings.requireNone(check(context, null));
     }
   }
 
   @Override
   public void preConstructTestInstance(
       TestInstanceFactoryContext factory, ExtensionContext context) {
-    Scope.enter(context);
+    Scope.enter(mode, context);
   }
 
   /**
@@ -84,7 +72,7 @@ final class CloudHsmExtension
    */
   @Override
   public boolean supportsTestTemplate(ExtensionContext context) {
-    Scope.enter(context);
+    Scope.enter(mode, context);
     return false;
   }
 
@@ -96,7 +84,7 @@ final class CloudHsmExtension
 
   @Override
   public void beforeEach(ExtensionContext context) {
-    Optional<Scope> scope = Scope.enter(context);
+    Optional<Scope> scope = Scope.enter(mode, context);
 
     // Quarkus has injected its beans by now, and calls the test's methods past later interceptors.
     if (Framework.QUARKUS.runs(context)) {
@@ -109,7 +97,7 @@ final class CloudHsmExtension
     Class<?> type = parameter.getParameter().getType();
     boolean isOurs = type == TestHsm.class || type == TemporaryHsm.class;
     return (isOurs || isProvider(type) && !isForOthers(parameter))
-        && Settings.of(context).isPresent();
+        && Settings.of(mode, context).isPresent();
   }
 
   private static boolean isProvider(Class<?> type) {
@@ -136,81 +124,28 @@ final class CloudHsmExtension
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    TemporaryHsm hsm = Scope.enter(context).orElseThrow().hsm();
+    enter(context);
+    TestHsm hsm = TestHsm.current();
     return isProvider(parameter.getParameter().getType()) ? hsm.provider() : hsm;
   }
 
   @Override
-  public void interceptBeforeAllMethod(
-      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
-      throws Throwable {
-    Optional<Scope> scope = Scope.enter(context);
-    proceed(call, scope, context);
-    scope.ifPresent(each -> each.requireNoFindings(context));
+  void enter(ExtensionContext context) {
+    Scope.enter(mode, context);
   }
 
   @Override
-  public void interceptBeforeEachMethod(
-      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
-      throws Throwable {
-    proceedInTest(call, context);
+  void enterTest(ExtensionContext context) {
+    Scope.enter(mode, context).ifPresent(Scope::beginChanges);
   }
 
   @Override
-  public void interceptTestMethod(
-      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
-      throws Throwable {
-    proceedInTest(call, context);
+  Optional<AssertionError> check(ExtensionContext context, Throwable thrown) {
+    return Scope.ifOpen(context).flatMap(scope -> scope.check(context, thrown));
   }
 
   @Override
-  public void interceptTestTemplateMethod(
-      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
-      throws Throwable {
-    proceedInTest(call, context);
-  }
-
-  @Override
-  public <T> T interceptTestFactoryMethod(
-      Invocation<T> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
-      throws Throwable {
-    return proceedInTest(call, context);
-  }
-
-  /** As with JUnit's own set-up methods, nothing is undone between the tests of a factory. */
-  @Override
-  public void interceptDynamicTest(
-      Invocation<Void> call, DynamicTestInvocationContext test, ExtensionContext context)
-      throws Throwable {
-    Optional<Scope> scope = Scope.enter(context);
-    try {
-      proceed(call, scope, context);
-    } catch (AssertionError | TestAbortedException e) {
-      scope.flatMap(each -> each.check(context, null)).ifPresent(e::addSuppressed);
-      throw e;
-    }
-    scope.ifPresent(each -> each.requireNoFindings(context));
-  }
-
-  private static <T> T proceedInTest(Invocation<T> call, ExtensionContext context)
-      throws Throwable {
-    Optional<Scope> scope = Scope.enter(context);
-    scope.ifPresent(Scope::beginChanges);
-    return proceed(call, scope, context);
-  }
-
-  private static <T> T proceed(Invocation<T> call, Optional<Scope> scope, ExtensionContext context)
-      throws Throwable {
-    return Findings.proceed(call, thrown -> scope.flatMap(each -> each.check(context, thrown)));
-  }
-
-  @Override
-  public void afterEach(ExtensionContext context) {
-    Scope.ifOpen(context).ifPresent(Scope::judge);
-  }
-
-  @Override
-  public void afterAll(ExtensionContext context) {
-    Scope.ifOpen(context).ifPresent(Scope::judge);
+  Optional<AssertionError> checkAtEnd(ExtensionContext context) {
+    return Scope.ifOpen(context).flatMap(Scope::checkAtEnd);
   }
 }

@@ -1,17 +1,15 @@
 package io.hsmbridge.junit;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.Failure.Form;
 import java.lang.reflect.Method;
-import java.security.NoSuchProviderException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.InvocationInterceptor.Invocation;
-import org.opentest4j.TestAbortedException;
 
 /** Presents findings as the failure of a test, in the form that IDEs and CI pages know. */
 final class Findings {
@@ -19,11 +17,6 @@ final class Findings {
   /** A place is {@code CLASS.METHOD(FILE:LINE)}, perhaps with {@code from METHOD(FILE:LINE)}. */
   private static final Pattern FRAME =
       Pattern.compile("(?:^| from )(?:([^ (]+)\\.)?([^.(]+)\\(([^:()]+):(\\d{1,9})\\)");
-
-  private static final String NOT_REGISTERED =
-      "The tests describe several clusters, and the program must register a provider for each. If it"
-          + " does so only once, describe the cluster only in hsmbridge.properties, or give each"
-          + " class its own JVM: -DreuseForks=false in Maven, forkEvery = 1 in Gradle.";
 
   private Findings() {}
 
@@ -34,32 +27,6 @@ final class Findings {
     }
     String method = context.getTestMethod().map(each -> "." + each.getName()).orElse("");
     return context.getRequiredTestClass().getName() + method;
-  }
-
-  /**
-   * Runs the user's code. If it throws, as it does when the strict mode refuses, a finding takes
-   * the first place: it has the remedy, and many tools show only the first message.
-   *
-   * @param check returns the error of the findings, given the exception
-   */
-  static <T> T proceed(Invocation<T> call, Function<Throwable, Optional<AssertionError>> check)
-      throws Throwable {
-    try {
-      return call.proceed();
-    } catch (TestAbortedException e) {
-      throw e;
-    } catch (Exception e) {
-      if (lacksProvider(e) && ManagedHsm.hasOtherThanRunHsm()) {
-        e.addSuppressed(new IllegalStateException(NOT_REGISTERED));
-      }
-      Optional<AssertionError> finding = check.apply(e);
-      throw finding.isPresent() ? finding.get() : e;
-    }
-  }
-
-  private static boolean lacksProvider(Exception thrown) {
-    return thrown instanceof NoSuchProviderException
-        || thrown.getCause() instanceof NoSuchProviderException;
   }
 
   /** Throws an error, if there is one. */
@@ -74,8 +41,13 @@ final class Findings {
    *
    * @param thrown the exception that has ended the test, or null
    */
-  static AssertionError errorFor(Failure failure, ExtensionContext test, Throwable thrown) {
-    AssertionError error = failure.asError(Failure.Form.ANNOTATIONS, thrown);
+  static AssertionError errorFor(
+      Failure failure, LoginMode mode, ExtensionContext test, Throwable thrown) {
+    List<Form> forms =
+        mode == LoginMode.PROGRAM
+            ? List.of(Form.ANNOTATIONS, Form.FILE)
+            : List.of(Form.ANNOTATIONS);
+    AssertionError error = failure.asError(forms, thrown);
     String place = failure.places().stream().findFirst().orElse("");
     error.setStackTrace(framesOf(place, test).toArray(StackTraceElement[]::new));
     return error;

@@ -1,6 +1,9 @@
 package io.hsmbridge.junit;
 
 import io.hsmbridge.context.Shape;
+import io.hsmbridge.fixture.Fixtures;
+import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.OpenHsms;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -11,7 +14,7 @@ import java.util.Map;
  */
 final class IdleHsms {
 
-  private static final Map<Shape, ManagedHsm> BY_SHAPE = new HashMap<>();
+  private static final Map<Shape, LocalHsm> BY_SHAPE = new HashMap<>();
 
   private IdleHsms() {}
 
@@ -20,19 +23,20 @@ final class IdleHsms {
    *
    * @param test the name for findings that belong to no test
    */
-  static ManagedHsm take(Shape shape, String test) {
-    ManagedHsm idle = BY_SHAPE.remove(shape);
+  static LocalHsm take(Settings settings, String test) {
+    LocalHsm idle = BY_SHAPE.remove(settings.shape());
     if (idle == null || !idle.isOpen()) {
-      return ManagedHsm.create(shape, test);
+      return Fixtures.annotated(test, settings.mode(), settings.shape());
     }
-    idle.handOver(test);
+    OpenHsms.makeCurrent(idle);
+    idle.nameTest(test);
     return idle;
   }
 
   /** Keeps an HSM whose changes are undone, or closes it if one of its shape is idle already. */
-  static void add(ManagedHsm hsm) {
+  static void add(LocalHsm hsm) {
     if (hsm.isOpen() && BY_SHAPE.putIfAbsent(hsm.shape(), hsm) != null) {
-      hsm.close();
+      Fixtures.close(hsm);
     }
   }
 }

@@ -1,8 +1,13 @@
 package io.hsmbridge.junit;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
-import io.hsmbridge.testing.TemporaryHsm;
+import io.hsmbridge.fixture.Fixtures;
+import io.hsmbridge.run.Checkpoints;
+import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.OpenHsms;
+import io.hsmbridge.run.RunChecks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,9 +36,9 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   private final Settings settings;
   private final Optional<Scope> outer;
   private final Owner owner;
-  private final ManagedHsm hsm;
+  private final LocalHsm hsm;
 
-  private ManagedHsm.Checkpoint checkpoint;
+  private Checkpoints.Checkpoint checkpoint;
   private Optional<AssertionError> startUpError = Optional.empty();
   private boolean hasBegun;
   private boolean isJudged;
@@ -43,9 +48,9 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
    *
    * @return nothing if no {@link CloudHsmTest} applies
    */
-  static synchronized Optional<Scope> enter(ExtensionContext context) {
+  static synchronized Optional<Scope> enter(LoginMode mode, ExtensionContext context) {
     RunningTests.setPreparation(null);
-    Optional<Scope> scope = find(context);
+    Optional<Scope> scope = find(mode, context);
     scope.ifPresent(Scope::activate);
     return scope;
   }
@@ -55,8 +60,8 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
    * extension comes first and starts it. Not at once, because the class may turn out to be
    * disabled.
    */
-  static void enterOnDemand(ExtensionContext context) {
-    RunningTests.setPreparation(() -> enter(context));
+  static void enterOnDemand(LoginMode mode, ExtensionContext context) {
+    RunningTests.setPreparation(() -> enter(mode, context));
     context.getStore(SCOPES).put(Preparation.class, new Preparation());
   }
 
@@ -71,19 +76,26 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
 
   /** Returns a scope that is open already. */
   static Optional<Scope> ifOpen(ExtensionContext context) {
+    if (context.getElement().isEmpty()) {
+      return context.getParent().flatMap(Scope::ifOpen);
+    }
     return Optional.ofNullable(context.getStore(SCOPES).get(context.getUniqueId(), Scope.class));
   }
 
-  private static Optional<Scope> find(ExtensionContext context) {
+  private static Optional<Scope> find(LoginMode mode, ExtensionContext context) {
     // A dynamic test has no element, and belongs to the scope of its factory.
     if (context.getElement().isEmpty()) {
-      return context.getParent().flatMap(Scope::find);
+      return findOuter(mode, context);
     }
-    return ifOpen(context).or(() -> Settings.of(context).map(each -> open(context, each)));
+    return ifOpen(context).or(() -> Settings.of(mode, context).map(each -> open(context, each)));
+  }
+
+  private static Optional<Scope> findOuter(LoginMode mode, ExtensionContext context) {
+    return context.getParent().flatMap(parent -> find(mode, parent));
   }
 
   private static Scope open(ExtensionContext context, Settings settings) {
-    Scope scope = new Scope(context, settings, context.getParent().flatMap(Scope::find));
+    Scope scope = new Scope(context, settings, findOuter(settings.mode(), context));
     context.getStore(SCOPES).put(context.getUniqueId(), scope);
 
     if (scope.owner == Owner.SPRING && !scope.outerHsms().contains(scope.hsm)) {
@@ -91,8 +103,8 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     }
 
     // Without the file, nobody judges the tests between annotated ones.
-    if (scope.outer.isEmpty() && !TestProperties.exists()) {
-      scope.hsm.check("", FailOn.NEVER, List.of());
+    if (scope.outer.isEmpty() && settings.mode() == LoginMode.FIXTURE) {
+      scope.checkHsms("", FailOn.NEVER);
     }
     if (!scope.isSetUpByFramework()) {
       scope.beginChanges();
@@ -105,8 +117,8 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     this.settings = settings;
     this.outer = outer;
 
-    Optional<ManagedHsm> ofSpring = springHsm();
-    Optional<ManagedHsm> ofOuter = outer.map(scope -> scope.hsm).filter(this::hasShape);
+    Optional<LocalHsm> ofSpring = springHsm();
+    Optional<LocalHsm> ofOuter = outer.map(scope -> scope.hsm).filter(this::hasShape);
     if (ofSpring.isPresent()) {
       owner = Owner.SPRING;
       hsm = ofSpring.get();
@@ -115,10 +127,10 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
       hsm = ofOuter.get();
     } else if (settings.describeRunHsm()) {
       owner = Owner.RUN;
-      hsm = ManagedHsm.ofRun();
+      hsm = Fixtures.ofRun();
     } else {
       owner = Owner.THIS_SCOPE;
-      hsm = IdleHsms.take(settings.shape(), Findings.nameOf(context));
+      hsm = IdleHsms.take(settings, Findings.nameOf(context));
     }
   }
 
@@ -126,23 +138,23 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   private boolean isSetUpByFramework() {
     return owner == Owner.SPRING
         || owner != Owner.THIS_SCOPE
-            && TestProperties.exists()
+            && settings.mode() == LoginMode.PROGRAM
             && Framework.of(context).isPresent();
   }
 
   /** Returns the HSMs of the scopes around this one. */
-  private List<ManagedHsm> outerHsms() {
-    List<ManagedHsm> hsms = outer.map(Scope::outerHsms).orElseGet(ArrayList::new);
+  private List<LocalHsm> outerHsms() {
+    List<LocalHsm> hsms = outer.map(Scope::outerHsms).orElseGet(ArrayList::new);
     outer.ifPresent(scope -> hsms.add(scope.hsm));
     return hsms;
   }
 
-  private boolean hasShape(ManagedHsm other) {
-    return other.shape().equals(settings.shape());
+  private boolean hasShape(LocalHsm other) {
+    return settings.shape().equals(other.shape());
   }
 
   /** Returns the HSM of the application context, if Spring runs this class with its own HSM. */
-  private Optional<ManagedHsm> springHsm() {
+  private Optional<LocalHsm> springHsm() {
     if (!Framework.SPRING.runs(context)) {
       return Optional.empty();
     }
@@ -154,7 +166,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
       return Optional.empty();
     }
 
-    Optional<ManagedHsm> found =
+    Optional<LocalHsm> found =
         isTest
             ? outer.map(scope -> scope.hsm)
             : SpringContexts.hsmOf(context.getRequiredTestClass());
@@ -169,12 +181,8 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   }
 
   private void activate() {
-    hsm.makeCurrent();
-    hsm.declare(settings);
-  }
-
-  TemporaryHsm hsm() {
-    return hsm.temporaryHsm();
+    OpenHsms.makeCurrent(hsm);
+    settings.declareOn(hsm);
   }
 
   /** Marks the state to which the end of this scope returns. Only the first call counts. */
@@ -191,7 +199,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
             || settings.rollback()
             || isClassOnRunHsm && settings.test().isPresent();
     if (checkpoint == null && isUndone) {
-      checkpoint = hsm.save();
+      checkpoint = hsm.checkpoints().save();
     }
   }
 
@@ -208,8 +216,8 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     startUpError = Optional.empty();
 
     Optional<AssertionError> own =
-        hsm.check(Findings.nameOf(test), level(), outerHsms())
-            .map(failure -> Findings.errorFor(failure, test, thrown));
+        checkHsms(Findings.nameOf(test), level())
+            .map(failure -> Findings.errorFor(failure, settings.mode(), test, thrown));
     ofStartUp.ifPresent(
         error ->
             own.map(Throwable.class::cast)
@@ -219,11 +227,30 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   }
 
   /**
+   * Judges this scope's HSM, and what programs have done with the providers of others.
+   *
+   * @throws IllegalStateException once, if a test has closed the HSM: its findings would go unseen
+   */
+  private Optional<Failure> checkHsms(String test, FailOn failOn) {
+    if (hsm.hasJustClosed()) {
+      throw new IllegalStateException(OpenHsms.CLOSED_BY_A_TEST);
+    }
+    if (!hsm.isOpen()) {
+      return Optional.empty();
+    }
+
+    List<LocalHsm> around = outerHsms();
+    List<LocalHsm> allowed =
+        OpenHsms.all().stream().filter(other -> hasShape(other) || around.contains(other)).toList();
+    return RunChecks.check(test, failOn.word(), hsm, allowed);
+  }
+
+  /**
    * Other classes share an application on the run's HSM, so a milder level must not hide its start.
    */
   private FailOn level() {
     boolean isSharedStart = !hasBegun && owner != Owner.SPRING && isSetUpByFramework();
-    FailOn ofRun = Settings.ofRun().failOn();
+    FailOn ofRun = Settings.ofRun(settings.mode()).failOn();
     return isSharedStart && ofRun.compareTo(settings.failOn()) < 0 ? ofRun : settings.failOn();
   }
 
@@ -232,28 +259,24 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     if (owner == Owner.SPRING && startUpError.isEmpty()) {
       startUpError =
           SpringContexts.checkStartUp(hsm, Findings.nameOf(test))
-              .map(failure -> Findings.errorFor(failure, test, null));
+              .map(failure -> Findings.errorFor(failure, settings.mode(), test, null));
     }
   }
 
-  /** Throws the error of {@link #check}. */
-  void requireNoFindings(ExtensionContext test) {
-    Findings.requireNone(check(test, null));
-  }
-
-  /** Requires no findings at the end of the scope. Only the first call counts. */
-  void judge() {
-    if (!isJudged) {
-      isJudged = true;
-      requireNoFindings(context);
+  /** Makes the last check of this scope. Only the first call counts. */
+  Optional<AssertionError> checkAtEnd() {
+    if (isJudged) {
+      return Optional.empty();
     }
+    isJudged = true;
+    return check(context, null);
   }
 
   @Override
   public void close() {
     try {
       // JUnit skips its callbacks if a constructor fails. The next test must not get the findings.
-      judge();
+      Findings.requireNone(checkAtEnd());
     } finally {
       release();
     }
@@ -261,19 +284,19 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
 
   private void release() {
     if (checkpoint != null) {
-      hsm.restore(checkpoint);
+      hsm.checkpoints().restore(checkpoint);
     }
     if (owner == Owner.THIS_SCOPE) {
       IdleHsms.add(hsm);
     }
     if (owner == Owner.RUN) {
-      hsm.declare(Settings.ofRun());
+      Settings.ofRun(settings.mode()).declareOn(hsm);
     }
     if (owner == Owner.SPRING) {
       SpringContexts.forgetClosed(outer.isPresent());
     }
 
-    ManagedHsm.suspendCurrent();
+    OpenHsms.suspendAnnotated();
     outer.filter(scope -> scope.hsm.isOpen()).ifPresent(Scope::activate);
   }
 }

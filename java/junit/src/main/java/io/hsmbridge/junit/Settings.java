@@ -3,9 +3,11 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 import static org.junit.platform.commons.support.AnnotationSupport.findRepeatableAnnotations;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.Shape;
 import io.hsmbridge.context.Switches;
 import io.hsmbridge.context.TestProperties;
+import io.hsmbridge.run.LocalHsm;
 import java.lang.reflect.AnnotatedElement;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -21,42 +23,43 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * What the file and the annotations say about a class or a test.
  *
+ * @param mode that of the JVM
  * @param test the nearest {@link CloudHsmTest}; without one, nothing is undone
  * @param accepted the reason for each finding that is accepted here or further out
  * @param expected the same for expected refusals
  */
 record Settings(
+    LoginMode mode,
     Optional<CloudHsmTest> test,
     Shape shape,
     FailOn failOn,
     Map<String, String> accepted,
     Map<String, String> expected) {
 
-  private static final Settings DEFAULTS =
-      new Settings(Optional.empty(), Shape.DEFAULT, FailOn.MAY_FAIL, Map.of(), Map.of());
-
   /** Returns those of the file, or else the defaults. */
-  static Settings ofRun() {
-    return TestProperties.find().map(Settings::of).orElse(DEFAULTS);
-  }
-
-  private static Settings of(TestProperties file) {
-    FailOn failOn = FailOn.of(file.failOn());
-    return new Settings(Optional.empty(), file.shape(), failOn, file.accepted(), file.expected());
+  static Settings ofRun(LoginMode mode) {
+    TestProperties run = mode.properties();
+    return new Settings(
+        mode,
+        Optional.empty(),
+        run.shape(),
+        FailOn.of(run.failOn()),
+        run.accepted(),
+        run.expected());
   }
 
   /** Returns nothing if no annotation applies. */
-  static Optional<Settings> of(ExtensionContext context) {
+  static Optional<Settings> of(LoginMode mode, ExtensionContext context) {
     Deque<AnnotatedElement> elements = new ArrayDeque<>();
     for (ExtensionContext each = context; each != null; each = each.getParent().orElse(null)) {
       each.getElement().ifPresent(elements::addFirst);
     }
-    return of(elements);
+    return of(mode, elements);
   }
 
   /** The same for a test and the classes around it, the outermost first. */
-  static Optional<Settings> of(Collection<? extends AnnotatedElement> elements) {
-    Settings ofRun = ofRun();
+  static Optional<Settings> of(LoginMode mode, Collection<? extends AnnotatedElement> elements) {
+    Settings ofRun = ofRun(mode);
     Settings settings = ofRun;
     for (AnnotatedElement element : elements) {
       settings = findAnnotation(element, CloudHsmTest.class).map(settings::with).orElse(settings);
@@ -64,7 +67,8 @@ record Settings(
     }
 
     // Without the file, a declaration alone gives a test no HSM.
-    boolean applies = TestProperties.exists() ? !settings.equals(ofRun) : settings.test.isPresent();
+    boolean applies =
+        mode == LoginMode.PROGRAM ? !settings.equals(ofRun) : settings.test.isPresent();
     return applies ? Optional.of(settings) : Optional.empty();
   }
 
@@ -72,18 +76,18 @@ record Settings(
     Shape named = shapeOf(annotation);
 
     // Tests without the file rely on an annotation to replace the one around it.
-    boolean hasFile = TestProperties.exists();
+    boolean hasFile = mode == LoginMode.PROGRAM;
     boolean isBare =
         named.equals(Shape.DEFAULT)
             && annotation.failOn() == FailOn.DEFAULT
             && annotation.rollback();
     boolean replaces = !hasFile && (named.namesCluster() || isBare);
-    Shape outerShape = replaces ? DEFAULTS.shape : shape;
-    FailOn outerLevel = hasFile ? failOn : DEFAULTS.failOn;
+    Shape outerShape = replaces ? Shape.DEFAULT : shape;
+    FailOn outerLevel = hasFile ? failOn : FailOn.MAY_FAIL;
 
     FailOn level = annotation.failOn() == FailOn.DEFAULT ? outerLevel : annotation.failOn();
     return new Settings(
-        Optional.of(annotation), outerShape.overriddenBy(named), level, accepted, expected);
+        mode, Optional.of(annotation), outerShape.overriddenBy(named), level, accepted, expected);
   }
 
   private static Shape shapeOf(CloudHsmTest test) {
@@ -115,7 +119,7 @@ record Settings(
       allExpected.put(each.name(), each.reason());
       allAccepted.remove(each.name()); // the call must throw here
     }
-    return new Settings(test, shape, failOn, allAccepted, allExpected);
+    return new Settings(mode, test, shape, failOn, allAccepted, allExpected);
   }
 
   /** Returns whether each test's changes are undone. */
@@ -125,6 +129,11 @@ record Settings(
 
   /** Returns whether these describe the HSM of the file. */
   boolean describeRunHsm() {
-    return TestProperties.exists() && shape.equals(ofRun().shape);
+    return mode == LoginMode.PROGRAM && shape.equals(mode.properties().shape());
+  }
+
+  /** Has an HSM accept and expect these findings. */
+  void declareOn(LocalHsm hsm) {
+    hsm.declare(accepted, expected);
   }
 }

@@ -3,9 +3,13 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotatedMethods;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.Shape;
-import io.hsmbridge.context.TestProperties;
+import io.hsmbridge.fixture.Fixtures;
+import io.hsmbridge.run.Checkpoints;
 import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.OpenHsms;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,17 +39,17 @@ final class SpringContexts implements ContextCustomizerFactory {
   private static final Map<Object, ContextHsm> HSMS = new HashMap<>();
 
   /** Part of the configuration, so that classes with other clusters get other contexts. */
-  private record Customizer(Shape shape) implements ContextCustomizer {
+  private record Customizer(LoginMode mode, Shape shape) implements ContextCustomizer {
     @Override
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
       ContextHsm found = find(rootOf(configuration)).orElseThrow();
-      found.hsm.makeCurrent();
+      OpenHsms.makeCurrent(found.hsm);
       if (configuration.getParent() == null) {
         found.begin(context);
       }
       found.beginStartUp();
-      SpringShutdown.watch(context, found.hsm::makeCurrentIfOpen);
+      SpringShutdown.watch(context, found::makeCurrentIfOpen);
     }
   }
 
@@ -54,36 +58,36 @@ final class SpringContexts implements ContextCustomizerFactory {
     @Override
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-      SpringShutdown.watch(context, ManagedHsm::suspendCurrent);
+      SpringShutdown.watch(context, OpenHsms::suspendAnnotated);
     }
   }
 
   /** An HSM, and the context whose beans use it. A hierarchy of contexts counts as its root. */
   private static final class ContextHsm {
-    private final ManagedHsm hsm;
+    private final LocalHsm hsm;
     private final List<StartUp> startUps = new ArrayList<>();
     private ConfigurableApplicationContext context;
-    private ManagedHsm.Checkpoint beforeContext;
+    private Checkpoints.Checkpoint beforeContext;
     private boolean hasUncheckedStartUp;
 
     /** Those of the outermost class that uses the context now, or has used it last. */
     private Settings settings;
 
-    ContextHsm(ManagedHsm hsm) {
+    ContextHsm(LocalHsm hsm) {
       this.hsm = hsm;
     }
 
     void begin(ConfigurableApplicationContext newContext) {
       forgetIfClosed();
       context = newContext;
-      beforeContext = hsm.save();
+      beforeContext = hsm.checkpoints().save();
       startUps.clear();
     }
 
     /** Any test can be the one that starts the context, so the settings of its class apply. */
     void beginStartUp() {
       if (settings != null) {
-        hsm.declare(settings);
+        settings.declareOn(hsm);
         hasUncheckedStartUp = true;
       }
     }
@@ -97,18 +101,29 @@ final class SpringContexts implements ContextCustomizerFactory {
       // A class that never fails checks all the same, so that strict ones can share its context.
       boolean neverFails = settings.failOn() == FailOn.NEVER;
       FailOn failOn = neverFails ? FailOn.MAY_FAIL : settings.failOn();
-      Optional<Failure> failure = hsm.checkAlone(test, failOn);
+      Optional<Failure> failure = checkAlone(test, failOn);
 
       FailOn passes = failure.isEmpty() ? failOn : FailOn.NEVER;
       startUps.add(new StartUp(passes, settings.accepted().keySet(), settings.expected().keySet()));
       return neverFails ? Optional.empty() : failure;
     }
 
+    /** Judges what programs have done on this HSM, and on no other. */
+    Optional<Failure> checkAlone(String test, FailOn failOn) {
+      return hsm.isOpen() ? hsm.control().check(test, failOn.word()) : Optional.empty();
+    }
+
+    void makeCurrentIfOpen() {
+      if (hsm.isOpen()) {
+        OpenHsms.makeCurrent(hsm);
+      }
+    }
+
     /** Removes the keys of a closed context, because the next one's beans create them again. */
     void forgetIfClosed() {
       if (context != null && !context.isActive()) {
         context = null;
-        hsm.restore(beforeContext);
+        hsm.checkpoints().restore(beforeContext);
       }
     }
   }
@@ -116,13 +131,14 @@ final class SpringContexts implements ContextCustomizerFactory {
   @Override
   public ContextCustomizer createContextCustomizer(
       Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
+    LoginMode mode = LoginMode.ofJvm();
     Optional<Settings> own =
-        Settings.of(fromOutside(testClass))
+        Settings.of(mode, fromOutside(testClass))
             .filter(settings -> settings.test().isPresent() && !settings.describeRunHsm());
     if (own.isPresent()) {
-      return new Customizer(own.get().shape());
+      return new Customizer(mode, own.get().shape());
     }
-    return TestProperties.exists() ? new OnRunHsm() : null;
+    return mode == LoginMode.PROGRAM ? new OnRunHsm() : null;
   }
 
   private static List<Class<?>> fromOutside(Class<?> type) {
@@ -142,7 +158,7 @@ final class SpringContexts implements ContextCustomizerFactory {
    *
    * @return nothing if the context has no HSM
    */
-  static Optional<ManagedHsm> hsmOf(Class<?> testClass) {
+  static Optional<LocalHsm> hsmOf(Class<?> testClass) {
     return find(rootOf(testClass)).map(found -> found.hsm);
   }
 
@@ -158,14 +174,14 @@ final class SpringContexts implements ContextCustomizerFactory {
 
     boolean suits = found.startUps.stream().allMatch(each -> each.suits(settings));
     if (found.context != null && (!suits || dirtiesBeforeItsEnd(testClass))) {
-      found.hsm.makeCurrent();
+      OpenHsms.makeCurrent(found.hsm);
       bootstrapper
           .getBootstrapContext()
           .getCacheAwareContextLoaderDelegate()
           .closeContext(root, DirtiesContext.HierarchyMode.EXHAUSTIVE);
 
       // The end of these beans goes into the report, but this class has not caused it.
-      found.hsm.checkAlone(root.getTestClass().getName(), FailOn.NEVER);
+      found.checkAlone(root.getTestClass().getName(), FailOn.NEVER);
       found.forgetIfClosed();
     }
   }
@@ -193,7 +209,7 @@ final class SpringContexts implements ContextCustomizerFactory {
   }
 
   /** Judges the start-up of an HSM's context, if there has been one since the last call. */
-  static Optional<Failure> checkStartUp(ManagedHsm hsm, String test) {
+  static Optional<Failure> checkStartUp(LocalHsm hsm, String test) {
     return HSMS.values().stream()
         .filter(each -> each.hsm == hsm)
         .findAny()
@@ -215,7 +231,10 @@ final class SpringContexts implements ContextCustomizerFactory {
         String test = root.getTestClass().getName();
         return Optional.of(
             HSMS.computeIfAbsent(
-                keyOf(root), key -> new ContextHsm(ManagedHsm.create(customizer.shape(), test))));
+                keyOf(root),
+                key ->
+                    new ContextHsm(
+                        Fixtures.annotated(test, customizer.mode(), customizer.shape()))));
       }
     }
     return Optional.empty();
@@ -240,7 +259,7 @@ final class SpringContexts implements ContextCustomizerFactory {
       each.forgetIfClosed();
       if (each.context == null && !isInClass) {
         HSMS.values().remove(each);
-        each.hsm.close();
+        Fixtures.close(each.hsm);
       }
     }
   }

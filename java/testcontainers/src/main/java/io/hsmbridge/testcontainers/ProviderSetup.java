@@ -2,8 +2,8 @@ package io.hsmbridge.testcontainers;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
-import io.hsmbridge.fixture.JvmState;
 import io.hsmbridge.fixture.ProviderJar;
+import io.hsmbridge.run.JvmState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.junit.RunExtension;
 import java.util.ServiceLoader;
 import org.junit.jupiter.api.extension.Extension;
@@ -25,7 +24,7 @@ final class Autodetection implements LauncherDiscoveryListener {
   @Override
   public void launcherDiscoveryStarted(LauncherDiscoveryRequest request) {
     boolean isChosenByProject = request.getConfigurationParameters().get(ENABLED).isPresent();
-    if (TestProperties.exists() && !isChosenByProject && findsOnlyOurs()) {
+    if (!isChosenByProject && findsOnlyOurs()) {
       System.setProperty(ENABLED, "true");
       System.setProperty(INCLUDE, RunExtension.class.getName());
     }

@@ -1,6 +1,6 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.TestProperties;
+import io.hsmbridge.context.LoginMode;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestPlan;
 
@@ -22,7 +22,7 @@ public final class LauncherGuard implements TestExecutionListener {
     if (TestExecutionListener.class.getResource("LauncherSessionListener.class") == null) {
       // Not the console: that Surefire shows only what goes to System.err.
       System.err.println("hsmbridge: WARNING: " + TOO_OLD);
-      if (TestProperties.exists()) {
+      if (LoginMode.ofJvm() == LoginMode.PROGRAM) {
         throw new IllegalStateException(TOO_OLD);
       }
     }

@@ -1,10 +1,11 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.TestProperties;
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.run.TestLocator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.platform.launcher.Launcher;
 import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
@@ -29,26 +30,30 @@ public final class RunSession implements LauncherSessionListener {
 
   @Override
   public void launcherSessionOpened(LauncherSession session) {
+    LoginMode mode = LoginMode.ofJvm();
+    Launcher launcher = session.getLauncher();
+    if (mode == LoginMode.PROGRAM) {
+      checkSetUp(mode);
+      launcher.registerLauncherDiscoveryListeners(
+          new Autodetection(), new MissingEngines(failures::add));
+    } else {
+      // A project without the file may have had such tests before it got this version.
+      launcher.registerLauncherDiscoveryListeners(new MissingEngines(Console::warn));
+    }
+
+    shareProviderWithQuarkus();
+    launcher.registerTestExecutionListeners(new TestTracker(mode, failures::add));
+  }
+
+  private static void checkSetUp(LoginMode mode) {
     try {
-      checkSetUp();
+      mode.properties();
+      ProviderJar.requireOurs();
     } catch (IllegalStateException e) {
       throw Console.failure(e.getMessage());
     }
-    shareProviderWithQuarkus();
-
-    session
-        .getLauncher()
-        .registerLauncherDiscoveryListeners(
-            new Autodetection(), new MissingEngines(this::failOrWarn));
-    session.getLauncher().registerTestExecutionListeners(new TestTracker(failures::add));
-  }
-
-  private static void checkSetUp() {
-    if (TestProperties.find().isPresent()) {
-      ProviderJar.requireOurs();
-      if (TestLocator.fileInForce().isEmpty()) {
-        Console.warn(BYPASSED);
-      }
+    if (TestLocator.isBypassed()) {
+      Console.warn(BYPASSED);
     }
   }
 
@@ -61,15 +66,6 @@ public final class RunSession implements LauncherSessionListener {
     String others = System.getProperty(PARENT_FIRST, "");
     if (RunSession.class.getResource(QUARKUS) != null && !others.contains(ARTIFACTS)) {
       System.setProperty(PARENT_FIRST, others.isEmpty() ? ARTIFACTS : others + "," + ARTIFACTS);
-    }
-  }
-
-  /** A project without the file may have had such tests before it got this version. */
-  private void failOrWarn(String message) {
-    if (TestProperties.exists()) {
-      failures.add(message);
-    } else {
-      Console.warn(message);
     }
   }
 

@@ -1,7 +1,9 @@
 package io.hsmbridge.junit.platform;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.RunChecks;
+import java.util.List;
 import java.util.Optional;
 import org.spockframework.runtime.extension.IGlobalExtension;
 import org.spockframework.runtime.extension.IMethodInvocation;
@@ -27,9 +29,9 @@ public final class SpockExtension implements IGlobalExtension {
 
     String test =
         iteration.getSpec().getReflection().getName() + "." + iteration.getFeature().getName();
-    Optional<Failure> failure = RunChecks.checkByFile(test);
+    Optional<Failure> failure = RunChecks.checkByFile(LoginMode.ofJvm(), test);
     if (failure.isPresent()) {
-      throw failure.get().asError(Failure.Form.FILE, null);
+      throw failure.get().asError(List.of(Failure.Form.FILE), null);
     }
   }
 }

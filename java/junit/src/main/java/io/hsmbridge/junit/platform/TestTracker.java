@@ -1,11 +1,12 @@
 package io.hsmbridge.junit.platform;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.text.Quoting;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.platform.engine.TestExecutionResult;
@@ -20,6 +21,7 @@ final class TestTracker implements TestExecutionListener {
   private static final String PASSED_WHEN_REPEATED =
       " has passed when it was run again, but its first failure was a finding, which still counts.";
 
+  private final LoginMode mode;
   private final Consumer<String> atEnd;
   private final Set<String> failedForFinding = new HashSet<>();
   private long failedChecksAtLastEnd = RunningTests.failedChecks();
@@ -30,7 +32,8 @@ final class TestTracker implements TestExecutionListener {
   private volatile long checksAtLastStart;
 
   /** {@code atEnd} gets the messages with which the run must fail. */
-  TestTracker(Consumer<String> atEnd) {
+  TestTracker(LoginMode mode, Consumer<String> atEnd) {
+    this.mode = mode;
     this.atEnd = atEnd;
   }
 
@@ -51,7 +54,7 @@ final class TestTracker implements TestExecutionListener {
       // The check of the test's container gets what an extension's check has left.
       boolean isJudged = test.isTest() && RunningTests.checks() != checksAtLastStart;
       if (!isJudged) {
-        RunChecks.checkByFile(name).ifPresent(failure -> report(name, failure, thrown));
+        RunChecks.checkByFile(mode, name).ifPresent(failure -> report(name, failure, thrown));
       }
     } catch (RuntimeException e) {
       reportOnce(e.toString(), name + " cannot be judged: " + e.getMessage());
@@ -70,14 +73,15 @@ final class TestTracker implements TestExecutionListener {
       if (failedForFinding.remove(test.getUniqueId())) {
         atEnd.accept(nameOf(test) + PASSED_WHEN_REPEATED);
       }
-    } else if (hasFinding && TestProperties.exists()) {
+    } else if (hasFinding && mode == LoginMode.PROGRAM) {
       failedForFinding.add(test.getUniqueId());
     }
   }
 
   private void report(String test, Failure failure, Throwable thrown) {
     Object kind = failure.names().isEmpty() ? failure.text() : failure.names();
-    reportOnce(kind, test + ": " + failure.asError(Failure.Form.FILE, thrown).getMessage());
+    reportOnce(
+        kind, test + ": " + failure.asError(List.of(Failure.Form.FILE), thrown).getMessage());
   }
 
   private void reportOnce(Object kind, String message) {

@@ -5,9 +5,10 @@ import io.hsmbridge.caller.JdkProviderLoader;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.Credentials;
 import io.hsmbridge.connection.DefaultProviders;
+import io.hsmbridge.connection.Environments;
 import io.hsmbridge.connection.LoginCallbacks;
-import io.hsmbridge.connection.Registration;
 import io.hsmbridge.connection.ReplaceableProvider;
+import io.hsmbridge.environment.Environment;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.software.OwnProvider;
 import io.hsmbridge.spi.Services;
@@ -56,7 +57,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   private final transient Connection connection;
 
   /** Null unless the program has created this provider. */
-  private transient Registration registration;
+  private transient Runnable whenAskedForName;
 
   private transient volatile CallbackHandler callbackHandler;
 
@@ -81,9 +82,8 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     Services.of(this, connection).forEach(this::putService);
     if (!byJdk) {
       ReplaceableProvider.removeOffered();
-      connection.observer().connected();
-      registration = new Registration(PROVIDER_NAME, connection.isForOwnProvider());
-      DefaultProviders.created(connection, registration.isRestart());
+      boolean isRestart = noteCreation();
+      DefaultProviders.created(connection, isRestart);
     }
   }
 
@@ -114,8 +114,18 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
             ConfigValues.cluster(config.getCluster()),
             ConfigValues.logging(config.getCloudHsmLogging()));
     Services.of(this, connection).forEach(this::putService);
+    noteCreation();
+  }
+
+  /** Tells the report and the environment, and returns whether the program is starting again. */
+  private boolean noteCreation() {
     connection.observer().connected();
-    registration = new Registration(super.getName(), false);
+
+    Environment environment = Environments.current();
+    String name = super.getName();
+    boolean isRestart = !connection.isForOwnProvider() && environment.isRestart("provider " + name);
+    whenAskedForName = environment.prepareRegistration(name, isRestart);
+    return isRestart;
   }
 
   private static String nameFor(CloudHsmProviderConfig config) {
@@ -161,10 +171,10 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
 
   @Override
   public String getName() {
-    if (registration != null) {
-      registration.whenAskedFor(super.getName());
+    if (whenAskedForName != null) {
+      whenAskedForName.run();
     }
-    return Registration.nameOf(this, super.getName());
+    return Environments.current().nameOf(this, super.getName());
   }
 
   @Override

@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * Finds findings in a provider's environment. They count from its first use: JCA also creates
+ * The findings about a provider's JVM and machine. They count from its first use: JCA also creates
  * unused providers.
  */
-public final class JvmEnvironment {
+public final class JvmFindings {
 
   /** {@code keytool} or {@code jarsigner} if the JVM was started for one of them, else empty. */
   public static final String TOOL =
@@ -28,7 +28,7 @@ public final class JvmEnvironment {
   private final String configuration;
   private volatile boolean reported;
 
-  JvmEnvironment(String configuration) {
+  JvmFindings(String configuration) {
     this.configuration = configuration;
   }
 

@@ -1,9 +1,8 @@
-package io.hsmbridge.connection;
+package io.hsmbridge.run;
 
 import io.hsmbridge.caller.CallSite;
 import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +31,7 @@ final class Restarts {
    */
   static boolean isRepeated(String step) {
     Optional<String> test = RunningTests.innermost();
-    if (test.isEmpty() || !TestProperties.exists()) {
+    if (test.isEmpty()) {
       return false;
     }
 

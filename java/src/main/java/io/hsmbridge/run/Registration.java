@@ -1,8 +1,7 @@
-package io.hsmbridge.connection;
+package io.hsmbridge.run;
 
 import io.hsmbridge.caller.Calls;
 import io.hsmbridge.context.JvmWide;
-import io.hsmbridge.context.RunningTests;
 import java.security.Provider;
 import java.security.Security;
 
@@ -19,7 +18,7 @@ import java.security.Security;
  * into that copy. So the old provider also gives up its name until the new one is in the list. JDK
  * 25 then returns the old one's position if that was the lower one.
  */
-public final class Registration {
+final class Registration {
 
   /** What is left to do while JCA inserts the new provider. */
   private enum Step {
@@ -34,40 +33,23 @@ public final class Registration {
   private static final ThreadLocal<Provider> LEAVING =
       JvmWide.value("leaving provider", ThreadLocal::new);
 
-  private static volatile Provider ofFixture;
   private static volatile Provider fromStaticInitializer;
 
-  private final boolean isRestart;
-  private volatile Step next = Step.NONE;
+  private final String name;
+  private volatile Step next = Step.MAKE_ROOM;
 
-  /** Decides for a provider that has just been created; {@code isOwn} if hsmbridge has done so. */
-  public Registration(String name, boolean isOwn) {
-    isRestart = !isOwn && Restarts.isRepeated("provider " + name);
-    if (isRestart || RunningTests.hasAnnotationLoggedIn()) {
-      Provider registered = Security.getProvider(name);
-      if (registered != null && (isRestart || registered == ofFixture)) {
-        next = Step.MAKE_ROOM;
-      }
-    }
-  }
-
-  /** Returns whether a test has started the program again. */
-  public boolean isRestart() {
-    return isRestart;
-  }
-
-  /** Sets the provider that a fixture has registered; null if there is none. */
-  public static void setOfFixture(Provider provider) {
-    ofFixture = provider;
+  /** Prepares for a provider that the program has just created, and whose name is taken. */
+  Registration(String name) {
+    this.name = name;
   }
 
   /** Returns whether a provider has replaced another one in code that will not run again. */
-  public static boolean isFromStaticInitializer(Provider provider) {
+  static boolean isFromStaticInitializer(Provider provider) {
     return provider != null && provider == fromStaticInitializer;
   }
 
   /** Returns the position of a provider, from 1; 0 if it is not registered. */
-  public static int positionOf(Provider provider) {
+  static int positionOf(Provider provider) {
     // Providers are maps, and `indexOf` would compare their contents.
     Provider[] registered = Security.getProviders();
     for (int index = 0; index < registered.length; index++) {
@@ -79,12 +61,12 @@ public final class Registration {
   }
 
   /** Returns a provider's own name, or another one while this thread is replacing the provider. */
-  public static String nameOf(Provider provider, String ownName) {
+  static String nameOf(Provider provider, String ownName) {
     return LEAVING.get() == provider ? SPARE_NAME : ownName;
   }
 
   /** Replaces the old provider if JCA is asking for the name in order to register the new one. */
-  public void whenAskedFor(String name) {
+  void whenAskedForName() {
     Step step = next;
     if (step == Step.NONE || !Calls.isInInsertionOfProvider()) {
       return;
@@ -100,12 +82,12 @@ public final class Registration {
       LEAVING.set(registered);
       next = Step.FINISH;
     } else {
-      finish(name, registered);
+      finish(registered);
     }
   }
 
   /** Removes the old provider again, if JCA's new list has brought it back. */
-  private static void finish(String name, Provider provider) {
+  private void finish(Provider provider) {
     int position = positionOf(provider);
     Security.removeProvider(SPARE_NAME);
     LEAVING.remove();

@@ -1,0 +1,145 @@
+package io.hsmbridge.junit;
+
+import io.hsmbridge.context.LoginMode;
+import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.OpenHsms;
+import java.lang.reflect.Method;
+import java.security.NoSuchProviderException;
+import java.util.Optional;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.opentest4j.TestAbortedException;
+
+/** Has the code of classes and tests judged, and fails them for its findings. */
+abstract class JudgingExtension
+    implements ParameterResolver, InvocationInterceptor, AfterEachCallback, AfterAllCallback {
+
+  private static final String NOT_REGISTERED =
+      "The tests describe several clusters, and the program must register a provider for each. If it"
+          + " does so only once, describe the cluster only in hsmbridge.properties, or give each"
+          + " class its own JVM: -DreuseForks=false in Maven, forkEvery = 1 in Gradle.";
+
+  final LoginMode mode = LoginMode.ofJvm();
+
+  /** Gives a class or a test its HSM. This runs before each piece of its code. */
+  void enter(ExtensionContext context) {}
+
+  /** The same before a piece that is a part of one test. */
+  void enterTest(ExtensionContext context) {}
+
+  /**
+   * Judges what programs have done since the last check.
+   *
+   * @param thrown the exception that has ended the test, or null
+   */
+  abstract Optional<AssertionError> check(ExtensionContext context, Throwable thrown);
+
+  /** Makes the last check of a class or a test. */
+  Optional<AssertionError> checkAtEnd(ExtensionContext context) {
+    return check(context, null);
+  }
+
+  @Override
+  public void interceptBeforeAllMethod(
+      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    enter(context);
+    proceed(call, context);
+    Findings.requireNone(check(context, null));
+  }
+
+  @Override
+  public void interceptBeforeEachMethod(
+      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    proceedInTest(call, context);
+  }
+
+  @Override
+  public void interceptTestMethod(
+      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    proceedInTest(call, context);
+  }
+
+  @Override
+  public void interceptTestTemplateMethod(
+      Invocation<Void> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    proceedInTest(call, context);
+  }
+
+  @Override
+  public <T> T interceptTestFactoryMethod(
+      Invocation<T> call, ReflectiveInvocationContext<Method> method, ExtensionContext context)
+      throws Throwable {
+    return proceedInTest(call, context);
+  }
+
+  /** As with JUnit's own set-up methods, nothing is undone between the tests of a factory. */
+  @Override
+  public void interceptDynamicTest(
+      Invocation<Void> call, DynamicTestInvocationContext test, ExtensionContext context)
+      throws Throwable {
+    enter(context);
+    try {
+      proceed(call, context);
+    } catch (AssertionError e) {
+      check(context, null).ifPresent(e::addSuppressed);
+      throw e;
+    } catch (TestAbortedException e) {
+      Findings.requireNone(check(context, null));
+      throw e;
+    }
+    Findings.requireNone(check(context, null));
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    Findings.requireNone(checkAtEnd(context));
+  }
+
+  @Override
+  public void afterAll(ExtensionContext context) {
+    Findings.requireNone(checkAtEnd(context));
+  }
+
+  private <T> T proceedInTest(Invocation<T> call, ExtensionContext context) throws Throwable {
+    enterTest(context);
+    return proceed(call, context);
+  }
+
+  /**
+   * Runs the user's code. If it throws, as it does when the strict mode refuses, a finding takes
+   * the first place: it has the remedy, and many tools show only the first message.
+   */
+  private <T> T proceed(Invocation<T> call, ExtensionContext context) throws Throwable {
+    try {
+      return call.proceed();
+    } catch (TestAbortedException e) {
+      throw e;
+    } catch (Exception e) {
+      if (lacksProvider(e) && hasSeveralClusters()) {
+        e.addSuppressed(new IllegalStateException(NOT_REGISTERED));
+      }
+      Findings.requireNone(check(context, e));
+      throw e;
+    }
+  }
+
+  private static boolean lacksProvider(Exception thrown) {
+    return thrown instanceof NoSuchProviderException
+        || thrown.getCause() instanceof NoSuchProviderException;
+  }
+
+  /** Returns whether tests have the file's cluster and another, each with its own providers. */
+  private boolean hasSeveralClusters() {
+    return mode == LoginMode.PROGRAM
+        && OpenHsms.all().stream().anyMatch(hsm -> hsm.kind() == LocalHsm.Kind.ANNOTATED);
+  }
+}

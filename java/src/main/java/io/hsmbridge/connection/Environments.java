@@ -1,0 +1,26 @@
+package io.hsmbridge.connection;
+
+import io.hsmbridge.environment.Environment;
+import io.hsmbridge.environment.OrdinaryEnvironment;
+import io.hsmbridge.run.TestEnvironment;
+
+/** Chooses the {@link Environment}. No other class of the provider knows the test fixtures. */
+public final class Environments {
+
+  private static final Environment ORDINARY = new OrdinaryEnvironment();
+
+  private Environments() {}
+
+  /**
+   * Looks for tests, and returns the environment. Each new session does so: tests may have begun.
+   */
+  static Environment choose() {
+    TestEnvironment.lookForTests();
+    return current();
+  }
+
+  /** Returns the environment that was chosen last. This is quick. */
+  public static Environment current() {
+    return TestEnvironment.ifFound().orElse(ORDINARY);
+  }
+}

@@ -1,0 +1,58 @@
+package io.hsmbridge.environment;
+
+import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
+import io.hsmbridge.locate.ClusterConfig;
+import io.hsmbridge.locate.Locator;
+import io.hsmbridge.locate.LogConfig;
+import java.io.IOException;
+import java.security.Provider;
+import java.util.Map;
+import java.util.Optional;
+
+/** What differs between an ordinary program and one that tests run. */
+public interface Environment {
+
+  /** The errors after which an environment may have advice. */
+  enum Problem {
+    WRONG_PASSWORD,
+    NO_LOGIN,
+    LOGIN_BESIDE_SYSTEM_LOGIN,
+    MISSING_KEY
+  }
+
+  /** Runs before the program's new provider looks for its HSM and its login. */
+  void beforeNewProvider();
+
+  /** Opens a session with the HSM of a new provider; otherwise as {@link Locator#find}. */
+  Locator.Result openSession(ClusterConfig cluster, LogConfig logging)
+      throws IOException, ProviderInitializationException;
+
+  /** Returns what stands for the process's variables of a login; nothing if those apply. */
+  Optional<Map<String, String>> loginVariables();
+
+  /** Returns whether each test is judged by itself, so that the engine counts anew for each. */
+  boolean judgesEachTest();
+
+  /** Returns a number that changes when a test has been judged. */
+  long testNumber();
+
+  /**
+   * Notes a step of the program's start, and returns whether this JVM starts the program again.
+   *
+   * @param step equal for the same step of each start
+   */
+  boolean isRestart(String step);
+
+  /**
+   * Lets a new provider take the place of a registered one that a new JVM would not have.
+   *
+   * @return what the new provider must run whenever it is asked for its name
+   */
+  Runnable prepareRegistration(String name, boolean isRestart);
+
+  /** Returns the name that a provider has now: another one while a new provider takes its place. */
+  String nameOf(Provider provider, String ownName);
+
+  /** Returns the sentences that end a message, each after a space; they may be none. */
+  String adviceAfter(Problem problem);
+}

@@ -1,0 +1,226 @@
+package io.hsmbridge.run;
+
+import io.hsmbridge.context.JvmWide;
+import io.hsmbridge.context.LoginMode;
+import io.hsmbridge.context.Shape;
+import io.hsmbridge.context.Switches;
+import io.hsmbridge.context.TestProperties;
+import io.hsmbridge.locate.Locator;
+import io.hsmbridge.run.LocalHsm.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The HSMs that tests have opened in this JVM. JCA's list of providers is global, so only one is
+ * <i>current</i>, and the others are suspended. While none is, providers get that of the run.
+ */
+public final class OpenHsms {
+
+  public static final String CLOSED_BY_A_TEST =
+      "A test has closed the HSM of @CloudHsmTest, so it cannot be judged, and no other test can"
+          + " use it. Remove the call of close(), or @AutoClose: the extension closes it.";
+
+  private static final String NOT_CLOSED =
+      "This JVM has a TemporaryHsm that is not closed: close it after each test, and run tests"
+          + " that have one in turn, or in several JVMs.";
+
+  private static final List<LocalHsm> ALL = new CopyOnWriteArrayList<>();
+  private static volatile LocalHsm current;
+
+  /** The home of the current HSM unless that is temporary, for all class loaders. */
+  private static final AtomicReference<Path> ANNOTATED_HOME =
+      JvmWide.value("annotated home", AtomicReference::new);
+
+  /** The answer to the creation of the run's HSM, for all class loaders. */
+  private static final AtomicReference<Map<String, String>> OF_RUN =
+      JvmWide.value("run's HSM", AtomicReference::new);
+
+  /**
+   * Why that creation has failed: null if it never has, and empty once a test has failed for it.
+   */
+  private static final AtomicReference<String> RUN_ERROR =
+      JvmWide.value("run's error", AtomicReference::new);
+
+  private OpenHsms() {}
+
+  /** Returns those that this class loader knows. */
+  public static List<LocalHsm> all() {
+    return Collections.unmodifiableList(ALL);
+  }
+
+  public static Optional<LocalHsm> current() {
+    return Optional.ofNullable(current);
+  }
+
+  /** Returns the home of the HSM that an annotation has given the running test. */
+  static Optional<Path> annotatedHome() {
+    return Optional.ofNullable(ANNOTATED_HOME.get());
+  }
+
+  /** Creates an HSM that nobody judges, with options of {@code hsmbridge temporary}. */
+  public static LocalHsm openTemporary(String... options) throws IOException {
+    return add(Kind.TEMPORARY, LoginMode.FIXTURE, null, create(List.of(options), Switches.NONE));
+  }
+
+  /** Creates the HSM of an annotation. */
+  public static LocalHsm openAnnotated(LoginMode mode, Shape shape) throws IOException {
+    return add(Kind.ANNOTATED, mode, shape, createJudged(shape, mode.properties()));
+  }
+
+  /** Creates an HSM with the users and the declarations of the file. Each check includes it. */
+  private static Map<String, String> createJudged(Shape shape, TestProperties file)
+      throws IOException {
+    List<String> options = new ArrayList<>(shape.options());
+    file.users().forEach((name, password) -> options.add("--user=" + name + "=" + password));
+    Map<String, String> answer = create(options, shape.switches());
+
+    HsmControl control = LocalHsm.controlOf(answer);
+    try {
+      control.watch();
+      control.accept(file.accepted());
+      control.expect(file.expected());
+    } catch (IllegalStateException e) {
+      control.remove();
+      throw e;
+    }
+    return answer;
+  }
+
+  private static Map<String, String> create(List<String> options, Switches switches)
+      throws IOException {
+    Map<String, String> answer =
+        HsmCommand.send(CommandPipe.quoteOptions(options.toArray(String[]::new)));
+    Path home = Path.of(answer.get("home"));
+    Files.writeString(Locator.configurationIn(home), switches.asConfiguration());
+    return answer;
+  }
+
+  private static LocalHsm add(Kind kind, LoginMode mode, Shape shape, Map<String, String> answer) {
+    LocalHsm hsm = new LocalHsm(kind, mode, shape, answer);
+    ALL.add(hsm);
+    return hsm;
+  }
+
+  /**
+   * Returns the HSM of the file, which must exist. The first call creates it, and it ends with the
+   * JVM.
+   *
+   * @throws IllegalStateException if the file has a mistake, or the HSM cannot be created
+   */
+  public static LocalHsm ofRun() {
+    synchronized (OF_RUN) {
+      return ALL.stream()
+          .filter(hsm -> hsm.kind() == Kind.OF_RUN)
+          .findAny()
+          .orElseGet(OpenHsms::openOfRun);
+    }
+  }
+
+  private static LocalHsm openOfRun() {
+    TestProperties file = LoginMode.PROGRAM.properties();
+    if (OF_RUN.get() == null) {
+      OF_RUN.set(createOfRun(file));
+    }
+    return add(Kind.OF_RUN, LoginMode.PROGRAM, file.shape(), OF_RUN.get());
+  }
+
+  private static Map<String, String> createOfRun(TestProperties file) {
+    try {
+      return createJudged(file.shape(), file);
+    } catch (IOException | IllegalStateException e) {
+      String message = "Cannot create the HSM of " + file + ": " + e.getMessage();
+      RUN_ERROR.set(message);
+      throw new IllegalStateException(message);
+    }
+  }
+
+  /**
+   * Returns why the run's HSM could not be created since the last call. A program may catch the
+   * exception of its provider, and its test must fail all the same.
+   */
+  static Optional<String> takeRunError() {
+    String error = RUN_ERROR.getAndUpdate(last -> last == null ? null : "");
+    return Optional.ofNullable(error).filter(text -> !text.isEmpty());
+  }
+
+  /**
+   * Returns whether a check needs the run's HSM: tests have used some HSM, and it has not failed.
+   */
+  static boolean isRunHsmWanted() {
+    return hasRunHsm() || HsmCommand.isInUse() && RUN_ERROR.get() == null;
+  }
+
+  /** Returns whether any class loader has created the HSM of the run. */
+  public static boolean hasRunHsm() {
+    return OF_RUN.get() != null;
+  }
+
+  /**
+   * Makes an HSM that of the provider {@code CloudHSM}, and of new providers. Annotations take
+   * turns in this way; a temporary HSM needs the JVM for itself.
+   *
+   * @throws IllegalStateException if it is closed, or cannot take the place of the current one
+   */
+  public static synchronized void makeCurrent(LocalHsm hsm) {
+    if (!hsm.isOpen()) {
+      throw new IllegalStateException(CLOSED_BY_A_TEST);
+    }
+    if (current == hsm) {
+      return;
+    }
+    if (current != null && (current.kind() == Kind.TEMPORARY || hsm.kind() == Kind.TEMPORARY)) {
+      throw new IllegalStateException(NOT_CLOSED);
+    }
+
+    suspend(current);
+    current = hsm;
+    hsm.enterJvm();
+    ANNOTATED_HOME.set(hsm.kind() == Kind.TEMPORARY ? null : hsm.home());
+  }
+
+  /** Leaves the JVM without the HSM of an annotation. That stays open. */
+  public static synchronized void suspendAnnotated() {
+    if (current != null && current.kind() != Kind.TEMPORARY) {
+      suspend(current);
+    }
+  }
+
+  private static synchronized void suspend(LocalHsm hsm) {
+    if (hsm != null && hsm == current) {
+      hsm.leaveJvm();
+      ANNOTATED_HOME.set(null);
+      current = null;
+    }
+  }
+
+  /**
+   * Removes an HSM. Closing twice does nothing, and the HSM of the run stays.
+   *
+   * @param endSessions ends those of its providers
+   * @throws IllegalStateException if the HSM cannot be removed
+   */
+  public static void close(LocalHsm hsm, Runnable endSessions) {
+    if (!hsm.markClosed()) {
+      return;
+    }
+    ALL.remove(hsm);
+    endSessions.run();
+    Locator.closeLogIn(hsm.home());
+    suspend(hsm);
+
+    try {
+      hsm.control().remove();
+    } catch (IOException e) {
+      throw new IllegalStateException(
+          "The HSM in " + hsm.home() + " cannot be removed: " + e.getMessage(), e);
+    }
+  }
+}
