@@ -74,7 +74,7 @@ class Part(NamedTuple):
         return self._replace(uses=+uses, tests={name: own for name, own in self.tests.items() if name not in names})
 
 
-class RunFile(NamedTuple):
+class ReportFile(NamedTuple):
     """The content of a file, with the parts in the order of writing; ``rate`` is that of its last writer."""
 
     parts: Sequence[Part]
@@ -88,7 +88,7 @@ class RunFile(NamedTuple):
             uses.update(part.uses)
         return uses
 
-    def of_run(self, run: str) -> RunFile:
+    def of_run(self, run: str) -> ReportFile:
         """Return the parts of a named run, with those without a name that came later.
 
         Without such a run, return all since the latest named one began.
@@ -149,12 +149,12 @@ def still_valid(parts: Sequence[Part], code: Code) -> list[Part]:
     return list(valid.values())
 
 
-def update_run_file(file: Path, rate: int | None, change: Callable[[Sequence[Part]], Sequence[Part]]) -> None:
+def update_report_file(file: Path, rate: int | None, change: Callable[[Sequence[Part]], Sequence[Part]]) -> None:
     """Replace the parts of a file, which other processes may write too.
 
     Raises:
         OSError, HsmError: if it cannot be locked or written.
-        ValueError: as :func:`read_run_file`.
+        ValueError: as :func:`read_report_file`.
     """
     path = Path(os.path.realpath(file))
     if path.exists() and not path.is_file() and not path.is_dir():
@@ -163,8 +163,8 @@ def update_run_file(file: Path, rate: int | None, change: Callable[[Sequence[Par
     path.parent.mkdir(parents=True, exist_ok=True)
     with InterProcessLock(path.parent):
         has_parts = path.is_file() and path.stat().st_size
-        parts = change(read_run_file(path).parts if has_parts else [])
-        latest = RunFile(parts, rate).of_run("")
+        parts = change(read_report_file(path).parts if has_parts else [])
+        latest = ReportFile(parts, rate).of_run("")
         content = latest.report(Declarations()) | {"uses": rows_of(latest.uses), "parts": list(map(_as_json, parts))}
         replace_file(path, f"{printable_json(content, indent=2)}\n".encode(), private=False)
 
@@ -223,7 +223,7 @@ def uses_of(rows: Iterable[Any]) -> Counter[Observation]:
     return uses
 
 
-def read_run_file(path: Path) -> RunFile:
+def read_report_file(path: Path) -> ReportFile:
     """Read a file of this or an earlier release. It has at least one part.
 
     Raises:
@@ -240,21 +240,23 @@ def read_run_file(path: Path) -> RunFile:
         raise ValueError("it is damaged") from None
 
 
-def _parse(content: Report, changed: float) -> RunFile:
+def _parse(content: Report, changed: float) -> ReportFile:
     rate = content.get("rate")
     if rate is not None:
         rate = _number(rate, 1, MAX_RATE)
 
     if "parts" not in content:
         uses = upgraded(uses_of(content["uses"]))
-        return RunFile([Part(writer="", run=_UNKNOWN, written=changed, is_finished=True, uses=uses, versions={})], rate)
+        return ReportFile(
+            [Part(writer="", run=_UNKNOWN, written=changed, is_finished=True, uses=uses, versions={})], rate
+        )
 
     # Such a finding would be taken for an operation, and pass.
     if any(finding["row"] not in FINDINGS for section in SECTIONS for finding in content[section]):
         raise ValueError("it has findings of a newer release of hsmbridge, which you need to judge it")
     if not content["parts"]:
         raise ValueError("it is damaged")
-    return RunFile(list(map(_parse_part, content["parts"])), rate)
+    return ReportFile(list(map(_parse_part, content["parts"])), rate)
 
 
 def _parse_part(part: Any) -> Part:

@@ -17,7 +17,16 @@ from bridge.locate.runs import named_run
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect
 from bridge.production.report import report_of
-from bridge.production.report_file import MAX_RATE, Part, Rows, RunFile, rows_of, still_valid, update_run_file, uses_of
+from bridge.production.report_file import (
+    MAX_RATE,
+    Part,
+    ReportFile,
+    Rows,
+    rows_of,
+    still_valid,
+    update_report_file,
+    uses_of,
+)
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
@@ -109,7 +118,7 @@ class RunReport:
         try:
             if file:
                 own = self._part(uses, is_finished=is_finished)
-                update_run_file(absolute_path(file), rate, lambda parts: self._with_part(parts, own))
+                update_report_file(absolute_path(file), rate, lambda parts: self._with_part(parts, own))
         except OSError as error:
             text.append(f"The report cannot be written to {file}: {error.strerror}.")
         except HsmError as error:
@@ -134,7 +143,7 @@ class RunReport:
         else:
             others = still_valid(parts, self._contents)
 
-        of_this_run = RunFile([*others, own]).of_run(self._run).parts
+        of_this_run = ReportFile([*others, own]).of_run(self._run).parts
         earlier = {part.writer for part in of_this_run if part.written <= self.began}
         return [*(part.without_tests(self.tests_run) if part.writer in earlier else part for part in others), own]
 

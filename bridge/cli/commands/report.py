@@ -22,7 +22,7 @@ from bridge.production.code_versions import Code
 from bridge.production.collection import collect, folders_of
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.report import Report, report_of
-from bridge.production.report_file import MAX_RATE, Part, RunFile, read_run_file, still_valid, update_run_file
+from bridge.production.report_file import MAX_RATE, Part, ReportFile, read_report_file, still_valid, update_report_file
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.production.report_markdown import markdown_lines
 from bridge.production.report_removal import remove_report
@@ -177,7 +177,7 @@ def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, c
     if is_written and not _has_hsm_or_service(home) and not other_endpoint("report --check"):
         return _file_report(file, rate, declarations, check=True)
 
-    content = _still_current(file) if is_written else RunFile([])
+    content = _still_current(file) if is_written else ReportFile([])
     uses = _home_uses(clear=clear, check=True)
     of_home = report_of(declarations.applied_to(uses), rate)
     if not content.parts:
@@ -197,7 +197,7 @@ def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, c
     return of_both
 
 
-def _still_current(file: Path) -> RunFile:
+def _still_current(file: Path) -> ReportFile:
     """Return a file without the results of other named runs, and of code that has changed."""
     content = _read(file)
     if outdated := content.why_outdated(named_run()):
@@ -212,10 +212,10 @@ def _tell(message: str) -> None:
     click.echo(f"hsmbridge: {message}", err=True)
 
 
-def _read(file: Path) -> RunFile:
+def _read(file: Path) -> ReportFile:
     """Return the parts of a file that belong to this run, or else to its latest one."""
     try:
-        return read_run_file(file).of_run(named_run())
+        return read_report_file(file).of_run(named_run())
     except (OSError, ValueError) as error:
         why = error.strerror if isinstance(error, OSError) else error
         raise HsmError(
@@ -241,8 +241,8 @@ def _of_other_runs(parts: Sequence[Part]) -> list[Part]:
 def _clear(file: Path) -> None:
     """Delete the file of a run. A named run leaves the results of other named runs in it."""
     with suppress(OSError, ValueError):  # it is missing or damaged
-        if named_run() and _of_other_runs((content := read_run_file(file)).parts):
-            update_run_file(file, content.rate, _of_other_runs)
+        if named_run() and _of_other_runs((content := read_report_file(file)).parts):
+            update_report_file(file, content.rate, _of_other_runs)
             return
 
     try:
