@@ -182,7 +182,7 @@ class Api:
             self.inject_fault(name, call.operation)
             result = method(call) or {}
             if name == "cloudhsmv2" and not call.operation.startswith(("Describe", "Get", "List")):
-                self.findings.tally.add(Observation(SET_UP, call.operation))
+                self.findings.observations.add(Observation(SET_UP, call.operation))
         except HsmError as error:
             failure = service.translate_error(error)
             raise failure from None

@@ -45,7 +45,7 @@ from bridge.engine.findings.strict_mode import Strictness
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.disk.layout import SERVICE
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from bridge.system.process_privacy import forget_secrets
 
 _log = logging.getLogger(__name__)
@@ -129,7 +129,7 @@ class Interfaces:
         self._records = Records(folder / DATABASE)
         self._trail = TrailFile(folder / TRAIL)
         self.services = create_services(home, self._records, self._trail, options)
-        self._uses = Uses(folder)
+        self._uses = StoredCounts(folder)
         faults = Faults(self._records)
 
         def before_call(service: str, operation: str) -> None:

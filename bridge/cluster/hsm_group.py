@@ -28,7 +28,7 @@ from bridge.store.disk.mounts import warn_unless_local
 from bridge.store.disk.sqlite import DATABASE
 from bridge.store.home.hsms import hsm_folders
 from bridge.store.home.opening import open_hsm, read_master_key
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
@@ -64,7 +64,7 @@ class HsmGroup(Locking):
         self._clock = clock
         self._profiles = profiles
         self.presence = HomePresence(home)
-        self.uses = Uses(home)
+        self.uses = StoredCounts(home)
         self._programs = Programs()
         self._session_checkpoints = SessionCheckpoints()
 
@@ -143,7 +143,7 @@ class HsmGroup(Locking):
         hsm.notify = self.invalidate
         hsm.follow_checkpoints = self._session_checkpoints.follow
         hsm.follow_checkpoints(hsm.checkpoints)
-        hsm.tally = self.uses
+        hsm.observations = self.uses
         hsm.programs = self._programs
         hsm.peers = _OtherHsms(self, hsm)
         return hsm

@@ -13,7 +13,7 @@ from bridge.production.twin_cluster import with_twin
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import SERVICE, clusters_in
 from bridge.store.home.retired_uses import retired_folders
-from bridge.store.home.use_counts import add_uses, can_record, read_uses, take_uses, uses_by_suffix
+from bridge.store.home.stored_counts import add_uses, can_record, read_uses, take_uses, uses_by_suffix
 
 _LOOKS = 100
 _PAUSE_SECONDS = 0.002

@@ -22,7 +22,7 @@ from bridge.server.client_sessions import Sessions
 from bridge.server.connection_handler import Connection
 from bridge.server.hsm_listeners import HsmListeners
 from bridge.server.local_access import LocalListeners, LocalPort
-from bridge.server.metrics import Counters, Scalar, Tally, write_tallies
+from bridge.server.metrics import Counters, Scalar, SessionTotals, write_totals
 from bridge.server.peer_identity import peer_name
 from bridge.server.threads import NO_THREADS, Threads
 from bridge.server.timeouts import Timeouts
@@ -90,7 +90,7 @@ class Server:
 
         self._idle_since = time.monotonic()
         self._traffic = 0
-        self._tallies: Mapping[str, Tally] | None = None
+        self._totals: Mapping[str, SessionTotals] | None = None
         # Reset the gauges that a killed serving process left.
         self.counters.put(connections=0, tls_connections=0, sessions=0)
 
@@ -267,7 +267,7 @@ class Server:
     def _run_checks(self) -> None:
         """Do the periodic work."""
         self._drop_overdue()
-        self._update_tallies()
+        self._update_totals()
         self.clusters.close_removed()
         self._trim_heap_if_quiet()
 
@@ -286,12 +286,12 @@ class Server:
                         self.counters.add(Scalar.REFUSED)
                 self._drop(connection)
 
-    def _update_tallies(self) -> None:
-        tallies = self._sessions.tally()
-        self.counters.put(session_keys=sum(sum(tally.keys.values()) for tally in tallies.values()))
-        if tallies != self._tallies:
-            write_tallies(self.home, tallies)
-            self._tallies = tallies
+    def _update_totals(self) -> None:
+        totals = self._sessions.totals()
+        self.counters.put(session_keys=sum(sum(totals.keys.values()) for totals in totals.values()))
+        if totals != self._totals:
+            write_totals(self.home, totals)
+            self._totals = totals
 
     def _trim_heap_if_quiet(self) -> None:
         before = self._traffic

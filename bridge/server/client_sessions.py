@@ -25,7 +25,7 @@ from bridge.engine.state.membership import HANDLES_PER_HSM
 from bridge.engine.state.session import SessionState
 from bridge.locate.operating_system import has_aws_client
 from bridge.locate.rules import rule_list
-from bridge.server.metrics import Counters, Tally
+from bridge.server.metrics import Counters, SessionTotals
 from bridge.server.peer_identity import door_of
 
 OWNER_SESSIONS = 200  # extra ones for the home's owner, so that network clients cannot take them all
@@ -191,7 +191,7 @@ class Sessions:
             self.counters.put(sessions=len(self._entries))
         return was_open
 
-    def tally(self) -> dict[str, Tally]:
+    def totals(self) -> dict[str, SessionTotals]:
         """Count the sessions and session keys of each cluster, by its home."""
         with self._lock:
             entries = list(self._entries.values())
@@ -200,7 +200,7 @@ class Sessions:
         keys: dict[str, Counter[str]] = {home: Counter() for home in sessions}
         for entry in entries:
             keys[str(entry.cluster.home)].update(str(key.handle // HANDLES_PER_HSM) for key in entry.state.all())
-        return {home: Tally(count, keys[home]) for home, count in sessions.items()}
+        return {home: SessionTotals(count, keys[home]) for home, count in sessions.items()}
 
 
 def _require_connection(identity: bytes, cluster: Cluster, reword: Callable[[str], str]) -> None:

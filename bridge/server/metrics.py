@@ -178,29 +178,29 @@ def read(path: Path) -> Snapshot:
     return Snapshot({scalar: words[scalar] for scalar in Scalar}, requests)
 
 
-class Tally(NamedTuple):
+class SessionTotals(NamedTuple):
     """The sessions of one cluster's clients, and their session keys by the HSM's number in decimal."""
 
     sessions: int = 0
     keys: Mapping[str, int] = {}
 
 
-def write_tallies(home: Path, tallies: Mapping[str, Tally]) -> None:
-    """Write the tallies of a daemon's clusters, by their homes; the file need not survive a power failure."""
+def write_totals(home: Path, totals: Mapping[str, SessionTotals]) -> None:
+    """Write the totals of a daemon's clusters, by their homes; the file need not survive a power failure."""
     draft = home / f"{SESSIONS}.new"
     try:
         descriptor = open_file(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
         with os.fdopen(descriptor, "w") as file:
-            json.dump(tallies, file)
+            json.dump(totals, file)
         replace(draft, home / SESSIONS)
     except OSError as error:
         _log.warning("the number of sessions cannot be written", extra={"reason": error.strerror})
 
 
-def read_tally(daemon: Path, home: Path) -> Tally:
-    """Read the tally of the cluster in ``home``; it is empty if the daemon wrote none."""
+def read_totals(daemon: Path, home: Path) -> SessionTotals:
+    """Read the totals of the cluster in ``home``; they are zero if the daemon wrote none."""
     try:
-        tallies = json.loads((daemon / SESSIONS).read_bytes())
-        return Tally(*tallies.get(str(home), ()))
+        totals = json.loads((daemon / SESSIONS).read_bytes())
+        return SessionTotals(*totals.get(str(home), ()))
     except (OSError, ValueError, TypeError, AttributeError):
-        return Tally()
+        return SessionTotals()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from bridge.engine.findings.strict_mode import Strictness, record_finding
 from bridge.store.disk.private_files import replace_file
-from bridge.store.home.use_counts import FOLDER, Uses
+from bridge.store.home.stored_counts import FOLDER, StoredCounts
 from bridge.system.files import make_private_folder
 
 _KNOWN = Path(FOLDER, "daemon")
@@ -28,7 +28,7 @@ def record_if_older(folder: Path, pid: bytes, *, has_ended: bool) -> None:
     if not pid or pid == _known_pid(folder):
         return
 
-    with closing(Uses(folder)) as uses:
+    with closing(StoredCounts(folder)) as uses:
         record_finding(uses, Strictness.OFF, "older-daemon")
     if has_ended:
         mark_as_known(folder, pid)

@@ -10,7 +10,7 @@ from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation, label_digest
 from bridge.production.judge import WITH_KEYS
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 
 
 class KeyOperations:

@@ -7,7 +7,7 @@ from aws.kms.calls import refused
 from bridge.aws.core.findings import Findings
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.store.home.use_counts import Uses, clear_uses, read_uses
+from bridge.store.home.stored_counts import StoredCounts, clear_uses, read_uses
 from support.aws.customer import Customer
 
 
@@ -20,7 +20,7 @@ def recording(
     before = customer.api.findings
     clear_uses(folder)
     customer.clock.move(60)
-    with closing(Uses(folder)) as uses:
+    with closing(StoredCounts(folder)) as uses:
         customer.api.findings = Findings(uses, strictness, customer.clock)
         try:
             yield lambda: {use[:2]: count for use, count in read_uses(folder).items() if use.name in FINDINGS}

@@ -28,7 +28,7 @@ from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.collection import collect
 from bridge.production.report import report_of
 from bridge.store.disk.layout import home_strictness
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from bridge.twin.plan import plan_of
 from support.aws.container import Container
 from support.aws.customer import services_of_server

@@ -19,7 +19,7 @@ from bridge.aws.kms import quotas
 from bridge.engine.findings.observations import SET_UP, Observation
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.report import report_of
-from bridge.store.home.use_counts import Uses, clear_uses, read_uses
+from bridge.store.home.stored_counts import StoredCounts, clear_uses, read_uses
 from support.aws.account import REGION
 from support.aws.customer import NEW, Customer
 
@@ -96,7 +96,7 @@ def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer):
 
 
 def test_first_user_is_not_new(customer):
-    with closing(Uses(customer.folder)) as uses:
+    with closing(StoredCounts(customer.folder)) as uses:
         customer.api.findings = Findings(uses, OFF, customer.clock)
         customer.cloudhsm.describe_clusters()
     assert read_uses(customer.folder) == Counter()

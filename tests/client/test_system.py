@@ -2,7 +2,7 @@
 
 import pytest
 
-from bridge.store.home.use_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.client_trees import PIN
 from support.mounting import mount_namespace
 from support.needs import needs

@@ -9,7 +9,7 @@ import pytest
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType, ReturnCode, Session, SessionRules
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.cli.command import Cli
 from support.engine.samples import new_pair, refused
 from support.users import log_in

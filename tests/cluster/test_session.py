@@ -7,7 +7,7 @@ from bridge.engine import MechanismType, ReturnCode, Role, SessionRules
 from bridge.engine.findings.observations import AVAILABILITY_CHECK
 from bridge.engine.mechanisms.parameters import Gcm
 from bridge.engine.state.peers import MembershipChanged
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.engine.samples import new_aes, refused, run_after
 from support.users import log_in
 

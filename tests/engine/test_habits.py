@@ -10,11 +10,11 @@ import pytest
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, MechanismType, ReturnCode, SessionRules
 from bridge.engine.findings.habits import FEW, Repeats
-from bridge.engine.findings.observations import NO_TALLY, Observation, PendingTally
+from bridge.engine.findings.observations import NO_COUNTS, Observation, PendingCounts
 from bridge.engine.findings.programs import Request
 from bridge.production.collection import collect
 from bridge.production.judge import CACHED_KEYS, REPEATS, SESSION_KEYS, judge
-from bridge.store.home.use_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.engine.samples import ZERO_PAD, new_aes, refused
 from support.users import log_in
 
@@ -39,13 +39,13 @@ def habits(cluster):
 
 def is_habit(requests, operations=1):
     """Return whether pairs of a subject and a path are repeated, if each is followed by some operations."""
-    tally = PendingTally()
-    repeats = Repeats(tally)
+    observations = PendingCounts()
+    repeats = Repeats(observations)
     for number, (subject, path) in enumerate(requests):
         repeats.requested(SEARCHES, subject, path, "here", number * operations)
         for _ in range(operations):
             repeats.used(subject)
-    return judge(dict(tally.drain())).verdict == "may-fail"
+    return judge(dict(observations.drain())).verdict == "may-fail"
 
 
 def test_a_request_becomes_a_habit_with_its_twentieth_repeat():
@@ -68,7 +68,7 @@ def test_requests_without_an_operation_between_them_are_no_habit():
 
 @pytest.mark.programs
 def test_memory_stops_growing():
-    repeats = Repeats(NO_TALLY)
+    repeats = Repeats(NO_COUNTS)
 
     def ask(numbers):
         for number in numbers:

@@ -3,7 +3,7 @@
 import pytest
 
 from bridge.production.judge import FailOn, judge
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.short_lived import QUICK_START
 
 

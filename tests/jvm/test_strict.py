@@ -8,7 +8,7 @@ import pytest
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm import find_jdk, jar_path
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.jvm.runner import Runner, environment_of
 from support.server.daemon import running
 from support.short_lived import QUICK_START

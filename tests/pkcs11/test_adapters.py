@@ -6,7 +6,7 @@ from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Return
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, FINDINGS
 from bridge.pkcs11.constants import Cka
 from bridge.production.report import report_of
-from bridge.store.home.use_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.engine.samples import P256, refused
 from support.pkcs11.module import Module
 

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Ecdh
-from bridge.store.home.use_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.engine.samples import P256, refused
 from support.pkcs11.cryptoki import Program, Template
 from support.pkcs11.module import Module

@@ -18,7 +18,7 @@ from bridge.engine.mechanisms.parameters import Gcm
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.production.report import report_of
 from bridge.store.disk.layout import set_strictness
-from bridge.store.home.use_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.cli import command
 from support.cli.command import answer, run
 from support.engine.samples import P256, refused

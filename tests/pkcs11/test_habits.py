@@ -8,7 +8,7 @@ from bridge.engine.findings.rules.table import DOORS
 from bridge.pkcs11 import build
 from bridge.production.collection import collect
 from bridge.production.judge import REPEATS, SESSION_KEYS, judge
-from bridge.store.home.use_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.engine.samples import refused
 from support.pkcs11.module import PIN, Module
 from support.server.daemon import running

@@ -10,7 +10,7 @@ import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import open_home
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.cli.command import answer, run
 from support.engine.samples import new_pair, refused
 from support.pkcs11.cryptoki import Program

@@ -21,7 +21,7 @@ from bridge.production.collection import collect
 from bridge.production.report import report_of
 from bridge.production.report_formats import VERDICTS, lines
 from bridge.store.disk.layout import set_strictness
-from bridge.store.home.use_counts import Uses, clear_uses, read_uses
+from bridge.store.home.stored_counts import StoredCounts, clear_uses, read_uses
 from support import forking
 from support.cli.command import answer, refusal, run
 from support.engine.samples import new_aes, new_pair
@@ -64,8 +64,8 @@ def test_operations_are_counted_exactly_and_add_up_over_runs(home):
 def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
     program = (
         "import os, pathlib, sys\n"
-        "from bridge.store.home.use_counts import Uses\n"
-        "uses = Uses(pathlib.Path(sys.argv[1]))\n"
+        "from bridge.store.home.stored_counts import StoredCounts\n"
+        "uses = StoredCounts(pathlib.Path(sys.argv[1]))\n"
         "from bridge.engine.findings.observations import Observation\n"
         "uses.counter(Observation('before'))[0] += 1\n"
         "child = os.fork()\n"
@@ -78,7 +78,7 @@ def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
 
 
 def test_many_places_leave_room_for_every_row(tmp_path):
-    with closing(Uses(tmp_path)) as uses:
+    with closing(StoredCounts(tmp_path)) as uses:
         for number in range(2000):
             uses.counter(Observation("hkdf", f"{number}\t\n", "é" * 500 + str(number)))[0] += 1
         for name in (*FINDINGS, *"abcdefghijklmnop"):
@@ -91,7 +91,7 @@ def test_many_places_leave_room_for_every_row(tmp_path):
 
 
 def test_running_program_keeps_counting_after_a_clear(tmp_path):
-    with closing(Uses(tmp_path)) as uses:
+    with closing(StoredCounts(tmp_path)) as uses:
         counter = uses.counter(Observation("sign"))
         counter[0] += 5
         clear_uses(tmp_path)
@@ -101,7 +101,7 @@ def test_running_program_keeps_counting_after_a_clear(tmp_path):
 
 
 def test_counters_stay_valid_after_close(tmp_path):
-    uses = Uses(tmp_path)
+    uses = StoredCounts(tmp_path)
     counter = uses.counter(Observation("sign"))
     uses.close()
     counter[0] += 1

@@ -14,7 +14,7 @@ from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
 from bridge.production.collection import record_twin
 from bridge.production.report_file import uses_of
 from bridge.store.home.retired_uses import retire_uses
-from bridge.store.home.use_counts import Uses, add_uses
+from bridge.store.home.stored_counts import StoredCounts, add_uses
 from bridge.testing.run_report import RunReport
 from support.cli.command import answer, refusal, run
 
@@ -160,7 +160,7 @@ def verdict(home, name, *options):
 
 
 def observe(home, name, *names):
-    with closing(Uses(home)) as uses:
+    with closing(StoredCounts(home)) as uses:
         for each in names:
             uses.of_run(f"HSMBRIDGE_RUN={name}" if name else "").add(Observation(each))
 
@@ -220,7 +220,7 @@ def test_a_finding_of_pytest_outlasts_changes_of_other_tests(file, changed, code
 
 
 def test_a_home_keeps_few_runs_also_under_one_daemon(home):
-    with closing(Uses(home)) as uses:
+    with closing(StoredCounts(home)) as uses:
         for number in range(4 * KEPT_RUNS):
             uses.of_run(f"HSMBRIDGE_RUN={number}").add(Observation("ecdsa-p1363"))
             for path in (home / "uses").iterdir():  # the clock of a file system is coarse

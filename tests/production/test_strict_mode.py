@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
 from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.findings.observations import NO_TALLY
+from bridge.engine.findings.observations import NO_COUNTS
 from bridge.engine.findings.rules.refusals import _BY_CODE
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import DEPRECATED, FINDINGS
@@ -368,7 +368,7 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     refusing = set()
     for strictness in Strictness:
         try:
-            record_finding(NO_TALLY, strictness, row.name, "{0} %s")
+            record_finding(NO_COUNTS, strictness, row.name, "{0} %s")
         except HsmError as error:
             refusing.add((strictness, error.code, f"({row.name}, {row.evidence})" in error.message))
     known = row.effect is Effect.REFUSE and row.evidence is not Evidence.INFERRED

@@ -12,7 +12,7 @@ from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_
 from bridge.production.collection import record_twin
 from bridge.production.report import report_of
 from bridge.production.report_formats import lines
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from support.cli.command import ADMIN, ALICE, answer, run
 
 RSA = Observation("sign", "RSA 2048")
@@ -78,13 +78,13 @@ def test_the_judgement_of_a_twin_outlasts_its_file(tmp_path):
 
 def test_a_run_of_an_older_engine_cannot_be_judged(home):
     generate_and_sign(home)
-    with closing(Uses(home)) as uses:
+    with closing(StoredCounts(home)) as uses:
         uses.counter(Observation("login"))[0] += 1
     assert [each["row"] for each in report(home)["not-recorded"]] == ["older-daemon"]
 
 
 def test_rows_of_an_older_release_are_no_operations_and_demand_no_mode(home):
-    with closing(Uses(home)) as uses:
+    with closing(StoredCounts(home)) as uses:
         uses.counter(Observation("fips-weak-hash"))[0] += 1
         uses.counter(Observation("large-cipher", "AES/CBC/NoPadding"))[0] += 1
     found = report(home)

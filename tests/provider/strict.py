@@ -9,7 +9,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.production.judge import HANDLED, judge
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from provider.accounts import PASSWORD, Jvm
 from provider.jca import java, pin
 from provider.maps import PROVIDER

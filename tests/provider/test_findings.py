@@ -12,7 +12,7 @@ from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from provider.accounts import Account, Jvm, load_store
 from provider.certificates import chain_for
 from provider.cipher.ciphers import DECRYPT, ENCRYPT, SECRET_KEY, UNWRAP, cipher, gcm, iv, oaep, secret

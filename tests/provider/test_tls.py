@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_an
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.jvm.jdk import release
 from bridge.store import open_home
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from provider.accounts import daemon_if_needed
 from provider.certificates import authority, issue
 from support.engine.samples import P256, Template, software_rsa

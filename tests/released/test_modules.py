@@ -9,7 +9,7 @@ import pytest
 
 from bridge.engine.findings.observations import Observation
 from bridge.pkcs11 import build
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.archives import unpack
 from support.pkcs11.cryptoki import Program
 from support.pkcs11.module import PROGRAMS, Module

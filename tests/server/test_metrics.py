@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from bridge.engine.errors import ReturnCode
-from bridge.server.metrics import BOUNDS, BUCKETS, Counters, Scalar, read, write_tallies
+from bridge.server.metrics import BOUNDS, BUCKETS, Counters, Scalar, read, write_totals
 from support.engine.samples import refused
 
 METHODS = ["info", "sign", "find"]
@@ -93,5 +93,5 @@ def test_too_many_method_names_are_refused(tmp_path):
 
 
 def test_failure_to_write_the_tallies_is_only_logged(tmp_path, caplog):
-    write_tallies(tmp_path / "removed", {})
+    write_totals(tmp_path / "removed", {})
     assert "the number of sessions cannot be written" in caplog.text

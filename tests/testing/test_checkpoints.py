@@ -21,7 +21,7 @@ from bridge.server.client import connect
 from bridge.server.listeners import SOCKET
 from bridge.store.disk.layout import home_strictness, set_strictness
 from bridge.store.home.audit_reader import read_audit, verify_audit
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.hsm import TemporaryHsm
 from support import forking

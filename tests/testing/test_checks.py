@@ -18,7 +18,7 @@ from bridge.production.report_formats import lines
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.disk.layout import set_strictness
 from bridge.store.disk.private_files import make_folder
-from bridge.store.home.use_counts import FOLDER, Uses
+from bridge.store.home.stored_counts import FOLDER, StoredCounts
 from bridge.testing.checks import Checks
 from bridge.testing.run_report import build_report
 from support.engine.samples import new_aes
@@ -244,7 +244,7 @@ def test_the_strict_mode_lets_an_accepted_row_pass_in_an_open_session(checks, cl
 def test_accepting_covers_the_api_and_the_clusters_of_a_home(tmp_path, folder):
     make_folder(tmp_path / folder)
     accept(Checks(tmp_path), {REFUSED: "Only in tests"})
-    with closing(Uses(tmp_path / folder)) as uses:
+    with closing(StoredCounts(tmp_path / folder)) as uses:
         record_finding(uses, Strictness.ON, REFUSED)
 
 

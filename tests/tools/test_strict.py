@@ -7,7 +7,7 @@ from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.cli import command
 from support.jvm.tools import STORE, STOREPASS
 from tools.stock import stock_tools

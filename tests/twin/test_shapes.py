@@ -11,7 +11,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import Mode
 from bridge.store.disk.layout import home_strictness
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 from support.cli.command import ADMIN, ALICE, run

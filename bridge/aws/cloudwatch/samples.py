@@ -18,7 +18,7 @@ from bridge.engine import HsmError
 from bridge.engine.model.profiles import HsmType
 from bridge.server.home_lock import is_served
 from bridge.server.metrics import FILE as COUNTERS
-from bridge.server.metrics import Scalar, read, read_tally
+from bridge.server.metrics import Scalar, read, read_totals
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.free_space import has_spare_room
 from bridge.store.disk.private_files import write_new
@@ -172,13 +172,13 @@ def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, fl
     """Return an HSM's current metrics. The default home's daemon also serves the clusters inside it."""
     usage = count_contents(hsm.folder)
     daemons = [daemon for daemon in {home, cluster_home} if _has_counters(daemon)]
-    tallies = [read_tally(daemon, cluster_home) for daemon in daemons]
+    totals = [read_totals(daemon, cluster_home) for daemon in daemons]
 
     values = {
         "HsmUnhealthy": int(not hsm.membership.reachable),
-        "HsmKeysSessionOccupied": sum(tally.keys.get(str(hsm.membership.number), 0) for tally in tallies),
+        "HsmKeysSessionOccupied": sum(totals.keys.get(str(hsm.membership.number), 0) for totals in totals),
         "HsmKeysTokenOccupied": usage.keys,
-        "HsmSessionCount": sum(tally.sessions for tally in tallies),
+        "HsmSessionCount": sum(totals.sessions for totals in totals),
         "HsmUsersAvailable": max(usage.max_users - usage.users, 0),
     }
 

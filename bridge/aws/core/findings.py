@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from bridge.aws.core.errors import AwsError
 from bridge.engine import HsmError
-from bridge.engine.findings.observations import NO_TALLY, Tally
+from bridge.engine.findings.observations import NO_COUNTS, ObservationCounts
 from bridge.engine.findings.strict_mode import Strictness, record_finding
 from bridge.text import TRUE_WORDS, setting
 
@@ -26,7 +26,7 @@ def allows_any_principal() -> bool:
 class Findings:
     """One server's uses of the findings in :mod:`bridge.engine.findings.rules`. Thread-safe."""
 
-    tally: Tally = NO_TALLY
+    observations: ObservationCounts = NO_COUNTS
     strictness: Strictness = Strictness.OFF
     clock: Callable[[], float] = time.time
     any_principal: bool = False
@@ -39,7 +39,7 @@ class Findings:
     @property
     def is_reported(self) -> bool:
         """Whether the calls reach the report; hsmbridge's own do not."""
-        return self.tally is not NO_TALLY
+        return self.observations is not NO_COUNTS
 
     def use(self, name: str, detail: str = "", code: str = "", text: str = "") -> None:
         """Record a use.
@@ -53,7 +53,7 @@ class Findings:
         """
         strictness = self.strictness if code else Strictness.OFF
         try:
-            record_finding(self.tally, strictness, name, detail)
+            record_finding(self.observations, strictness, name, detail)
         except HsmError as error:
             message = error.message
             if text:

@@ -62,14 +62,14 @@ def count_use(call: Call, key: KmsKey) -> None:
     else:
         quota = key["KeySpec"].partition("_")[0]
     count_request(call, quota)
-    call.findings.tally.add(Observation("KMS", call.operation))
+    call.findings.observations.add(Observation("KMS", call.operation))
 
 
 def count_store_use(call: Call, store: str) -> None:
     """Count a cryptographic operation in the key store with this ID; see :func:`count_request`."""
     check_store_ready(call, store)
     call.findings.count("key-store-rate", call.operation, store, _KEY_STORE_RATE)
-    call.findings.tally.add(Observation("KMS", call.operation))
+    call.findings.observations.add(Observation("KMS", call.operation))
 
 
 def check_store_ready(call: Call, store: str) -> None:

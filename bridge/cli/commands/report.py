@@ -32,7 +32,7 @@ from bridge.store import default_home, require_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import CLUSTERS, SERVICE, clusters_in, has_hsm
 from bridge.store.home.retired_uses import retired_clusters
-from bridge.store.home.use_counts import has_other_runs
+from bridge.store.home.stored_counts import has_other_runs
 from bridge.text import path_setting, setting
 
 WOULD_FAIL = 3

@@ -20,7 +20,7 @@ from bridge.engine.findings.strict_mode import record_finding, strictness_from_e
 from bridge.engine.model.profiles import HsmType
 from bridge.locate.runs import named_run
 from bridge.store.disk.layout import home_strictness, require_home
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 
 _FINDING_OF = {
     "keys": "own-commands",
@@ -114,7 +114,7 @@ def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") 
     try:
         if isinstance(hsm, Path):
             require_home(hsm)
-            with closing(Uses(hsm)) as uses:
+            with closing(StoredCounts(hsm)) as uses:
                 strictness = strictness_from_env().or_stricter(home_strictness(hsm))
                 record_finding(uses.of_run(named_run()), strictness, name, detail)
         else:

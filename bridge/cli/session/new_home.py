@@ -18,7 +18,7 @@ from bridge.cli.terminal.options import AnySpelling, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.findings.observations import NO_TALLY
+from bridge.engine.findings.observations import NO_COUNTS
 from bridge.engine.findings.strict_mode import Strictness, record_finding, strictness_from_env
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType, Mode
@@ -27,7 +27,7 @@ from bridge.installation import command_to_add, has_extra_aws
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import LOGIN, set_strictness
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from bridge.system.streams import has_typed_input, is_terminal
 from bridge.text import setting
 from bridge.twin.creation import create, grow
@@ -130,7 +130,7 @@ def make_home(
         default_hsms = MIN_KEY_COPIES
     plan = replace(plan, hsms=plan.hsms or default_hsms)
     if _is_new_hsm1(plan):
-        record_finding(NO_TALLY, strictness, "hsm1-new")
+        record_finding(NO_COUNTS, strictness, "hsm1-new")
 
     if not unactivated:
         return _make_activated(home, plan, strictness, sealed=sealed, keep_login=keep_login)
@@ -221,7 +221,7 @@ def _add_kms_keys(plan: Plan, passphrase: str | None) -> None:
 
 def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
     write_command(home)
-    with translate_errors(home), closing(Uses(home)) as uses:
+    with translate_errors(home), closing(StoredCounts(home)) as uses:
         set_strictness(home, strictness)
         if _is_new_hsm1(plan):
             record_finding(uses, strictness, "hsm1-new")

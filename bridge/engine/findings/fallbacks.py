@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from bridge.engine.findings.callers import CALLER, Recent
-from bridge.engine.findings.observations import Observation, Outcome, Tally
+from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
 
 GET_INSTANCE = "getInstance"
 GET_SERVICE = "getService"
@@ -84,10 +84,10 @@ class Fallbacks:
         messages: for a thread, the fingerprint of the message whose digest it is about to send.
     """
 
-    def __init__(self, tally: Tally) -> None:
+    def __init__(self, observations: ObservationCounts) -> None:
         self.threads = Recent[int, _Refused]()
         self.messages = Recent[int, int]()
-        self._tally = tally
+        self._observations = observations
         self._requests = Counter[tuple[int, Observation]]()
 
     def asked(self, family: int, request: Observation) -> None:
@@ -95,11 +95,11 @@ class Fallbacks:
         if len(self._requests) < _MAX_OPEN or (family, request) in self._requests:
             self._requests[family, request] += 1
 
-    def used_algorithm(self, family: int, tally: Tally) -> None:
+    def used_algorithm(self, family: int, observations: ObservationCounts) -> None:
         """Observe that an algorithm has followed the requests of its family, in any thread."""
         for request in [request for each, request in self._requests if each == family]:
             outcome = Outcome.FELL_BACK if request.outcome == Outcome.REFUSED else Outcome.WENT_ON
-            tally.add(request._replace(outcome=outcome), self._requests.pop((family, request)))
+            observations.add(request._replace(outcome=outcome), self._requests.pop((family, request)))
 
     def refused(self, refusal: Observation, work: Work) -> None:
         """Note a refusal of the calling thread."""
@@ -123,8 +123,8 @@ class Fallbacks:
 
         refusal = refused.refusals.pop()
         located = refusal._replace(place=place)
-        self._tally.add(located)
-        self._tally.add(refusal._replace(outcome=Outcome.LOCATED))
+        self._observations.add(located)
+        self._observations.add(refusal._replace(outcome=Outcome.LOCATED))
         self.refused(located, refused.work)
 
     def refused_message(self, message: int) -> None:
@@ -154,7 +154,7 @@ class Fallbacks:
         del self.threads[CALLER.thread]
         if refused.work.is_same(work):
             for refusal in refused.refusals:
-                self._tally.add(refusal._replace(outcome=Outcome.FELL_BACK))
+                self._observations.add(refusal._replace(outcome=Outcome.FELL_BACK))
 
     def _with_message(self, work: Work) -> Work:
         return work._replace(data=self.messages.pop(CALLER.thread, work.data))

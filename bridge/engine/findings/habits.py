@@ -11,7 +11,7 @@ from collections import Counter
 from dataclasses import dataclass
 
 from bridge.engine.findings.callers import CALLER, Recent
-from bridge.engine.findings.observations import Observation, Outcome, Tally
+from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
 
 FEW = 10
 """The resolution of these observations: so few repeats, keys or operations are not told from none."""
@@ -21,16 +21,16 @@ _REUSES = 3
 
 
 class _Path:
-    """The counts of one path. They reach the tally once it has more than a few repeats, or keys at once."""
+    """The counts of one path. They are stored once it has more than a few repeats, or keys at once."""
 
-    def __init__(self, tally: Tally, habit: str, place: str) -> None:
+    def __init__(self, observations: ObservationCounts, habit: str, place: str) -> None:
         self.counts = Counter[Outcome]()
         self.keys = 0
         self.evicts = False
         self.hands_over = False  # the latest of its repeats that served an operation served another thread's
         self.backlog = 0  # requests for other threads that no operation has followed yet, as in a queue
         self.is_waiting = False  # no operation has followed its latest repeats
-        self._tally = tally
+        self._observations = observations
         self._observation = Observation(habit, secrets.token_hex(4), place)
         self._unsaved = Counter[Outcome]()
 
@@ -39,7 +39,7 @@ class _Path:
         self._unsaved[outcome] += 1
         while self._unsaved and self.counts[Outcome.REPEATED] + self.counts[Outcome.PEAK] > FEW:
             unsaved, times = self._unsaved.popitem()
-            self._tally.add(self._observation._replace(outcome=unsaved), times)
+            self._observations.add(self._observation._replace(outcome=unsaved), times)
 
 
 @dataclass(slots=True)
@@ -72,10 +72,10 @@ class Repeats:
         keys: for a key and a thread, or None for any, the latest repeat of each path, until it has served a few.
     """
 
-    def __init__(self, tally: Tally) -> None:
+    def __init__(self, observations: ObservationCounts) -> None:
         self.threads = Recent[int, Recent[_Path, _Repeat]]()
         self.keys = Recent[tuple[int, int | None], Recent[_Path, _Repeat]]()
-        self._tally = tally
+        self._observations = observations
         self._paths = Recent[tuple[str, int], _Path]()
         self._asked = Recent[tuple[_Path, int], int]()
 
@@ -85,7 +85,9 @@ class Repeats:
         It is a repeat if the path had asked about the subject before an earlier operation. So it is none to search each
         key once, or to ask first for the length of an attribute and then for its value.
         """
-        path = self._paths.keep((habit, number), self._paths.get((habit, number)) or _Path(self._tally, habit, place))
+        path = self._paths.keep(
+            (habit, number), self._paths.get((habit, number)) or _Path(self._observations, habit, place)
+        )
         was_asked = (path, subject) in self._asked
         is_repeat = self._asked.get((path, subject), operations) < operations
         self._asked.keep((path, subject), operations)
@@ -149,8 +151,8 @@ class _Key:
 class SessionKeys:
     """The session keys of one program, by the path that made them."""
 
-    def __init__(self, tally: Tally) -> None:
-        self._tally = tally
+    def __init__(self, observations: ObservationCounts) -> None:
+        self._observations = observations
         self._paths = Recent[int, _Path]()
         self._keys: dict[int, _Key] = {}
 
@@ -163,7 +165,7 @@ class SessionKeys:
         if handle in self._keys:
             return
 
-        path = self._paths.get(number) or _Path(self._tally, "session-keys-never-destroyed", place)
+        path = self._paths.get(number) or _Path(self._observations, "session-keys-never-destroyed", place)
         self._paths.keep(number, path)
         path.keys += 1
         path.count(Outcome.MADE)

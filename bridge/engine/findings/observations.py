@@ -89,7 +89,7 @@ def new_counter() -> memoryview:
     return memoryview(bytearray(8)).cast("Q")
 
 
-class Tally:
+class ObservationCounts:
     """Counts observations; this base class discards them, and the store's saves them."""
 
     def counter(self, observation: Observation) -> memoryview:
@@ -104,8 +104,8 @@ class Tally:
         """Count an observation."""
         self.counter(observation)[0] += times
 
-    def of_run(self, run: str) -> Tally:
-        """Return the tally of a named run, which other named runs neither see nor clear; without a name, this one."""
+    def of_run(self, run: str) -> ObservationCounts:
+        """Return the counts of a named run, which other named runs neither see nor clear; without a name, these."""
         return self
 
     def round(self) -> int:
@@ -125,11 +125,11 @@ class Tally:
         return None
 
 
-NO_TALLY = Tally()
+NO_COUNTS = ObservationCounts()
 
 
-class PendingTally(Tally):
-    """Holds a few observations until another tally takes them."""
+class PendingCounts(ObservationCounts):
+    """Holds a few observations until other counts take them."""
 
     def __init__(self) -> None:
         self._counters: dict[Observation, memoryview] = {}

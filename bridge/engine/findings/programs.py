@@ -9,7 +9,7 @@ from typing import Self
 from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
 from bridge.engine.findings.habits import Repeats, SessionKeys
-from bridge.engine.findings.observations import Tally
+from bridge.engine.findings.observations import ObservationCounts
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.typing_override import override
 
@@ -42,28 +42,28 @@ class Program(Locking):
         is_watched: false if :meth:`used` has nothing to do, as in most programs.
     """
 
-    def __init__(self, tally: Tally) -> None:
-        self.tally = tally
+    def __init__(self, observations: ObservationCounts) -> None:
+        self.observations = observations
         self.operations = 0
         self.is_watched = False
-        self._begin(tally.round())
+        self._begin(observations.round())
         renew_locks_in_forks(self)
 
     @override
     def renew_locks(self) -> None:
         self._lock = threading.Lock()
 
-    def _begin(self, tally_round: int) -> None:
-        self._round = tally_round
-        self.fallbacks = Fallbacks(self.tally)
-        self.repeats = Repeats(self.tally)
-        self.session_keys = SessionKeys(self.tally)
+    def _begin(self, counting_round: int) -> None:
+        self._round = counting_round
+        self.fallbacks = Fallbacks(self.observations)
+        self.repeats = Repeats(self.observations)
+        self.session_keys = SessionKeys(self.observations)
 
     def __enter__(self) -> Self:
-        tally_round = self.tally.round()
+        counting_round = self.observations.round()
         self._lock.acquire()
-        if tally_round > self._round:
-            self._begin(tally_round)
+        if counting_round > self._round:
+            self._begin(counting_round)
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -93,16 +93,18 @@ class Programs(Locking):
     """The programs that use a cluster; thread-safe."""
 
     def __init__(self) -> None:
-        self._programs = Recent[tuple[str, Tally], Program]()
+        self._programs = Recent[tuple[str, ObservationCounts], Program]()
         renew_locks_in_forks(self)
 
     @override
     def renew_locks(self) -> None:
         self._lock = threading.Lock()
 
-    def named(self, name: str | None, tally: Tally) -> Program:
+    def named(self, name: str | None, observations: ObservationCounts) -> Program:
         """Return the program that its client calls so; without a name, a new one."""
         if name is None:
-            return Program(tally)
+            return Program(observations)
         with self._lock:
-            return self._programs.keep((name, tally), self._programs.get((name, tally)) or Program(tally))
+            return self._programs.keep(
+                (name, observations), self._programs.get((name, observations)) or Program(observations)
+            )

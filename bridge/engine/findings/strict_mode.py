@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
-from bridge.engine.findings.observations import Observation, Outcome, Tally
+from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.text import TRUE_WORDS, setting, strip_bom_and_newline
@@ -16,7 +16,7 @@ _MAX_DETAIL = 64
 _MAX_PLACE = 180
 
 _WITH_LABELS = frozenset({"key-without-label", "keytool-inside", "entry-twice"})
-"""Findings whose detail is a label, which is for the message only: the tally is not encrypted."""
+"""Findings whose detail is a label, which is for the message only: the counts are not encrypted."""
 
 
 class Strictness(StrEnum):
@@ -85,37 +85,39 @@ def observation_of(name: str, detail: str, place: str, outcome: Outcome) -> Obse
     return Observation(name, detail, short_place(place), outcome)
 
 
-def outcome_of(tally: Tally, strictness: Strictness, name: str) -> Outcome:
+def outcome_of(observations: ObservationCounts, strictness: Strictness, name: str) -> Outcome:
     """Return whether a finding is done or refused: the strict mode lets it pass if a test accepts it."""
-    is_refused = name in FINDINGS and _refuses(tally, strictness, name) and not tally.accepts(name)
+    is_refused = name in FINDINGS and _refuses(observations, strictness, name) and not observations.accepts(name)
     return Outcome.REFUSED if is_refused else Outcome.DONE
 
 
-def _refuses(tally: Tally, strictness: Strictness, name: str) -> bool:
+def _refuses(observations: ObservationCounts, strictness: Strictness, name: str) -> bool:
     """Return whether the strict mode refuses a finding. What the probe has measured replaces the rule's evidence."""
     if strictness is not Strictness.OFF and FINDINGS[name].effect is Effect.REFUSE:
-        measured = tally.cluster_refuses(name)
+        measured = observations.cluster_refuses(name)
         if measured is not None:
             return measured
     return strictness.refuses(name)
 
 
-def record_finding(tally: Tally, strictness: Strictness, name: str, detail: str = "", place: str = "") -> None:
+def record_finding(
+    observations: ObservationCounts, strictness: Strictness, name: str, detail: str = "", place: str = ""
+) -> None:
     """Record a finding outside a session. For a limit, the caller has already found that it is exceeded.
 
     Raises:
         HsmError: as :func:`observation_of`, and the :func:`strict_refusal`.
     """
-    outcome = outcome_of(tally, strictness, name)
-    tally.add(observation_of(name, detail, place, outcome))
+    outcome = outcome_of(observations, strictness, name)
+    observations.add(observation_of(name, detail, place, outcome))
     if outcome is Outcome.REFUSED:
-        raise strict_refusal(tally, name, detail)
+        raise strict_refusal(observations, name, detail)
 
 
-def strict_refusal(tally: Tally, name: str, detail: str) -> HsmError:
+def strict_refusal(observations: ObservationCounts, name: str, detail: str) -> HsmError:
     """Return the strict mode's error for a finding that is recorded."""
     rule = FINDINGS[name]
-    evidence = Evidence.PROBED if tally.cluster_refuses(name) else rule.evidence
+    evidence = Evidence.PROBED if observations.cluster_refuses(name) else rule.evidence
     # `(name` in the message is part of the protocol: Java's RefusalTexts matches it, and so do released jars.
     reference = f"({rule.name}, {evidence})"
     if evidence is Evidence.UNKNOWN:

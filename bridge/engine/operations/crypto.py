@@ -276,7 +276,7 @@ class Crypto(Part):
         # Read before the checks, so that a concurrent change invalidates the entry.
         generation = self._hsm.generation
         version = self._context.session.version
-        clearings = self._context.tally.clearings()
+        clearings = self._context.observations.clearings()
         cleared = clearings[0]
 
         user = self._context.crypto_user()

@@ -8,7 +8,15 @@ from contextlib import contextmanager
 from bridge.engine.errors import NO_FINDING, HsmError
 from bridge.engine.findings.fallbacks import GET_INSTANCE, GET_SERVICE, Work
 from bridge.engine.findings.ivs import UNREAD_IV
-from bridge.engine.findings.observations import COMPLETE, NO_TALLY, TESTED, Observation, Outcome, Tally, label_digest
+from bridge.engine.findings.observations import (
+    COMPLETE,
+    NO_COUNTS,
+    TESTED,
+    Observation,
+    ObservationCounts,
+    Outcome,
+    label_digest,
+)
 from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.rules.table import FORBIDDEN, depends_on_cluster
 from bridge.engine.findings.strict_mode import observation_of, outcome_of, strict_refusal
@@ -29,15 +37,15 @@ class Observer:
         self.hsm = hsm
         self.rules = rules
         self.session = session
-        self.tally = NO_TALLY if rules.internal else hsm.tally.of_run(rules.run)
-        if session.program.tally is not self.tally:
-            session.program = hsm.programs.named(rules.program, self.tally)
+        self.observations = NO_COUNTS if rules.internal else hsm.observations.of_run(rules.run)
+        if session.program.observations is not self.observations:
+            session.program = hsm.programs.named(rules.program, self.observations)
 
     @property
-    def tally_for_findings(self) -> Tally:
-        """The HSM's tally; a remote client's findings reach it only with a login."""
+    def observations_for_findings(self) -> ObservationCounts:
+        """The HSM's counts; a remote client's findings reach them only with a login."""
         if self.session.user is not None or self.rules.door.is_owner:
-            return self.tally
+            return self.observations
         return self.session.before_login
 
     def record_finding(self, name: str, detail: str = "", place: str = "", work: Work | None = None) -> None:
@@ -45,7 +53,7 @@ class Observer:
         if name == self.rules.exempt_from:
             return
 
-        outcome = outcome_of(self.tally, self.rules.as_aws, name)
+        outcome = outcome_of(self.observations, self.rules.as_aws, name)
         if outcome is Outcome.DONE and work is not None:
             if work.operation == GET_SERVICE:
                 return
@@ -54,11 +62,11 @@ class Observer:
 
         self.observe(observation_of(name, detail, place, outcome), work)
         if outcome is Outcome.REFUSED:
-            raise strict_refusal(self.tally, name, detail)
+            raise strict_refusal(self.observations, name, detail)
 
     def observe(self, observation: Observation, work: Work | None) -> None:
         """Count a finding. If it is a refusal or a request, watch for what follows it."""
-        self.tally_for_findings.add(observation)
+        self.observations_for_findings.add(observation)
         if observation.outcome == Outcome.DONE:
             return
 
@@ -90,13 +98,13 @@ class Observer:
     def count_iv(self) -> None:
         """Count an IV that the HSM has made, and that the program has yet to read from its client."""
         if self.rules.notes_ivs:
-            self.tally.add(UNREAD_IV)
+            self.observations.add(UNREAD_IV)
 
     def count_login(self) -> None:
         """Count a login, and the findings from before it."""
-        self.tally.add(Observation("login", "", COMPLETE))
+        self.observations.add(Observation("login", "", COMPLETE))
         for observation, times in self.session.before_login.drain():
-            self.tally.add(observation, times)
+            self.observations.add(observation, times)
 
         if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
             self.record_finding("hsm1")
@@ -112,9 +120,9 @@ class Observer:
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
         """Return the counter of an operation with this key, and record the findings that the key needs."""
-        self.tally.add(Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.settings.mode.name}"))
+        self.observations.add(Observation(TESTED, f"{self.hsm.profile.hsm_type.value} {self.hsm.settings.mode.name}"))
         if obj is None:
-            return self.tally.counter(Observation(operation))
+            return self.observations.counter(Observation(operation))
 
         self.record_key_kind(obj.attributes)
 
@@ -123,7 +131,7 @@ class Observer:
             kind += f" {size_name(obj.attributes)}"
         digest = label_digest(self.hsm.masker.key, obj.label)
         key = f"{digest} {obj.handle}" if Attribute.TOKEN in obj.allowed else digest
-        return self.tally.key_counter(Observation(operation, kind, key))
+        return self.observations.key_counter(Observation(operation, kind, key))
 
     def record_key_kind(self, attributes: Attributes) -> None:
         """Record the finding for a kind of key that some types or modes of HSM lack."""

@@ -8,7 +8,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
-from bridge.engine.findings.observations import Outcome, Tally
+from bridge.engine.findings.observations import ObservationCounts, Outcome
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules import pkcs11
 from bridge.engine.findings.strict_mode import observation_of, short_place
@@ -22,7 +22,10 @@ _HABITS: Mapping[Request, str] = {
     Request.ATTRIBUTES: "attributes-for-each-operation",
 }
 
-_ABOUT_IVS: Mapping[Request, Callable[[Tally, str, str], None]] = {Request.NEW_IV: locate_iv, Request.IV: read_iv}
+_ABOUT_IVS: Mapping[Request, Callable[[ObservationCounts, str, str], None]] = {
+    Request.NEW_IV: locate_iv,
+    Request.IV: read_iv,
+}
 
 _WITHDRAWABLE = {"ecdh-plain-key", "ecdsa-p1363", "gcm-iv-not-read", "names-by-oid"}
 _WITHDRAWABLE |= {rule.name for rule in pkcs11.RULES}
@@ -77,13 +80,13 @@ class ProgramRequests(Part):
 
         place = short_place(place)
         if request in _ABOUT_IVS:
-            _ABOUT_IVS[request](context.tally, HAS_NO_IV if subject else "", place)
+            _ABOUT_IVS[request](context.observations, HAS_NO_IV if subject else "", place)
             return
 
         with context.session.program as program:
             match request:
                 case Request.ALGORITHM:
-                    program.fallbacks.used_algorithm(subject, context.tally_for_findings)
+                    program.fallbacks.used_algorithm(subject, context.observations_for_findings)
                 case Request.REFUSAL:
                     program.fallbacks.locate(place)
                 case Request.REFUSED_MESSAGE:
@@ -110,8 +113,8 @@ class ProgramRequests(Part):
             return
 
         def count(outcome: Outcome) -> int:
-            return self._context.tally.counter(observation_of(name, detail, place, outcome))[0]
+            return self._context.observations.counter(observation_of(name, detail, place, outcome))[0]
 
         # One that comes after a clearing is not about a later use.
         if count(Outcome.WITHDRAWN) < count(Outcome.DONE) + count(Outcome.REFUSED):
-            self._context.tally.add(observation_of(name, detail, place, Outcome.WITHDRAWN))
+            self._context.observations.add(observation_of(name, detail, place, Outcome.WITHDRAWN))

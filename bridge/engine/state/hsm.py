@@ -11,7 +11,7 @@ from typing import TypeVar
 from weakref import WeakKeyDictionary
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.observations import NO_TALLY
+from bridge.engine.findings.observations import NO_COUNTS
 from bridge.engine.findings.programs import Programs
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.keys.attributes import Value
@@ -83,7 +83,7 @@ class State(Locking):
         self.audits_crypto = False
         self.membership = Membership()
         self.peers: Peers | None = None
-        self.tally = NO_TALLY
+        self.observations = NO_COUNTS
         self.programs = Programs()
         self.notify: Callable[[], None] = lambda: None
         self.checkpoints = CheckpointStack()

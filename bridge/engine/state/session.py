@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager
 from typing import NamedTuple, Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.findings.observations import NO_TALLY, PendingTally
+from bridge.engine.findings.observations import NO_COUNTS, PendingCounts
 from bridge.engine.findings.programs import Program
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.engine.model.objects import HsmObject
@@ -59,8 +59,8 @@ class SessionState(Locking):
         self.user: Actor | None = None
         self.closed = False
         self.version = 0
-        self.before_login = PendingTally()
-        self.program = Program(NO_TALLY)
+        self.before_login = PendingCounts()
+        self.program = Program(NO_COUNTS)
 
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}

@@ -9,7 +9,7 @@ import os
 from pathlib import Path
 
 from bridge.store.disk.layout import CLUSTERS, SERVICE
-from bridge.store.home.use_counts import add_uses, clear_uses, uses_by_suffix
+from bridge.store.home.stored_counts import add_uses, clear_uses, uses_by_suffix
 from bridge.system.files import remove_folder
 
 KEPT_APART = 16

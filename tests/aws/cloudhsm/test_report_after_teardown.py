@@ -9,7 +9,7 @@ from bridge.engine.model.profiles import HsmType, Mode
 from bridge.production.collection import collect
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.home.retired_uses import KEPT_APART
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from support.aws.customer import Customer
 from support.cli.command import answer, run
 
@@ -17,7 +17,7 @@ KEY_FILE = Observation("key-files", "masked-object", "deploy.sh")
 
 
 def record(home: Path, use: Observation) -> None:
-    with closing(Uses(home)) as uses:
+    with closing(StoredCounts(home)) as uses:
         uses.add(use)
 
 

@@ -11,7 +11,7 @@ from aws.console.chromium import launch_chromium
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.store.disk.layout import SERVICE
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from support.aws.customer import Authority
 from support.needs import needs
 from support.waiting import PATIENCE
@@ -103,7 +103,7 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
 
 
 def test_long_report_and_key_fit_every_width(container, browser):
-    with closing(Uses(container.home / SERVICE)) as uses:
+    with closing(StoredCounts(container.home / SERVICE)) as uses:
         for name in FINDINGS:
             uses.counter(Observation(name, "d" * 64))[0] += 1
         for number in range(5):

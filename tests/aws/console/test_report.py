@@ -13,7 +13,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.disk.layout import SERVICE, set_strictness
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from support.aws.account import ACCOUNT, REGION
 from support.aws.customer import Customer, add_alice, session_in
 from support.cli.command import run
@@ -26,7 +26,7 @@ MARKUP = "<img src=x>`a`\u202e"
 
 
 def record(folder: Path, name: str, detail: str = "", place: str = "", times: int = 1) -> None:
-    with closing(Uses(folder)) as uses:
+    with closing(StoredCounts(folder)) as uses:
         uses.counter(Observation(name, detail, place))[0] += times
 
 

@@ -9,7 +9,7 @@ import pytest
 from aws.kms.calls import NOTHING, OWNERS, new_key, policy, refused
 from aws.strict import recording
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from bridge.testing.aws import AwsEndpoint
 from support.aws.account import IAM
 from support.aws.customer import Customer

@@ -5,7 +5,7 @@ test_option_findings.py has the cells in which hsmbridge allows more.
 
 import pytest
 
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.cli.command import ALICE, run
 
 AES = "key generate-symmetric aes --label key --key-length-bytes 32"

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from bridge.engine.findings.rules.table import DOORS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.disk.layout import set_strictness
-from bridge.store.home.use_counts import FOLDER, clear_uses, read_uses
+from bridge.store.home.stored_counts import FOLDER, clear_uses, read_uses
 from support.cli.command import ADMIN, ALICE, answer, refusal, run
 from support.server.daemon import running
 from support.users import PASSWORDS

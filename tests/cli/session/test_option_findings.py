@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 
 from bridge.engine.findings.rules.table import DOORS, FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.store.home.use_counts import clear_uses, read_uses
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.cli.command import Cli, run
 from support.cli.dialogue import dialogue
 from support.cli.stock import shell

@@ -5,7 +5,7 @@ from collections import defaultdict
 import pytest
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, Role, Session, SessionRules
-from bridge.engine.findings.observations import AVAILABILITY_CHECK, Tally
+from bridge.engine.findings.observations import AVAILABILITY_CHECK, ObservationCounts
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_KEY_SHARES
@@ -40,7 +40,7 @@ from support.users import PASSWORDS, log_in
 M = MechanismType
 
 
-class Counts(Tally):
+class Counts(ObservationCounts):
     """The counters of one test."""
 
     def __init__(self) -> None:
@@ -72,13 +72,13 @@ def counts() -> Counts:
 
 @pytest.fixture
 def hsm(hsm: Hsm, counts: Counts) -> Hsm:
-    hsm.tally = counts
+    hsm.observations = counts
     return hsm
 
 
 def fips_session(counts: Counts, hsm_type: HsmType = HsmType.HSM2M_MEDIUM) -> Session:
     hsm = initialized(Mode.FIPS, hsm_type)
-    hsm.tally = counts
+    hsm.observations = counts
     return log_in(hsm, "alice")
 
 

@@ -11,7 +11,7 @@ from bridge.engine import Attribute, Hsm, KeyType, ReturnCode, Session, SessionR
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.profiles import PROFILES, HsmType
 from bridge.store import open_home
-from bridge.store.home.use_counts import Uses, read_uses
+from bridge.store.home.stored_counts import StoredCounts, read_uses
 from support.engine.calls import PUBLIC, import_template
 from support.engine.samples import new_aes, new_pair, refused
 from support.users import log_in
@@ -23,8 +23,8 @@ LIMITS = SessionRules(as_aws=Strictness.LIMITS, min_hsms=1)
 @pytest.fixture
 def small(home: Path) -> Iterator[Hsm]:
     """An HSM that holds 6 keys, 4 of them asymmetric."""
-    with closing(open_home(home, profiles={HsmType.HSM2M_MEDIUM: SMALL})) as hsm, closing(Uses(home)) as uses:
-        hsm.tally = uses
+    with closing(open_home(home, profiles={HsmType.HSM2M_MEDIUM: SMALL})) as hsm, closing(StoredCounts(home)) as uses:
+        hsm.observations = uses
         yield hsm
 
 

@@ -10,7 +10,7 @@ from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.model.quorum import ADMIN_SERVICES, KeyQuorum, Service
 from bridge.store import open_home
-from bridge.store.home.use_counts import Uses, read_uses
+from bridge.store.home.stored_counts import StoredCounts, read_uses
 from support.engine.approvers import approved, approvers
 from support.engine.samples import refused
 from support.users import log_in
@@ -25,8 +25,8 @@ def now() -> list[float]:
 
 @pytest.fixture
 def hsm(home, now) -> Iterator[Hsm]:
-    with closing(open_home(home, clock=lambda: now[0])) as opened, closing(Uses(home)) as uses:
-        opened.tally = uses
+    with closing(open_home(home, clock=lambda: now[0])) as opened, closing(StoredCounts(home)) as uses:
+        opened.observations = uses
         yield opened
 
 

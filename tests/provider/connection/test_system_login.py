@@ -6,7 +6,7 @@ import pytest
 
 from bridge.engine import Attribute, Hsm
 from bridge.jvm import find_jdk
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.jvm.runner import Runner, environment_of
 from support.transport import over_socket
 from support.users import PASSWORDS, log_in

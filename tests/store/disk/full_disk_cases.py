@@ -13,7 +13,7 @@ import pytest
 from bridge.cluster import Cluster, backups
 from bridge.engine import Attribute, ReturnCode, Role
 from bridge.store import open_home, read_audit, verify_audit
-from bridge.store.home.use_counts import read_uses
+from bridge.store.home.stored_counts import read_uses
 from support.cli.command import ALICE, process, run
 from support.engine.samples import code_of, new_aes, refused
 from support.tampering import new_home

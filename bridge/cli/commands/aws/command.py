@@ -38,8 +38,8 @@ from bridge.spellings import member_of
 from bridge.store import default_home
 from bridge.store.disk.layout import SERVICE
 from bridge.store.disk.private_files import tentative_folders
+from bridge.store.home.stored_counts import StoredCounts
 from bridge.store.home.unseen_changes import let_time_pass
-from bridge.store.home.use_counts import Uses
 from bridge.system.shells import SHELL
 from bridge.system.streams import is_terminal
 from bridge.text import absolute_path, strip_bom_and_newline
@@ -451,7 +451,7 @@ def move_clock(time: float) -> None:
 
     This cannot be undone. TIME is a number with s, m, h or d. For example, a deleted backup is gone after 7d.
     """
-    with open_database() as records, closing(Uses(aws_folder(default_home()))) as uses:
+    with open_database() as records, closing(StoredCounts(aws_folder(default_home()))) as uses:
         Clock(records).move(time)
         let_time_pass(default_home(), time)
         record_finding(uses, Strictness.OFF, "clock")

@@ -25,7 +25,7 @@ from bridge.engine.findings.strict_mode import Strictness, strictness_from_env
 from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
-from bridge.store.home.use_counts import Uses
+from bridge.store.home.stored_counts import StoredCounts
 from bridge.text import json_value, setting
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = F
         strictness = strictness_from_env()
         has_test_user = True  # the endpoints of test suites write no server info, and have the user `test`
 
-    with open_database() as records, closing(Uses(folder)) as uses:
+    with open_database() as records, closing(StoredCounts(folder)) as uses:
         findings = Findings(uses, strictness, any_principal=any_principal)
         principals = Identities(records, tests=has_test_user)
         try:

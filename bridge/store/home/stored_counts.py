@@ -22,7 +22,7 @@ from contextlib import ExitStack, closing, suppress
 from functools import lru_cache
 from pathlib import Path
 
-from bridge.engine.findings.observations import LOST, Observation, Outcome, Tally, new_counter
+from bridge.engine.findings.observations import LOST, Observation, ObservationCounts, Outcome, new_counter
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.locate.runs import KEPT_RUNS, run_digest
 from bridge.store.disk.errors import translate_errors
@@ -52,15 +52,15 @@ _FREE_FOR_KEYS = 128
 _OUTCOME_BYTES = 16
 
 
-class Uses(Tally, Locking):
+class StoredCounts(ObservationCounts, Locking):
     """The counters of this process in a home; in a read-only home, or on a nearly full disk, they are not saved."""
 
     def __init__(self, home: Path, suffix: str = "", *, of_keys: bool = False) -> None:
         self._home = home
         self._suffix = ("-keys" if of_keys else "") + suffix
         self._reserve = _FREE_FOR_KEYS if of_keys else _FREE_FOR_PLACES
-        self._keys: Uses | None = None if of_keys else Uses(home, suffix, of_keys=True)
-        self._runs: dict[str, Uses] = {}
+        self._keys: StoredCounts | None = None if of_keys else StoredCounts(home, suffix, of_keys=True)
+        self._runs: dict[str, StoredCounts] = {}
         self._round = 0
         renew_locks_in_forks(self)
 
@@ -88,12 +88,12 @@ class Uses(Tally, Locking):
             return read_probed(self._home).get(name)
 
     @override
-    def of_run(self, run: str) -> Uses:
+    def of_run(self, run: str) -> StoredCounts:
         if not run:
             return self
 
         with self._lock:
-            uses = self._runs.pop(run, None) or Uses(self._home, _suffix_of(run))
+            uses = self._runs.pop(run, None) or StoredCounts(self._home, _suffix_of(run))
             self._runs[run] = uses
             if len(self._runs) > KEPT_RUNS:
                 self._runs.pop(next(iter(self._runs)))._release_files()
@@ -309,7 +309,7 @@ def _read(files: Iterable[Path]) -> Counter[Observation]:
 def take_uses(home: Path, run: str = "") -> Counter[Observation]:
     """Return the same counts and set them to zero, in place, because processes keep counting there.
 
-    Each of these processes begins a new :meth:`Tally.round`.
+    Each of these processes begins a new :meth:`ObservationCounts.round`.
 
     Raises:
         OSError: if one of their files cannot be written.
@@ -336,7 +336,7 @@ def add_uses(folder: Path, counts: Mapping[Observation, int], suffix: str = "") 
         OSError: if the folder cannot be made.
     """
     make_folder(folder)
-    with closing(Uses(folder, suffix)) as uses:
+    with closing(StoredCounts(folder, suffix)) as uses:
         for observation, count in counts.items():
             uses.add(observation.without_key(), count)
 
