@@ -62,8 +62,8 @@ def _failure_summary(findings: Sequence[Finding]) -> str:
     first, *others = findings
     summary = f"{VERDICTS[first['verdict']]} The program {first['use']} ({first['row']})."
     if others:
-        rows = [finding["row"] for finding in others]
-        summary += f" Also: {_first_few(rows)}."
+        names = [finding["row"] for finding in others]
+        summary += f" Also: {_first_few(names)}."
     return summary
 
 

@@ -14,7 +14,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from bridge.store.home.accepted_rows import set_accepted
+from bridge.store.home.accepted_findings import set_accepted
 
 
 @dataclass(frozen=True)

@@ -19,7 +19,7 @@ from bridge.production.report_formats import failure_lines
 from bridge.quoting import printable
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import home_strictness
-from bridge.store.home.accepted_rows import set_accepted
+from bridge.store.home.accepted_findings import set_accepted
 from bridge.testing.run_report import of_test
 
 

@@ -367,7 +367,7 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     ``cloudhsm.session`` is logged in; ``cloudhsm.user`` and ``cloudhsm.password`` log in elsewhere. During the test
     HSMBRIDGE_HOME and the variables of both logins are set, so that programs that it starts use the same HSM.
     """
-    from bridge.store.home.accepted_rows import set_accepted
+    from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.hsm import JudgedHsm
 
     hsm = JudgedHsm(**_shape(request))

@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.keywrap import aes_key_wrap, aes_key_wrap_wi
 from facts.fact import HERE
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.findings.rules.table import DOORS, FINDINGS
+from bridge.engine.findings.rules.table import FINDINGS, RULES_BY_INTERFACE
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.mechanisms.parameters import Gcm
@@ -61,7 +61,7 @@ WITH_STANDARD = {
 ALL = ALWAYS | WITH_STANDARD
 UNCHECKED = {"options": {"disable_key_availability_check": True}}
 CERTIFICATE = {Attribute.CLASS: 1, 0x80: 0, 0x101: b"subject", Attribute.VALUE: b"certificate"}
-OF_THE_DOOR = {row.name for row in DOORS["PKCS#11"]}
+OF_THE_DOOR = {row.name for row in RULES_BY_INTERFACE["PKCS#11"]}
 
 
 @pytest.fixture(scope="module")

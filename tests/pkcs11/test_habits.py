@@ -4,7 +4,7 @@ import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.findings.observations import Observation
-from bridge.engine.findings.rules.table import DOORS
+from bridge.engine.findings.rules.table import RULES_BY_INTERFACE
 from bridge.pkcs11 import build
 from bridge.production.collection import collect
 from bridge.production.judge import REPEATS, SESSION_KEYS, judge
@@ -13,7 +13,7 @@ from support.engine.samples import refused
 from support.pkcs11.module import PIN, Module
 from support.server.daemon import running
 
-HABITS = {row.name for row in DOORS["habits"]}
+HABITS = {row.name for row in RULES_BY_INTERFACE["habits"]}
 AES = {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True}
 REQUESTS = range(REPEATS + 1)
 

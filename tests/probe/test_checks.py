@@ -6,7 +6,7 @@ import pytest
 from facts.fact import Door, facts_of
 
 from bridge.engine.findings.rules.rule import Evidence
-from bridge.engine.findings.rules.table import DOORS, FINDINGS
+from bridge.engine.findings.rules.table import FINDINGS, RULES_BY_INTERFACE
 from bridge.production.collection import collect
 from probe import stand_ins
 from probe.probing import STRICT, probe
@@ -39,7 +39,7 @@ WITHOUT_A_KEY = [
 
 
 def test_every_inferred_finding_has_a_check_unless_no_safe_call_settles_it():
-    inferred = {rule.name for rule in DOORS["JCE"] if rule.evidence is Evidence.INFERRED}
+    inferred = {rule.name for rule in RULES_BY_INTERFACE["JCE"] if rule.evidence is Evidence.INFERRED}
 
     assert inferred - NAMED.keys() == NO_SAFE_CALL.keys()
 

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.engine.findings.programs import Request
-from bridge.engine.findings.rules.table import DOORS, FINDINGS
+from bridge.engine.findings.rules.table import FINDINGS, RULES_BY_INTERFACE
 from bridge.engine.mechanisms import MECHANISMS
 from provider.compatibility import DOCUMENT, PACKAGE, is_public, public_classes, rows, services, word, words
 from provider.jca import FACTORIES, INVALID_KEY, generate, instance, java
@@ -172,4 +172,4 @@ def test_java_uses_the_names_of_the_table_of_findings():
         "tested-algorithm",
         "unwrap-without-trust",
     }
-    assert {row.name for row in DOORS["JCE"]} - named == by_the_engine
+    assert {row.name for row in RULES_BY_INTERFACE["JCE"]} - named == by_the_engine

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.engine.findings.rules.table import DOORS
+from bridge.engine.findings.rules.table import RULES_BY_INTERFACE
 from bridge.jvm import find_jdk, jar_path
 from support import forking
 from support.cli.command import ALICE
@@ -245,7 +245,7 @@ def reports_of(ran: subprocess.CompletedProcess[str]) -> dict[str, str]:
 
 
 def habits_in(report: str) -> list[str]:
-    return [row.name for row in DOORS["habits"] if f"\n  {row.name} (documented: https://" in report]
+    return [row.name for row in RULES_BY_INTERFACE["habits"] if f"\n  {row.name} (documented: https://" in report]
 
 
 def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(machine, classes):

@@ -16,7 +16,7 @@ from bridge.cli.terminal.help import environment
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.rule import Effect
-from bridge.engine.findings.rules.table import DOORS
+from bridge.engine.findings.rules.table import RULES_BY_INTERFACE
 from bridge.locate.runs import RUN, is_named, named_run
 from bridge.production.code_versions import Code
 from bridge.production.collection import collect, folders_of
@@ -324,16 +324,16 @@ def _nothing_to_report(home: Path) -> HsmError:
 
 
 def _table() -> Iterator[str]:
-    for door, rows in DOORS.items():
-        yield f"## {door[0].upper()}{door[1:]}"
+    for interface, rules in RULES_BY_INTERFACE.items():
+        yield f"## {interface[0].upper()}{interface[1:]}"
         yield ""
         yield "| name | the program | AWS | effect | evidence | what to do |"
         yield "| --- | --- | --- | --- | --- | --- |"
 
-        for row in rows:
-            name = f'<a id="{row.name}"></a>`{row.name}`'
-            known = row.evidence.value
-            if row.source:
-                known = f"[{known}]({row.source})"
-            yield f"| {name} | {row.use} | {row.at_aws} | {_EFFECT_IN_TABLE[row.effect]} | {known} | {row.remedy} |"
+        for rule in rules:
+            name = f'<a id="{rule.name}"></a>`{rule.name}`'
+            known = rule.evidence.value
+            if rule.source:
+                known = f"[{known}]({rule.source})"
+            yield f"| {name} | {rule.use} | {rule.at_aws} | {_EFFECT_IN_TABLE[rule.effect]} | {known} | {rule.remedy} |"
         yield ""

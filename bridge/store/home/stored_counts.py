@@ -28,7 +28,7 @@ from bridge.locate.runs import KEPT_RUNS, run_digest
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.free_space import has_spare_room
 from bridge.store.disk.private_files import make_folder, open_shared
-from bridge.store.home.accepted_rows import is_accepted
+from bridge.store.home.accepted_findings import is_accepted
 from bridge.store.home.probed_findings import read_probed
 from bridge.system.files import is_removed, make_private_folder, remove_open_file, write_at
 from bridge.system.locks import try_lock

@@ -7,7 +7,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_private_key
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bridge.engine.findings.rules.table import DOORS
+from bridge.engine.findings.rules.table import RULES_BY_INTERFACE
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.stored_counts import FOLDER, clear_uses, read_uses
@@ -20,7 +20,7 @@ STRICT = {"HSMBRIDGE_AS_AWS": "true"}
 LAX = {"HSMBRIDGE_AS_AWS": ""}
 """Makes the runner undo what the options set."""
 NEW_HOME = {**ALICE, **ADMIN}
-CLI_FINDINGS = {"odd-passwords", *(row.name for row in DOORS["command line"])}
+CLI_FINDINGS = {"odd-passwords", *(row.name for row in RULES_BY_INTERFACE["command line"])}
 OWN_LOGIN = ("own-options", "a login without CLOUDHSM_PIN")
 KEY = ("--filter", "attr.label=signer")
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_public_key
 
-from bridge.engine.findings.rules.table import DOORS, FINDINGS
+from bridge.engine.findings.rules.table import FINDINGS, RULES_BY_INTERFACE
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.cli.command import Cli, run
@@ -67,7 +67,7 @@ CASES = [
 
 
 def recorded(home: Path) -> set[str]:
-    return {use.name for use in read_uses(home)} & {row.name for row in DOORS["command line"]}
+    return {use.name for use in read_uses(home)} & {row.name for row in RULES_BY_INTERFACE["command line"]}
 
 
 @pytest.fixture

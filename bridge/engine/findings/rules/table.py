@@ -16,7 +16,7 @@ from bridge.engine.findings.rules import (
 )
 from bridge.engine.findings.rules.rule import FindingRule
 
-DOORS: Mapping[str, tuple[FindingRule, ...]] = {
+RULES_BY_INTERFACE: Mapping[str, tuple[FindingRule, ...]] = {
     "JCE": (*jce.RULES, *keystore.RULES),
     "PKCS#11": pkcs11.RULES,
     "command line": command_line.RULES,
@@ -30,7 +30,7 @@ DOORS: Mapping[str, tuple[FindingRule, ...]] = {
 FORBIDDEN = "this HSM's type or mode has refused it"
 """The detail of a need that the test's HSM did not meet."""
 
-FINDINGS: Mapping[str, FindingRule] = {rule.name: rule for rules in DOORS.values() for rule in rules}
+FINDINGS: Mapping[str, FindingRule] = {rule.name: rule for rules in RULES_BY_INTERFACE.values() for rule in rules}
 
 DEPRECATED: Mapping[str, str] = {
     "hsm1": "hsm1.medium: support ended on 31 March 2026",

@@ -1,4 +1,4 @@
-"""The rows that a test has accepted. The strict mode of every process in the home lets them pass."""
+"""The findings that a test has accepted. The strict mode of every process in the home lets them pass."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _FILE = Path("uses", "accepted")
 
 
 def set_accepted(home: Path, names: Iterable[str]) -> None:
-    """Replace the accepted rows of a home, its clusters and its API of AWS.
+    """Replace the accepted findings of a home, its clusters and its API of AWS.
 
     Raises:
         OSError: if the home cannot be written.
@@ -34,7 +34,7 @@ def set_accepted(home: Path, names: Iterable[str]) -> None:
 
 
 def is_accepted(folder: Path, name: str) -> bool:
-    """Return whether a row is accepted in a folder with counts, or in the home around it."""
+    """Return whether a finding is accepted in a folder with counts, or in the home around it."""
     homes = [folder]
     if folder.name == SERVICE:
         homes.append(folder.parent)
