@@ -129,7 +129,7 @@ class Interfaces:
         self._records = Records(folder / DATABASE)
         self._trail = TrailFile(folder / TRAIL)
         self.services = create_services(home, self._records, self._trail, options)
-        self._uses = StoredCounts(folder)
+        self._observations = StoredCounts(folder)
         faults = Faults(self._records)
 
         def before_call(service: str, operation: str) -> None:
@@ -137,7 +137,7 @@ class Interfaces:
             faults.inject(service, operation)
 
         now = Clock(self._records).now
-        findings = Findings(self._uses, options.as_aws, now, options.any_principal)
+        findings = Findings(self._observations, options.as_aws, now, options.any_principal)
         identities = Identities(self._records, tests=options.test_credentials)
         api = Api(self.services, identities, now, self._trail.record, before_call, findings)
 
@@ -156,7 +156,7 @@ class Interfaces:
             each.close()
         self._records.close()
         self._trail.close()
-        self._uses.close()
+        self._observations.close()
 
 
 class _Server:

@@ -30,7 +30,7 @@ def check_activation(hsms: HsmGroup, rules: SessionRules) -> None:
     """Check that the cluster was seen to be INITIALIZED."""
     if not rules.internal and INITIALIZATION in UnseenChanges(hsms.home).names():
         # Not through the session, which records a remote client's uses at its login: none follows an activation.
-        record_finding(hsms.uses, rules.as_aws, "cluster-at-once", "cluster activate")
+        record_finding(hsms.observations, rules.as_aws, "cluster-at-once", "cluster activate")
 
 
 def check_login(session: Session, hsms: HsmGroup, rules: SessionRules, role: Role) -> None:

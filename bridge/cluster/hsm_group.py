@@ -64,7 +64,7 @@ class HsmGroup(Locking):
         self._clock = clock
         self._profiles = profiles
         self.presence = HomePresence(home)
-        self.uses = StoredCounts(home)
+        self.observations = StoredCounts(home)
         self._programs = Programs()
         self._session_checkpoints = SessionCheckpoints()
 
@@ -143,7 +143,7 @@ class HsmGroup(Locking):
         hsm.notify = self.invalidate
         hsm.follow_checkpoints = self._session_checkpoints.follow
         hsm.follow_checkpoints(hsm.checkpoints)
-        hsm.observations = self.uses
+        hsm.observations = self.observations
         hsm.programs = self._programs
         hsm.peers = _OtherHsms(self, hsm)
         return hsm
@@ -226,7 +226,7 @@ class HsmGroup(Locking):
     def close(self) -> None:
         """Close all HSMs, and end the logins of this process."""
         self.presence.close()
-        self.uses.close()
+        self.observations.close()
         while self._hsms:
             _, hsm = self._hsms.popitem()
             hsm.close()

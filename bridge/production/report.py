@@ -20,28 +20,28 @@ _ONLY_DEPRECATED = frozenset({"hsm1", "sdk3"})
 _NOT_OPERATIONS = frozenset({ALLOWED_BY_PROBE, AVAILABILITY_CHECK, PROBED, TESTED, TWIN, TWIN_KEYS})
 
 
-def report_of(uses: Mapping[Observation, int], rate: int | None = None) -> Report:
+def report_of(observations: Mapping[Observation, int], rate: int | None = None) -> Report:
     """Build the report; ``rate`` is production's number of requests per second."""
-    judgement = judge(uses)
+    judgement = judge(observations)
     # Accepting a finding does not change the cluster that the program needs.
     used = {each["row"] for each in judgement.findings if each["section"] not in (HANDLED, EXPECTED)}
 
     hsm_type = HsmType.HSM2M_MEDIUM
     production_hsms = None
-    if twin := _smallest_twin(uses):
+    if twin := _smallest_twin(observations):
         hsm_type = twin.hsm_type
         production_hsms = twin.hsms or None
     elif "hsm1" in used:
         hsm_type = HsmType.HSM1_MEDIUM
 
-    searches = _searches_per_request(uses) if "search-for-each-operation" in used else 0
-    sizes = _sizes(uses, hsm_type, rate, searches)
+    searches = _searches_per_request(observations) if "search-for-each-operation" in used else 0
+    sizes = _sizes(observations, hsm_type, rate, searches)
     largest = max(sizes.values(), key=lambda size: size.hsms, default=None)
     fewest = min(MIN_KEY_COPIES, production_hsms or MIN_KEY_COPIES)
     hsms = max(largest.hsms, fewest) if largest else None
 
     if largest is not None and largest.hsms > (production_hsms or MAX_HSMS):
-        judgement = judge({**uses, Observation(TOO_FEW_HSMS): 1})
+        judgement = judge({**observations, Observation(TOO_FEW_HSMS): 1})
 
     sections: Report = {section: [] for section in (*SECTIONS, *SETTLED_SECTIONS)}
     for finding in judgement.findings:
@@ -53,17 +53,19 @@ def report_of(uses: Mapping[Observation, int], rate: int | None = None) -> Repor
     return {
         "verdict": judgement.verdict,
         **sections,
-        "tested": _tested(uses),
-        "twin-keys": _twin_keys(uses),
-        "allowed-by-probe": sorted({use.detail for use in uses if use.name == ALLOWED_BY_PROBE}),
+        "tested": _tested(observations),
+        "twin-keys": _twin_keys(observations),
+        "allowed-by-probe": sorted(
+            {observation.detail for observation in observations if observation.name == ALLOWED_BY_PROBE}
+        ),
         "hsm-type": _needed_type(used),
         "mode": _needed_mode(used),
         "deprecated": [{**finding_for(name, {}), "what": what} for name, what in DEPRECATED.items() if name in used],
-        "operations": _operations(uses, sizes, fewest),
+        "operations": _operations(observations, sizes, fewest),
         "rate": rate,
         "searches-per-request": searches,
         "hsms": hsms,
-        "advised-hsms": _advised_hsms(largest, checks_availability=Observation(AVAILABILITY_CHECK) in uses),
+        "advised-hsms": _advised_hsms(largest, checks_availability=Observation(AVAILABILITY_CHECK) in observations),
         "production-hsms": production_hsms,
     }
 
@@ -80,55 +82,64 @@ def _needed_mode(used: set[str]) -> str:
     return "any"
 
 
-def _tested(uses: Mapping[Observation, int]) -> list[Report]:
+def _tested(observations: Mapping[Observation, int]) -> list[Report]:
     """Return the type and mode of each kind of HSM that has worked."""
-    kinds = sorted(use.detail.partition(" ") for use in uses if use.name == TESTED)
+    kinds = sorted(observation.detail.partition(" ") for observation in observations if observation.name == TESTED)
     return [{"hsm-type": hsm_type, "mode": mode} for hsm_type, _, mode in kinds]
 
 
-def _twin_keys(uses: Mapping[Observation, int]) -> Report | None:
+def _twin_keys(observations: Mapping[Observation, int]) -> Report | None:
     """Return how many keys the twins have, and how many of them were used; None without a twin that has keys."""
-    keys = [use for use in uses if use.name == TWIN_KEYS and use.detail.isdecimal()]
+    keys = [
+        observation for observation in observations if observation.name == TWIN_KEYS and observation.detail.isdecimal()
+    ]
     if not keys:
         return None
-    return {"used": sum(bool(use.place) for use in keys), "total": sum({int(use.detail) for use in keys})}
+    return {
+        "used": sum(bool(observation.place) for observation in keys),
+        "total": sum({int(observation.detail) for observation in keys}),
+    }
 
 
-def _smallest_twin(uses: Mapping[Observation, int]) -> Production | None:
+def _smallest_twin(observations: Mapping[Observation, int]) -> Production | None:
     """Return the cluster that a run is judged against: of several twins, the one with the fewest HSMs."""
-    twins = filter(None, (production_of(use.detail) for use in uses if use.name == TWIN))
+    twins = filter(
+        None, (production_of(observation.detail) for observation in observations if observation.name == TWIN)
+    )
     return min(twins, key=lambda twin: twin.hsms or MAX_HSMS, default=None)
 
 
-def _searches_per_request(uses: Mapping[Observation, int]) -> float:
+def _searches_per_request(observations: Mapping[Observation, int]) -> float:
     """Return the searches that come with each operation."""
-    searches = sum(count for use, count in uses.items() if use.name == "find")
-    operations = sum(count for use, count in uses.items() if is_sized(use))
+    searches = sum(count for observation, count in observations.items() if observation.name == "find")
+    operations = sum(count for observation, count in observations.items() if is_sized(observation))
     if not operations:
-        operations = sum(count for use, count in uses.items() if use.name in WITH_KEYS)
+        operations = sum(count for observation, count in observations.items() if observation.name in WITH_KEYS)
     return round(searches / max(1, operations), 1)
 
 
 def _sizes(
-    uses: Mapping[Observation, int], hsm_type: HsmType, rate: int | None, searches: float
+    observations: Mapping[Observation, int], hsm_type: HsmType, rate: int | None, searches: float
 ) -> dict[Observation, Size]:
     """Return the HSMs that the rate takes, for each operation whose speed is known."""
     if not rate:
         return {}
 
-    sizes = {use: size_for(use, hsm_type, rate, searches) for use in uses}
-    return {use: size for use, size in sizes.items() if size is not None}
+    sizes = {observation: size_for(observation, hsm_type, rate, searches) for observation in observations}
+    return {observation: size for observation, size in sizes.items() if size is not None}
 
 
-def _operations(uses: Mapping[Observation, int], sizes: Mapping[Observation, Size], fewest: int) -> list[Report]:
+def _operations(
+    observations: Mapping[Observation, int], sizes: Mapping[Observation, Size], fewest: int
+) -> list[Report]:
     """Return the operations, the most frequent first, with the HSMs that the rate takes if each request does one."""
     operations = []
-    for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0])):
-        if use.name in FINDINGS or use.name in _NOT_OPERATIONS:
+    for observation, count in sorted(observations.items(), key=lambda item: (-item[1], item[0])):
+        if observation.name in FINDINGS or observation.name in _NOT_OPERATIONS:
             continue
 
-        operation: Report = {"operation": use.name, "key": use.detail, "count": count}
-        if size := sizes.get(use):
+        operation: Report = {"operation": observation.name, "key": observation.detail, "count": count}
+        if size := sizes.get(observation):
             operation |= {"hsms": max(size.hsms, fewest), "evidence": size.evidence.value, "source": SOURCE}
         operations.append(operation)
     return operations

@@ -55,23 +55,25 @@ class Part(NamedTuple):
         run: the name of its run, or else words for the process.
         written: seconds since 1970.
         versions: of its code; none in a named run, which tests one version.
-        tests: the share of each test in ``uses``; only pytest names its tests.
+        tests: the share of each test in ``observations``; only pytest names its tests.
     """
 
     writer: str
     run: str
     written: float
     is_finished: bool
-    uses: Mapping[Observation, int]
+    observations: Mapping[Observation, int]
     versions: Versions
     tests: Mapping[str, Counter[Observation]] = _NOTHING
 
     def without_tests(self, names: Set[str]) -> Part:
         """Return this part without the observations of some tests."""
-        uses = Counter(self.uses)
+        observations = Counter(self.observations)
         for name in names & self.tests.keys():
-            uses.subtract(self.tests[name])
-        return self._replace(uses=+uses, tests={name: own for name, own in self.tests.items() if name not in names})
+            observations.subtract(self.tests[name])
+        return self._replace(
+            observations=+observations, tests={name: own for name, own in self.tests.items() if name not in names}
+        )
 
 
 class ReportFile(NamedTuple):
@@ -81,12 +83,12 @@ class ReportFile(NamedTuple):
     rate: int | None = None
 
     @property
-    def uses(self) -> Counter[Observation]:
+    def observations(self) -> Counter[Observation]:
         """The sum of all parts."""
-        uses = Counter[Observation]()
+        observations = Counter[Observation]()
         for part in self.parts:
-            uses.update(part.uses)
-        return uses
+            observations.update(part.observations)
+        return observations
 
     def of_run(self, run: str) -> ReportFile:
         """Return the parts of a named run, with those without a name that came later.
@@ -103,7 +105,7 @@ class ReportFile(NamedTuple):
 
     def report(self, declarations: Declarations, of_home: Mapping[Observation, int] = _NOTHING) -> Report:
         """Return the report of all parts, with these further declarations and observations."""
-        report = report_of(declarations.applied_to(self.uses + Counter(of_home)), self.rate)
+        report = report_of(declarations.applied_to(self.observations + Counter(of_home)), self.rate)
         if not all(part.is_finished for part in self.parts):
             report["verdict"] = UNFINISHED
 
@@ -136,16 +138,18 @@ def still_valid(parts: Sequence[Part], code: Code) -> list[Part]:
         if part.run in runs[KEPT_RUNS:] or (not part.is_finished and code.changed_path(part.versions)):
             continue
 
-        uses = Counter({each: n for each, n in part.uses.items() if not code.changed_path(part.versions, each.place)})
-        tests = {name: own & uses for name, own in part.tests.items()}
+        observations = Counter(
+            {each: n for each, n in part.observations.items() if not code.changed_path(part.versions, each.place)}
+        )
+        tests = {name: own & observations for name, own in part.tests.items()}
         is_old = part.is_finished and not is_named(part.run) and number < len(parts) - _SEPARATE_PARTS
         key = tuple(part.versions) if is_old else number
         if earlier := valid.pop(key, None):
-            uses.update(earlier.uses)
+            observations.update(earlier.observations)
             tests |= {name: own + tests.get(name, Counter()) for name, own in earlier.tests.items()}
             versions = {path: {**earlier.versions[path], **digests} for path, digests in part.versions.items()}
             part = part._replace(versions=versions)
-        valid[key] = part._replace(uses=uses, tests=tests)
+        valid[key] = part._replace(observations=observations, tests=tests)
     return list(valid.values())
 
 
@@ -165,7 +169,10 @@ def update_report_file(file: Path, rate: int | None, change: Callable[[Sequence[
         has_parts = path.is_file() and path.stat().st_size
         parts = change(read_report_file(path).parts if has_parts else [])
         latest = ReportFile(parts, rate).of_run("")
-        content = latest.report(Declarations()) | {"uses": rows_of(latest.uses), "parts": list(map(_as_json, parts))}
+        content = latest.report(Declarations()) | {
+            "uses": observations_as_json(latest.observations),
+            "parts": list(map(_as_json, parts)),
+        }
         replace_file(path, f"{printable_json(content, indent=2)}\n".encode(), private=False)
 
 
@@ -180,14 +187,14 @@ def _as_json(part: Part) -> Report:
         "versions": part.versions,
         "written": part.written,
         "finished": part.is_finished,
-        "uses": rows_of(part.uses),
+        "uses": observations_as_json(part.observations),
         "tests": _shares_as_json(part),
     }
 
 
 def _shares_as_json(part: Part) -> dict[str, str]:
     """Return a line for each test, of pairs ``ROW:COUNT``; most tests have the same rows."""
-    row_of = {each: number for number, each in enumerate(part.uses)}
+    row_of = {each: number for number, each in enumerate(part.observations)}
     return {name: " ".join(f"{row_of[each]}:{n}" for each, n in own.items()) for name, own in part.tests.items() if own}
 
 
@@ -196,31 +203,31 @@ def _parse_share(pairs: str, rows: Sequence[Any]) -> Counter[Observation]:
     if not _PAIRS.fullmatch(pairs):
         raise TypeError
     numbers = (map(int, pair.split(":")) for pair in pairs.split())
-    return uses_of([*rows[row][:3], count, *rows[row][4:]] for row, count in numbers)
+    return observations_from_json([*rows[row][:3], count, *rows[row][4:]] for row, count in numbers)
 
 
-def rows_of(uses: Mapping[Observation, int]) -> Rows:
+def observations_as_json(observations: Mapping[Observation, int]) -> Rows:
     """Return observations for JSON."""
     rows: Rows = []
-    for each, count in uses.items():
+    for each, count in observations.items():
         name = f"{each.name} is {each.declared}" if each.declared else each.name
         row = (name, each.detail, each.place, count)
         rows.append((*row, str(each.outcome)) if each.outcome else row)
     return rows
 
 
-def uses_of(rows: Iterable[Any]) -> Counter[Observation]:
-    """Undo :func:`rows_of`, and add up equal observations.
+def observations_from_json(rows: Iterable[Any]) -> Counter[Observation]:
+    """Undo :func:`observations_as_json`, and add up equal observations.
 
     Raises:
         LookupError, TypeError: if a row has another form.
     """
-    uses = Counter[Observation]()
+    observations = Counter[Observation]()
     for row in rows:
         name, _, declared = _typed(row[0], str).partition(" is ")
         observation = Observation(name, _typed(row[1], str), _typed(row[2], str), "".join(row[4:5]), declared)
-        uses[observation] += _number(_typed(row[3], int), 1, _MAX_COUNT)
-    return uses
+        observations[observation] += _number(_typed(row[3], int), 1, _MAX_COUNT)
+    return observations
 
 
 def read_report_file(path: Path) -> ReportFile:
@@ -246,9 +253,10 @@ def _parse(content: Report, changed: float) -> ReportFile:
         rate = _number(rate, 1, MAX_RATE)
 
     if "parts" not in content:
-        uses = upgraded(uses_of(content["uses"]))
+        observations = upgraded(observations_from_json(content["uses"]))
         return ReportFile(
-            [Part(writer="", run=_UNKNOWN, written=changed, is_finished=True, uses=uses, versions={})], rate
+            [Part(writer="", run=_UNKNOWN, written=changed, is_finished=True, observations=observations, versions={})],
+            rate,
         )
 
     # Such a finding would be taken for an operation, and pass.
@@ -260,16 +268,16 @@ def _parse(content: Report, changed: float) -> ReportFile:
 
 
 def _parse_part(part: Any) -> Part:
-    uses = upgraded(uses_of(part["uses"]))
+    observations = upgraded(observations_from_json(part["uses"]))
     shares = _typed(part.get("tests", {}), dict)
     return Part(
         writer=_typed(part["writer"], str),
         run=_typed(part["run"], str),
         written=_number(part["written"], 0, _LAST_TIME),
         is_finished=_typed(part["finished"], bool),
-        uses=uses,
+        observations=observations,
         versions={path: _typed(digests, dict) for path, digests in _typed(part.get("versions", {}), dict).items()},
-        tests={name: upgraded(_parse_share(pairs, part["uses"])) & uses for name, pairs in shares.items()},
+        tests={name: upgraded(_parse_share(pairs, part["uses"])) & observations for name, pairs in shares.items()},
     )
 
 

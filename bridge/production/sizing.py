@@ -56,12 +56,14 @@ class Size(NamedTuple):
     evidence: Evidence
 
 
-def is_sized(use: Observation) -> bool:
+def is_sized(observation: Observation) -> bool:
     """Return whether an operation uses a kind of private key whose speed AWS publishes."""
-    return use.name in _WITH_PRIVATE_KEYS and use.detail.partition(" ")[0] in _SPEEDS[HsmType.HSM2M_MEDIUM]
+    return (
+        observation.name in _WITH_PRIVATE_KEYS and observation.detail.partition(" ")[0] in _SPEEDS[HsmType.HSM2M_MEDIUM]
+    )
 
 
-def size_for(use: Observation, hsm_type: HsmType, rate: int, searches: float) -> Size | None:
+def size_for(observation: Observation, hsm_type: HsmType, rate: int, searches: float) -> Size | None:
     """Return the size for requests that each do an operation once; None if AWS publishes no speed of its kind.
 
     Args:
@@ -71,16 +73,16 @@ def size_for(use: Observation, hsm_type: HsmType, rate: int, searches: float) ->
     """
     free = 1 - rate * searches / max(RATES[hsm_type].values())  # the part of each HSM's time that searches leave
     if free <= 0:
-        if use.name != "find":
+        if observation.name != "find":
             return None
         return Size(NO_CLUSTER_IS_ENOUGH, Evidence.INFERRED)
 
-    speeds = _SPEEDS[hsm_type].get(use.detail.partition(" ")[0])
-    if speeds is None or not is_sized(use):
+    speeds = _SPEEDS[hsm_type].get(observation.detail.partition(" ")[0])
+    if speeds is None or not is_sized(observation):
         return None
 
     hsms = _hsms(speeds, rate / free)
-    is_published = (use.name, use.detail) in _PUBLISHED and hsms <= _LARGEST_PUBLISHED and not searches
+    is_published = (observation.name, observation.detail) in _PUBLISHED and hsms <= _LARGEST_PUBLISHED and not searches
     if is_published:
         return Size(hsms, Evidence.DOCUMENTED)
     return Size(hsms, Evidence.INFERRED)

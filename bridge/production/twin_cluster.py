@@ -69,28 +69,28 @@ def write_keys(home: Path, handles: Sequence[int]) -> None:
     replace_file(home / TWIN_KEYS, "".join(f"{handle}\n" for handle in handles).encode())
 
 
-def with_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observation]:
+def with_twin(home: Path, observations: Mapping[Observation, int]) -> Counter[Observation]:
     """Return a home's observations. For a twin that was used, add how they relate to the cluster that it stands for.
 
     Raises:
         OSError: if the twin's files cannot be read.
     """
     found = Counter[Observation]()
-    if not uses:
+    if not observations:
         return found
 
     if handles := _text_of(home / TWIN_KEYS).split():
         numbers = {handle: str(number) for number, handle in enumerate(handles)}
-        for number in {"", *(numbers.get(each.place.partition(" ")[2], "") for each in uses)}:
+        for number in {"", *(numbers.get(each.place.partition(" ")[2], "") for each in observations)}:
             found[Observation(TWIN_KEYS, str(len(handles)), number)] = 1
 
-    uses = _as_probed(uses, read_probed(home))
+    observations = _as_probed(observations, read_probed(home))
     production = production_of(_text_of(home / TWIN))
     if production is None:
-        return found + Counter(uses)
+        return found + Counter(observations)
 
     found[Observation(TWIN, str(production))] = 1
-    for each, count in uses.items():
+    for each, count in observations.items():
         if production.refuses(each.name) and each.outcome == Outcome.DONE:
             found[Observation("unlike-the-twin", each.name, each.place)] += count
         is_weak_hash = each.name == "ecdsa-weak-hash" and production.mode is Mode.FIPS
@@ -100,13 +100,13 @@ def with_twin(home: Path, uses: Mapping[Observation, int]) -> Counter[Observatio
     return found
 
 
-def _as_probed(uses: Mapping[Observation, int], refused: Mapping[str, bool]) -> dict[Observation, int]:
+def _as_probed(observations: Mapping[Observation, int], refused: Mapping[str, bool]) -> dict[Observation, int]:
     """Mark the findings that the cluster refuses, and replace the uses of those that it allows.
 
     Refusals stay in any case. hsmbridge has made them for another reason, which the probe has not tried.
     """
     kept = {}
-    for each, count in uses.items():
+    for each, count in observations.items():
         if refused.get(each.name):
             kept[Observation(PROBED, each.name)] = 1
         if refused.get(each.name) is False and each.outcome not in _OF_REFUSALS:

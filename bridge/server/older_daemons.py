@@ -28,8 +28,8 @@ def record_if_older(folder: Path, pid: bytes, *, has_ended: bool) -> None:
     if not pid or pid == _known_pid(folder):
         return
 
-    with closing(StoredCounts(folder)) as uses:
-        record_finding(uses, Strictness.OFF, "older-daemon")
+    with closing(StoredCounts(folder)) as observations:
+        record_finding(observations, Strictness.OFF, "older-daemon")
     if has_ended:
         mark_as_known(folder, pid)
 

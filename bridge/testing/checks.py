@@ -14,7 +14,7 @@ from bridge.engine.findings.strict_mode import Strictness
 from bridge.production.collection import collect
 from bridge.production.declarations import Declarations, Reasons
 from bridge.production.judge import FailOn, Finding, judge
-from bridge.production.report_file import Rows, rows_of
+from bridge.production.report_file import Rows, observations_as_json
 from bridge.production.report_formats import failure_lines
 from bridge.quoting import printable
 from bridge.store.disk.errors import translate_errors
@@ -105,7 +105,7 @@ class Checks:
         test = ""
         if file.exists():
             test = file.read_text("utf-8", "replace")
-        return rows_of(self._checked + of_test(test, unchecked))
+        return observations_as_json(self._checked + of_test(test, unchecked))
 
     def _take_uses(self) -> None:
         taken = collect(self._home, take=True)

@@ -10,7 +10,7 @@ import pytest
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.production.declarations import Declarations, checked_reasons, parse_reasons
 from bridge.production.judge import FailOn, Finding, judge
-from bridge.production.report_file import Rows, rows_of, uses_of
+from bridge.production.report_file import Rows, observations_as_json, observations_from_json
 from bridge.quoting import one_of
 from bridge.testing.checks import failure_of
 from bridge.testing.run_report import of_test
@@ -87,7 +87,9 @@ class Trial:
         source = self.sources.pop(fixture)
         rows = source()
         self._ended += rows
-        return rows_of(of_test(self._test, self.policy.declarations.applied_to(uses_of(rows))))
+        return observations_as_json(
+            of_test(self._test, self.policy.declarations.applied_to(observations_from_json(rows)))
+        )
 
     def new_findings(self) -> str:
         """Describe the findings that fail the test, and that no earlier call has; empty if there are none."""
@@ -95,7 +97,7 @@ class Trial:
             return ""
 
         rows = self._ended + [row for source in self.sources.values() for row in source()]
-        failing = judge(self.policy.declarations.applied_to(uses_of(rows))).failing(self.policy.fail_on)
+        failing = judge(self.policy.declarations.applied_to(observations_from_json(rows))).failing(self.policy.fail_on)
         failure = failure_of([finding for finding in failing if finding not in self._reported], self._test)
         self._reported = failing
         if failure is None:

@@ -7,7 +7,7 @@ from collections.abc import Collection
 
 from bridge.engine.findings.observations import Observation
 from bridge.production.judge import WITH_KEYS, FailOn, judge
-from bridge.production.report_file import Rows, rows_of, uses_of
+from bridge.production.report_file import Rows, observations_as_json, observations_from_json
 from bridge.server import metrics
 from bridge.testing.checks import failure_of
 from bridge.testing.hsm_requests import Answer, HsmRequests
@@ -37,11 +37,11 @@ class RunChecks:
 
     def add(self, rows: Rows) -> None:
         """Add uses of AWS's API to the next check."""
-        self._unchecked.update(uses_of(rows))
+        self._unchecked.update(observations_from_json(rows))
 
     def rows(self) -> Rows:
         """Return the uses of AWS's API, for the report of the run."""
-        return rows_of(self._checked + self._unchecked)
+        return observations_as_json(self._checked + self._unchecked)
 
     def check(self, test: str, fail_on: FailOn, own: HsmRequests, allowed: Collection[HsmRequests]) -> Answer:
         """Judge the uses since the previous check, with the declarations of the test's own HSM.

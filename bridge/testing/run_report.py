@@ -22,10 +22,10 @@ from bridge.production.report_file import (
     Part,
     ReportFile,
     Rows,
-    rows_of,
+    observations_as_json,
+    observations_from_json,
     still_valid,
     update_report_file,
-    uses_of,
 )
 from bridge.production.report_formats import VERBOSE, lines
 from bridge.text import TRUE_WORDS, absolute_path, setting
@@ -42,7 +42,7 @@ _COMPILED = ("target/classes", "target/test-classes", "build/classes/*/main", "b
 
 def usage_rows(home: Path, *, take: bool = False) -> Rows:
     """Return the observations of a home, as :func:`of_test` does; with ``take``, count anew from here."""
-    return rows_of(of_test("", collect(home, take=take)))
+    return observations_as_json(of_test("", collect(home, take=take)))
 
 
 def of_test(test: str, uses: Mapping[Observation, int]) -> Counter[Observation]:
@@ -58,8 +58,8 @@ def of_test(test: str, uses: Mapping[Observation, int]) -> Counter[Observation]:
 
 def build_report(rows: Rows, rate: int | None = None) -> dict[str, Any]:
     """Return the report, including its rows."""
-    uses = uses_of(rows)
-    return {**report_of(uses, rate), "uses": rows_of(uses)}
+    uses = observations_from_json(rows)
+    return {**report_of(uses, rate), "uses": observations_as_json(uses)}
 
 
 def report_lines(report: dict[str, Any], explained: Collection[str] = ()) -> list[str]:
@@ -99,16 +99,16 @@ class RunReport:
 
     def add(self, rows: Rows) -> None:
         """Add the observations of an HSM that is removed."""
-        self._uses.update(uses_of(rows))
+        self._uses.update(observations_from_json(rows))
 
     def add_of_test(self, test: str, rows: Rows) -> None:
         """Add observations that end when a later process runs this test again."""
         self.add(rows)
-        self._tests[test].update(uses_of(rows))
+        self._tests[test].update(observations_from_json(rows))
 
     def publish(self, open_rows: Rows, *, is_finished: bool = True, explained: Collection[str] = ()) -> str:
         """Return the report as text, and add it to the file. ``open_rows`` are those of the HSMs that remain."""
-        uses = self._uses + uses_of(open_rows)
+        uses = self._uses + observations_from_json(open_rows)
         rate = _parse_rate(self._rate)
         text = report_lines(report_of(uses, rate), explained) if uses else []
         if self._rate and rate is None:

@@ -12,7 +12,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
 from bridge.production.collection import record_twin
-from bridge.production.report_file import uses_of
+from bridge.production.report_file import observations_from_json
 from bridge.store.home.retired_uses import retire_uses
 from bridge.store.home.stored_counts import StoredCounts, add_uses
 from bridge.testing.run_report import RunReport
@@ -269,7 +269,7 @@ def check_both(home, file, *options, **variables):
     ],
 )
 def test_a_check_judges_the_home_and_the_file_of_the_variable(home, file, in_home, in_file, code):
-    add_uses(home, uses_of(in_home))
+    add_uses(home, observations_from_json(in_home))
     if in_file is not None:
         RunReport().publish(in_file)
 
@@ -292,7 +292,7 @@ def test_without_a_home_and_a_file_it_is_refused(file):
 
 @pytest.fixture
 def passing_home(home):
-    add_uses(home, uses_of([SIGNED]))
+    add_uses(home, observations_from_json([SIGNED]))
     return home
 
 

@@ -91,7 +91,7 @@ def test_the_machine_the_set_up_and_what_production_needs_fail_no_test(checks, s
 
 @pytest.mark.parametrize(("fail_on", "expected"), [("may-fail", ["fips-ed25519"]), ("fails", ["fips-ed25519"])])
 def test_a_refusal_by_the_mode_counts_as_it_does_for_the_verdict(checks, cluster, fail_on, expected):
-    cluster.uses.counter(Observation("fips-ed25519", FORBIDDEN))[0] += 1
+    cluster.observations.counter(Observation("fips-ed25519", FORBIDDEN))[0] += 1
     assert failing(checks, FailOn(fail_on)) == expected
 
 

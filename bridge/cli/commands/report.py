@@ -132,8 +132,8 @@ def report(
         if file is None and check and (of_tests := _file_in_variable()):
             found = _joint_report(of_tests, rate, declarations, clear=clear)
         elif file is None:
-            uses = _home_uses(clear=clear, check=check)
-            found = report_of({} if only_clears else declarations.applied_to(uses), rate)
+            observations = _home_observations(clear=clear, check=check)
+            found = report_of({} if only_clears else declarations.applied_to(observations), rate)
         else:
             found = report_of({}, rate) if only_clears else _file_report(file, rate, declarations, check=check)
             if clear:
@@ -178,8 +178,8 @@ def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, c
         return _file_report(file, rate, declarations, check=True)
 
     content = _still_current(file) if is_written else ReportFile([])
-    uses = _home_uses(clear=clear, check=True)
-    of_home = report_of(declarations.applied_to(uses), rate)
+    observations = _home_observations(clear=clear, check=True)
+    of_home = report_of(declarations.applied_to(observations), rate)
     if not content.parts:
         _tell(
             f"This is the report of {printable(home)}, because the file of {_REPORT} has no results of this run. "
@@ -187,7 +187,7 @@ def _joint_report(file: Path, rate: int | None, declarations: Declarations, *, c
         )
         return of_home
 
-    of_both = content._replace(rate=rate or content.rate).report(declarations, uses)
+    of_both = content._replace(rate=rate or content.rate).report(declarations, observations)
     # The tests of the file must not hide that a program has never reached the home.
     if of_home["verdict"] == "empty" and of_both["verdict"] in _PASSING["fails"]:
         _tell(f"This is the report of {printable(home)}. To check only {printable(file)}, pass that file.")
@@ -253,7 +253,7 @@ def _clear(file: Path) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{file} is not deleted, because it is no report: check its name.")
 
 
-def _home_uses(*, clear: bool, check: bool) -> Counter[Observation]:
+def _home_observations(*, clear: bool, check: bool) -> Counter[Observation]:
     """Return the observations of the home; with ``check``, refuse if the variables name another endpoint."""
     home = _reported_home()
     command = "report --clear" if clear and not check else "report --check"

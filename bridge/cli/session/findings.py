@@ -114,9 +114,9 @@ def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") 
     try:
         if isinstance(hsm, Path):
             require_home(hsm)
-            with closing(StoredCounts(hsm)) as uses:
+            with closing(StoredCounts(hsm)) as observations:
                 strictness = strictness_from_env().or_stricter(home_strictness(hsm))
-                record_finding(uses.of_run(named_run()), strictness, name, detail)
+                record_finding(observations.of_run(named_run()), strictness, name, detail)
         else:
             hsm.record_finding(name, detail)
     except HsmError as error:

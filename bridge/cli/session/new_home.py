@@ -221,10 +221,10 @@ def _add_kms_keys(plan: Plan, passphrase: str | None) -> None:
 
 def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
     write_command(home)
-    with translate_errors(home), closing(StoredCounts(home)) as uses:
+    with translate_errors(home), closing(StoredCounts(home)) as observations:
         set_strictness(home, strictness)
         if _is_new_hsm1(plan):
-            record_finding(uses, strictness, "hsm1-new")
+            record_finding(observations, strictness, "hsm1-new")
 
 
 def new_passphrase(sealed: bool) -> str | None:

@@ -35,23 +35,25 @@ class Outcome(StrEnum):
 
     DONE = ""
     REFUSED = "refused"
-    FELL_BACK = "fell-back"  # after a refusal, the same work has succeeded
-    LOCATED = "located"  # one without a place has been observed again, with its place
-    ASKED = "asked"  # the program has got an algorithm, which it may never use
-    WENT_ON = "went-on"  # after that, it has used one for the same kind of key
-    IV_READ = "iv-read"
-    WITHDRAWN = "withdrawn"  # a jar up to 0.5.0 has seen one of the above
+    FELL_BACK = "fell-back"  # After a refusal, the program has done the same work in another way.
+    LOCATED = "located"  # A refusal that was counted without a place has been counted again, with its place.
+    ASKED = "asked"  # The program has got an algorithm from the provider, and may never use it.
+    WENT_ON = "went-on"  # After asking, the program has used an algorithm for the same kind of key.
+    IV_READ = "iv-read"  # The program has read the IV that the HSM generated.
+    WITHDRAWN = "withdrawn"  # A jar up to 0.5.0 reports a fallback or a read IV by withdrawing its finding.
 
-    # Of a call path, which the detail names.
-    REPEATED = "repeated"  # it has made a request again, and an operation has followed
-    KEPT = "kept"  # such a request has served more than ten operations, or more than two of other threads alone
-    IDLE = "idle"  # it asks for other threads, and is more than ten requests ahead of their operations
-    MADE = "made"  # it has made a session key
-    PEAK = "peak"  # and so has more than ever
-    DESTROYED = "destroyed"
-    REUSED = "reused"  # instead: it has come back to a key three times, after making more than ten others
-    REPLACED = "replaced"  # it destroys old keys, and has made one without a new peak
-    GREW = "grew"  # it destroys old keys, and has a new peak all the same
+    # The next three are about a call path that makes a request, such as a search. The detail names the path.
+    REPEATED = "repeated"  # The path has made its request again, and an operation has followed.
+    KEPT = "kept"  # One request has served more than ten operations, or more than two of other threads alone.
+    IDLE = "idle"  # The path asks for other threads, and is more than ten requests ahead of their operations.
+
+    # The others are about a call path that makes session keys.
+    MADE = "made"  # The path has made a key.
+    PEAK = "peak"  # With that key, more of the path's keys exist at once than ever before.
+    DESTROYED = "destroyed"  # The program has destroyed one of the path's keys.
+    REUSED = "reused"  # The program has come back to a key three times, after making more than ten others.
+    REPLACED = "replaced"  # The program destroys old keys, and the path has made a key without a new peak.
+    GREW = "grew"  # The program destroys old keys, but the path has reached a new peak all the same.
 
 
 class Observation(NamedTuple):

@@ -93,11 +93,11 @@ class StoredCounts(ObservationCounts, Locking):
             return self
 
         with self._lock:
-            uses = self._runs.pop(run, None) or StoredCounts(self._home, _suffix_of(run))
-            self._runs[run] = uses
+            observations = self._runs.pop(run, None) or StoredCounts(self._home, _suffix_of(run))
+            self._runs[run] = observations
             if len(self._runs) > KEPT_RUNS:
                 self._runs.pop(next(iter(self._runs)))._release_files()
-            return uses
+            return observations
 
     def _release_files(self) -> None:
         """Free the files once nobody holds a counter. A later count takes files again."""
@@ -301,8 +301,8 @@ def _read(files: Iterable[Path]) -> Counter[Observation]:
     found = Counter[Observation]()
     for path in files:
         with suppress(FileNotFoundError), path.open("rb") as file:  # that of an old run may be gone by now
-            for _, use, count in _slots(file.read(_SIZE)):
-                found[use] += count
+            for _, observation, count in _slots(file.read(_SIZE)):
+                found[observation] += count
     return found
 
 
@@ -319,9 +319,11 @@ def take_uses(home: Path, run: str = "") -> Counter[Observation]:
         with suppress(FileNotFoundError), open(open_shared(path), "r+b", buffering=0) as file:
             content = file.read(_SIZE)
             # What follows an observation goes first, or a pair that is counted meanwhile would lose its second half.
-            for at, use, count in sorted(_slots(content), key=lambda slot: slot[1].outcome in ("", Outcome.REFUSED)):
+            for at, observation, count in sorted(
+                _slots(content), key=lambda slot: slot[1].outcome in ("", Outcome.REFUSED)
+            ):
                 write_at(file.fileno(), bytes(_COUNT), at)
-                found[use] += count
+                found[observation] += count
 
             if len(content) == _SIZE:
                 times_cleared = (_count(content[_CLEARED_AT:]) + 1) % 2**64
@@ -336,9 +338,9 @@ def add_uses(folder: Path, counts: Mapping[Observation, int], suffix: str = "") 
         OSError: if the folder cannot be made.
     """
     make_folder(folder)
-    with closing(StoredCounts(folder, suffix)) as uses:
+    with closing(StoredCounts(folder, suffix)) as observations:
         for observation, count in counts.items():
-            uses.add(observation.without_key(), count)
+            observations.add(observation.without_key(), count)
 
 
 def can_record(home: Path) -> bool:
@@ -361,7 +363,7 @@ def _files(home: Path, run: str) -> list[Path]:
 
 
 def _slots(content: bytes | mmap.mmap) -> Iterator[tuple[int, Observation, int]]:
-    """Yield the position, the use and the count of each slot that has counted something."""
+    """Yield the position, the observation and the count of each slot that has counted something."""
     for at in _used_slots(content):
         key = content[at + _COUNT : at + _SLOT]
         parts = key.rstrip(b"\0").decode(errors="ignore").split("\t")

@@ -451,7 +451,7 @@ def move_clock(time: float) -> None:
 
     This cannot be undone. TIME is a number with s, m, h or d. For example, a deleted backup is gone after 7d.
     """
-    with open_database() as records, closing(StoredCounts(aws_folder(default_home()))) as uses:
+    with open_database() as records, closing(StoredCounts(aws_folder(default_home()))) as observations:
         Clock(records).move(time)
         let_time_pass(default_home(), time)
-        record_finding(uses, Strictness.OFF, "clock")
+        record_finding(observations, Strictness.OFF, "clock")

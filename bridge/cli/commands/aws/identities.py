@@ -91,8 +91,8 @@ def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = F
         strictness = strictness_from_env()
         has_test_user = True  # the endpoints of test suites write no server info, and have the user `test`
 
-    with open_database() as records, closing(StoredCounts(folder)) as uses:
-        findings = Findings(uses, strictness, any_principal=any_principal)
+    with open_database() as records, closing(StoredCounts(folder)) as observations:
+        findings = Findings(observations, strictness, any_principal=any_principal)
         principals = Identities(records, tests=has_test_user)
         try:
             policy = read_policy(content, kind)
