@@ -34,8 +34,8 @@ UNFINISHED = "unfinished"
 
 MAX_RATE = 10**9
 
-Rows = list[Sequence[Any]]
-"""Observations in JSON: the name with any declaration, the detail, the place, the count, and any outcome."""
+JsonObservations = list[Sequence[Any]]
+"""Observations for a file or a pipe: name with any declaration, detail, place, count, and any outcome."""
 
 _SEPARATE_PARTS = 32
 _MAX_COUNT = 2**63
@@ -206,9 +206,9 @@ def _parse_share(pairs: str, rows: Sequence[Any]) -> Counter[Observation]:
     return observations_from_json([*rows[row][:3], count, *rows[row][4:]] for row, count in numbers)
 
 
-def observations_as_json(observations: Mapping[Observation, int]) -> Rows:
+def observations_as_json(observations: Mapping[Observation, int]) -> JsonObservations:
     """Return observations for JSON."""
-    rows: Rows = []
+    rows: JsonObservations = []
     for each, count in observations.items():
         name = f"{each.name} is {each.declared}" if each.declared else each.name
         row = (name, each.detail, each.place, count)

@@ -46,7 +46,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         url, variables: the address of all services, and the environment variables for AWS's clients.
         access_key, secret_key: of an administrator. An account number also works as that account's access key.
         shape: the :class:`Shape` of new clusters. Its strictness and its twin's KMS keys apply from the next reset.
-        uses: what was recorded for the report, up to the last reset.
+        uses: the observations as the report's JSON has them, up to the last reset.
         twin_summary: the lines that say what was understood of the last twin's files.
     """
 

@@ -3,24 +3,19 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import ALWAYS_REFUSED_IF_STRICT
 from bridge.engine.findings.strict_mode import Strictness
-from bridge.production.collection import collect
-from bridge.production.declarations import Declarations, Reasons
+from bridge.production.declarations import Reasons
 from bridge.production.judge import FailOn, Finding, judge
-from bridge.production.report_file import Rows, observations_as_json
 from bridge.production.report_formats import failure_lines
 from bridge.quoting import printable
-from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import home_strictness
-from bridge.store.home.accepted_findings import set_accepted
-from bridge.testing.run_report import of_test
+
+Source = Callable[[], Counter[Observation]]
 
 
 @dataclass(frozen=True)
@@ -49,67 +44,40 @@ class Failure:
         }
 
 
-class Checks:
-    """Checks the tests that use a home, one after another. Not thread-safe.
+class Trial:
+    """Judges one test, however often it is asked.
 
-    A check takes the counts out of the home, so that nothing that a later test does can change them, and each process
-    starts its search for habits anew. From then on, only :meth:`rows` has all uses.
+    Attributes:
+        sources: each returns what the test has done somewhere so far, with the declarations that apply.
     """
 
-    def __init__(self, home: Path) -> None:
-        self._home = home
-        self.declarations = Declarations()
-        self._unchecked = Counter[Observation]()
-        self._checked = Counter[Observation]()
+    def __init__(self, test: str, fail_on: FailOn, sources: Iterable[Source] = ()) -> None:
+        """``test`` becomes the place of the findings that have none."""
+        self.fail_on = fail_on
+        self.sources = list(sources)
+        self._test = test
+        self._reported: list[Finding] = []
 
-    def declare(self, declarations: Declarations) -> None:
-        """Replace the declarations, for what happens from now on. The strict mode lets accepted findings pass.
-
-        Raises:
-            HsmError: as :func:`require_passable`. Nothing has changed then.
-        """
-        if declarations == self.declarations:
-            return
-        require_passable(declarations.accepted, home_strictness(self._home))
-
-        self._take_uses()
-        with translate_errors(self._home):
-            set_accepted(self._home, declarations.accepted)
-        self.declarations = declarations
-
-    def check(self, test: str, fail_on: FailOn) -> Failure | None:
-        """Judge the uses since the previous check; ``test`` becomes the place of those that have none.
-
-        Returns:
-            None if the test passes.
+    def new_failure(self) -> Failure | None:
+        """Return the findings that fail the test, and that no earlier call has returned; None if there are none.
 
         Raises:
-            HsmError: if the home cannot be read.
+            HsmError: if a source cannot be read.
         """
-        return failure_of(judge(self.take(test)).failing(fail_on), test)
+        observations = sum((source() for source in self.sources), Counter[Observation]())
+        failing = judge(observations).failing(self.fail_on)
+        findings = [finding for finding in failing if finding not in self._reported]
+        self._reported = failing
+        if not findings:
+            return None
 
-    def take(self, test: str) -> Counter[Observation]:
-        """Return the uses since the previous check, for a caller that judges them; otherwise as :meth:`check`."""
-        self._take_uses()
-        uses = self._unchecked
-        self._unchecked = Counter()
-        self._checked.update(of_test(test, uses))
-        return uses
-
-    def rows(self) -> Rows:
-        """Return all uses so far, for the report of the run."""
-        unchecked = self._unchecked + self.declarations.applied_to(collect(self._home))
-
-        # The test's name is in a file, because an older command would reject it in a request.
-        file = self._home / "test"
-        test = ""
-        if file.exists():
-            test = file.read_text("utf-8", "replace")
-        return observations_as_json(self._checked + of_test(test, unchecked))
-
-    def _take_uses(self) -> None:
-        taken = collect(self._home, take=True)
-        self._unchecked.update(self.declarations.applied_to(taken))
+        places = dict.fromkeys(place for finding in findings for place in finding["places"])
+        return Failure(
+            text="\n".join(failure_lines(findings, self._test)),
+            names=[finding["row"] for finding in findings],
+            refusals=[finding["row"] for finding in findings if finding["refusals"]],
+            places=list(places),
+        )
 
 
 def parse_fail_on(text: str) -> FailOn:
@@ -136,17 +104,3 @@ def require_passable(reasons: Reasons, strictness: Strictness) -> None:
                 f"The strict mode cannot let {name} pass, because it changes what the PKCS#11 module offers. "
                 "To accept this finding, turn the strict mode off for the test.",
             )
-
-
-def failure_of(findings: Sequence[Finding], test: str) -> Failure | None:
-    """Describe the findings that fail a test; None if there are none."""
-    if not findings:
-        return None
-
-    places = dict.fromkeys(place for finding in findings for place in finding["places"])
-    return Failure(
-        text="\n".join(failure_lines(findings, test)),
-        names=[finding["row"] for finding in findings],
-        refusals=[finding["row"] for finding in findings if finding["refusals"]],
-        places=list(places),
-    )

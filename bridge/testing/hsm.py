@@ -3,23 +3,26 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Callable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, ExitStack, closing
 from functools import cached_property
 from pathlib import Path
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Unpack
 
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
+from bridge.engine.findings.observations import Observation
 from bridge.engine.model.users import FIRST_ADMIN
 from bridge.installation import require_unix
-from bridge.production.report_file import Rows
+from bridge.production.report_file import JsonObservations, observations_as_json
 from bridge.system.files import make_private_folder
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape
 from bridge.testing.key_operations import KeyOperations
-from bridge.testing.run_report import build_report, usage_rows
+from bridge.testing.run_report import build_report, observations_in
 from bridge.testing.templates import fill_home
 from bridge.testing.temporary_folder import TemporaryFolder
 from bridge.typing_override import override
@@ -132,7 +135,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         Args:
             rate: production's requests per second, to learn how many HSMs they take.
         """
-        return build_report(usage_rows(self.home), rate)
+        return build_report(observations_in(self.home), rate)
 
     def close(self) -> None:
         """Remove the HSM and stop its daemon, if a program started one. Closing twice is harmless."""
@@ -143,17 +146,21 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
 
 class JudgedHsm(TemporaryHsm):
-    """An HSM whose uses outlast it, because a test may close it before its findings are judged."""
+    """An HSM whose observations outlast it, because a test may close it before its findings are judged."""
 
-    _uses_at_close: Sequence[Any] = ()
+    _at_close: Mapping[Observation, int] = MappingProxyType({})
 
-    def uses(self) -> Rows:
-        """Return what programs have used, also after :meth:`close`."""
-        return [*self._uses_at_close, *usage_rows(self.home)]
+    def observations(self) -> Counter[Observation]:
+        """Return what programs have done, also after :meth:`close`."""
+        return Counter(self._at_close) + observations_in(self.home)
+
+    def uses(self) -> JsonObservations:
+        """Return the same as the report's JSON has it."""
+        return observations_as_json(self.observations())
 
     @override
     def close(self) -> None:
         try:
-            self._uses_at_close = self.uses()
+            self._at_close = self.observations()
         finally:
             super().close()

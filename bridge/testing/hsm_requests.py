@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,9 +14,9 @@ from bridge.cluster.fault_settings import order
 from bridge.engine.findings.observations import Observation
 from bridge.production.declarations import Declarations, parse_reasons
 from bridge.production.judge import FailOn
-from bridge.production.report_file import Rows
+from bridge.testing.backlog import Backlog
 from bridge.testing.checkpoints import Checkpoints
-from bridge.testing.checks import Checks, parse_fail_on
+from bridge.testing.checks import Trial, parse_fail_on
 from bridge.testing.fault_drills import drill
 from bridge.testing.key_operations import KeyOperations
 from bridge.testing.run_report import build_report, report_lines
@@ -37,7 +38,7 @@ class HsmRequests:
         """``call_program`` has the client call a drill's program once, and raises its error or DrillStopped."""
         self.home = home
         self._checkpoints = checkpoints
-        self._checks = Checks(home)
+        self._backlog = Backlog(home)
         self._operations = KeyOperations(home)
         self._parse_faults = parse_faults
         self._call_program = call_program
@@ -51,16 +52,16 @@ class HsmRequests:
         """
         match request:
             case ["report"]:
-                report = build_report(self.rows())
+                report = build_report(self.observations())
                 return {"text": "\n".join(report_lines(report))}
             case ["drill", name]:
                 return self._drill(name.lower().replace("_", "-"))
             case ["check", fail_on, test]:
                 return self._check(parse_fail_on(fail_on), test)
             case ["accept", *reasons]:
-                self._checks.declare(self._checks.declarations._replace(accepted=parse_reasons(reasons)))
+                self._backlog.declare(self._backlog.declarations._replace(accepted=parse_reasons(reasons)))
             case ["expect", *reasons]:
-                self._checks.declare(self._checks.declarations._replace(expected=parse_reasons(reasons)))
+                self._backlog.declare(self._backlog.declarations._replace(expected=parse_reasons(reasons)))
             case ["operations", label]:
                 return self._operations.with_label(label)
             case ["save"]:
@@ -74,20 +75,20 @@ class HsmRequests:
                 self._inject(options)
         return {}
 
-    def rows(self) -> Rows:
-        """Return the uses so far, for the report of the run."""
-        return self._checks.rows()
+    def observations(self) -> Counter[Observation]:
+        """Return all so far, for the report of the run."""
+        return self._backlog.observations()
 
     @property
     def declarations(self) -> Declarations:
         """The accepted and the expected findings."""
-        return self._checks.declarations
+        return self._backlog.declarations
 
-    def take_uses(self, test: str) -> Counter[Observation]:
-        """End a test, and return its uses; see :meth:`Checks.take`."""
-        uses = self._checks.take(test)
+    def take(self, test: str) -> Counter[Observation]:
+        """End a test, and return its observations; see :meth:`Backlog.take`."""
+        observations = self._backlog.take(test)
         self._operations = KeyOperations(self.home)
-        return uses
+        return observations
 
     def _drill(self, name: str) -> Answer:
         try:
@@ -98,8 +99,7 @@ class HsmRequests:
         return vars(outcome) | {"errors": list(map(str, outcome.errors)), "sentence": str(outcome)}
 
     def _check(self, fail_on: FailOn, test: str) -> Answer:
-        failure = self._checks.check(test, fail_on)
-        self._operations = KeyOperations(self.home)
+        failure = Trial(test, fail_on, [partial(self.take, test)]).new_failure()
         return failure.as_answer() if failure else {}
 
     def _inject(self, options: Sequence[str]) -> None:

@@ -7,7 +7,7 @@ import inspect
 import os
 import sys
 import time
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Generator, Iterator
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any
 
@@ -18,10 +18,13 @@ from bridge.testing.fixture_options import HELP
 from bridge.text import absolute_path, setting
 
 if TYPE_CHECKING:
-    from bridge.production.report_file import Rows
+    from collections import Counter
+
+    from bridge.engine.findings.observations import Observation
     from bridge.testing.aws import AwsEndpoint
+    from bridge.testing.checks import Source
     from bridge.testing.hsm import TemporaryHsm
-    from bridge.testing.pytest_findings import Trial
+    from bridge.testing.pytest_findings import Policy
     from bridge.testing.run_report import RunReport
 
 # These would direct a test to the developer's own HSM.
@@ -43,7 +46,7 @@ _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 _TRIAL = pytest.StashKey["Trial"]()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
-_USES = pytest.StashKey[list[tuple[str, "Rows"]]]()  # each with its test; set once a test has used a fixture
+_OBSERVED = pytest.StashKey[list[tuple[str, "Counter[Observation]"]]]()  # by test; set once one has used a fixture
 _RAN = pytest.StashKey[list[str]]()  # the tests whose own code has run, with or without a fixture
 _BEGAN = pytest.StashKey[float]()
 _CRASHED = pytest.StashKey[str]()
@@ -156,38 +159,52 @@ def _shape(request: pytest.FixtureRequest) -> Any:
     return {name: value for name, value in shape.items() if name not in _POLICY and value not in (None, "", [])}
 
 
-def _trial(request: pytest.FixtureRequest) -> Trial:
-    """Return the test's trial; its fixtures share one."""
+def _policy(request: pytest.FixtureRequest) -> Policy:
+    """Return what fails a test, and what it declares."""
     from bridge.engine.errors import HsmError
     from bridge.engine.findings.strict_mode import strictness_from_env, strictness_of
     from bridge.testing.checks import require_passable
-    from bridge.testing.pytest_findings import Policy, Trial
+    from bridge.testing.pytest_findings import Policy
 
-    stash: pytest.Stash = request.node.stash
-    if _TRIAL not in stash:
-        try:
-            policy = Policy(request.config)
-            for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
-                policy.apply_marker(marker.kwargs)
-            strictness = strictness_of(str(_shape(request).get("as_aws", "")))
-            require_passable(policy.declarations.accepted, strictness.or_stricter(strictness_from_env()))
-        except HsmError as error:
-            raise pytest.fail.Exception(error.message, pytrace=False) from None
-        stash[_TRIAL] = Trial(request.node.nodeid, policy)
-    return stash[_TRIAL]
+    try:
+        policy = Policy(request.config)
+        for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
+            policy.apply_marker(marker.kwargs)
+        strictness = strictness_of(str(_shape(request).get("as_aws", "")))
+        require_passable(policy.declarations.accepted, strictness.or_stricter(strictness_from_env()))
+    except HsmError as error:
+        raise pytest.fail.Exception(error.message, pytrace=False) from None
+    return policy
 
 
 @contextmanager
-def _judged(request: pytest.FixtureRequest, uses: Callable[[], Rows]) -> Iterator[None]:
-    """Have the uses of a fixture judged with its test, and add them to the report of the run."""
-    trial = _trial(request)
-    fixture = str(request.fixturename)
-    trial.sources[fixture] = uses
+def _judged(request: pytest.FixtureRequest, policy: Policy, source: Source) -> Iterator[None]:
+    """Have the observations of a fixture judged with its test, and add them to the report of the run.
+
+    A test's HSMs are its own, so their counts stay where they are.
+    """
+    from bridge.testing.checks import Trial
+    from bridge.testing.run_report import of_test
+
+    def declared() -> Counter[Observation]:
+        return policy.declarations.applied_to(source())
+
+    trial = request.node.stash.setdefault(_TRIAL, Trial(request.node.nodeid, policy.fail_on))
+    trial.sources.append(declared)
     _part(request.config)
 
     yield
-    rows = trial.end(fixture)
-    _record_uses(request, rows)
+    trial.sources.remove(declared)
+    observations = declared()
+    trial.sources.append(observations.copy)
+    recorded = request.config.stash.setdefault(_OBSERVED, [])
+    recorded.append((_name_of(request.node), of_test(request.node.nodeid, observations)))
+
+
+def _new_findings(item: pytest.Item) -> str:
+    from bridge.testing.pytest_findings import new_findings
+
+    return new_findings(item.stash[_TRIAL])
 
 
 @pytest.hookimpl(trylast=True)
@@ -206,7 +223,7 @@ def _fail_for_findings(item: pytest.Item) -> None:
     if _TRIAL not in item.stash:
         return
 
-    findings = item.stash[_TRIAL].new_findings()
+    findings = _new_findings(item)
     if findings:
         item.stash[_RAISED] = findings
         pytest.fail(findings, pytrace=False)
@@ -236,7 +253,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     is_skipped_subtest = report.skipped and item.stash.get(_IN_CALL, False)
     if not report.passed and not is_skipped_subtest:
         # unittest puts its own error in the place of the one that was raised for the findings.
-        findings = item.stash.get(_RAISED, "") or item.stash[_TRIAL].new_findings()
+        findings = item.stash.get(_RAISED, "") or _new_findings(item)
         is_only_error = call.excinfo is not None and getattr(call.excinfo.value, "msg", None) == findings
         if is_only_error and hasattr(report, "wasxfail"):
             # xfail expects an error of the test itself.
@@ -276,12 +293,6 @@ def _record_run(item: pytest.Item) -> None:
         _send_to_controller(item.config, "cloudhsm_ran", recorded)
 
 
-def _record_uses(request: pytest.FixtureRequest, uses: Rows) -> None:
-    recorded = request.config.stash.setdefault(_USES, [])
-    recorded.append((_name_of(request.node), uses))
-    _send_to_controller(request.config, "cloudhsm", recorded)
-
-
 def _record_twin(config: pytest.Config, summary: str) -> None:
     """Keep a twin's summary for the end of the run, because pytest shows logs only for tests that fail."""
     recorded = config.stash.setdefault(_TWINS, [])
@@ -298,7 +309,7 @@ def _send_to_controller(config: pytest.Config, name: str, value: object) -> None
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any, error: object) -> None:
-    """Collect the uses from a pytest-xdist worker."""
+    """Collect the observations from a pytest-xdist worker."""
     if error:
         node.config.stash[_CRASHED] = "This report is incomplete: a worker crashed, and its data is lost.\n"
 
@@ -308,8 +319,21 @@ def pytest_testnodedown(node: Any, error: object) -> None:
     node.config.stash.setdefault(_CODE, []).extend(output.pop("cloudhsm_code", []))
     node.config.stash.setdefault(_RAN, []).extend(output.pop("cloudhsm_ran", []))
     if "cloudhsm" in output:
-        uses = output.pop("cloudhsm")
-        node.config.stash.setdefault(_USES, []).extend(uses)
+        from bridge.production.report_file import observations_from_json
+
+        observed = [(test, observations_from_json(sent)) for test, sent in output.pop("cloudhsm")]
+        node.config.stash.setdefault(_OBSERVED, []).extend(observed)
+
+
+def _end_worker(config: pytest.Config, part: RunReport) -> None:
+    """Send a worker's observations to the controller, which writes them."""
+    from bridge.production.report_file import observations_as_json
+
+    if _OBSERVED in config.stash:
+        observed = [(test, observations_as_json(observations)) for test, observations in config.stash[_OBSERVED]]
+        _send_to_controller(config, "cloudhsm", observed)
+    part.publish(is_finished=_OBSERVED in config.stash)
+    _send_to_controller(config, "cloudhsm_code", _own_files(config))
 
 
 def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
@@ -318,10 +342,9 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     part = config.stash.get(_PART, None)
     if hasattr(config, "workerinput"):
         if part is not None:
-            part.publish([], is_finished=_USES in config.stash)  # the controller writes the uses
-            _send_to_controller(config, "cloudhsm_code", _own_files(config))
+            _end_worker(config, part)
         return
-    if _USES not in config.stash and _HAS_MARKED not in config.stash:
+    if _OBSERVED not in config.stash and _HAS_MARKED not in config.stash:
         return
 
     from bridge.testing.run_report import STOPPED_PYTEST
@@ -338,7 +361,7 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     if not is_finished and _CRASHED not in config.stash:
         part.runner = STOPPED_PYTEST
     _add_tests(config, part)
-    text = part.publish([], is_finished=is_finished)
+    text = part.publish(is_finished=is_finished)
 
     twins = config.stash.setdefault(_TWINS, [])
     text = "".join(dict.fromkeys(twins)) + text
@@ -350,12 +373,12 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
 
 
 def _add_tests(config: pytest.Config, part: RunReport) -> None:
-    """Add the uses of all tests to the report, and say which tests have run."""
+    """Add the observations of all tests to the report, and say which tests have run."""
     # A test on another cluster is another test: a pass in NON_FIPS mode says nothing about FIPS mode.
     options = "".join(f" {name}={value}" for name in HELP if (value := _setting(config, name)))
 
-    for test, uses in config.stash.get(_USES, []):
-        part.add_of_test(test + options, uses)
+    for test, observations in config.stash.get(_OBSERVED, []):
+        part.add_of_test(test + options, observations)
     part.began = config.stash[_BEGAN]
     part.tests_run.update(test + options for test in config.stash.get(_RAN, []))
 
@@ -381,8 +404,9 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
 
-        set_accepted(hsm.home, _trial(request).policy.declarations.accepted)
-        with _judged(request, hsm.uses):
+        policy = _policy(request)
+        set_accepted(hsm.home, policy.declarations.accepted)
+        with _judged(request, policy, hsm.observations):
             yield hsm
 
 
@@ -397,9 +421,14 @@ def _aws_process() -> Iterator[AwsEndpoint]:
 @pytest.fixture
 def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> Iterator[AwsEndpoint]:
     """An empty AWS with CloudHSM and KMS. During the test, the AWS_* variables point only to it."""
-    from bridge.testing.run_report import usage_rows
+    from bridge.production.report_file import observations_from_json
+    from bridge.testing.run_report import observations_in
 
-    _aws_process.let_pass(_trial(request).policy.declarations.accepted)
+    def observations() -> Counter[Observation]:
+        return observations_from_json(_aws_process.uses) + observations_in(_aws_process.home)
+
+    policy = _policy(request)
+    _aws_process.let_pass(policy.declarations.accepted)
     shape = _shape(request)
     before = _aws_process.shape
     _aws_process.shape = shape
@@ -412,7 +441,7 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
             environment.delenv(name)
         for name, value in _aws_process.variables.items():
             environment.setenv(name, value)
-        with _judged(request, lambda: _aws_process.uses + usage_rows(_aws_process.home)):
+        with _judged(request, policy, observations):
             yield _aws_process
 
     _record_twin(request.config, _aws_process.twin_summary)

@@ -1,19 +1,17 @@
-"""Judge the HSMs of one test of pytest. The plugin imports this when a test uses a fixture."""
+"""What fails a test of pytest, and the text of that failure. The plugin imports this when a test uses a fixture."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import pytest
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.production.declarations import Declarations, checked_reasons, parse_reasons
-from bridge.production.judge import FailOn, Finding, judge
-from bridge.production.report_file import Rows, observations_as_json, observations_from_json
+from bridge.production.judge import FailOn
 from bridge.quoting import one_of
-from bridge.testing.checks import failure_of
-from bridge.testing.run_report import of_test
+from bridge.testing.checks import Trial
 
 
 class Policy:
@@ -68,43 +66,14 @@ def _level(value: object) -> FailOn:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"fail_on is {one_of(FailOn)}, not {value!r}.") from None
 
 
-class Trial:
-    """One test with its HSMs. They are its own, so their counts stay where they are.
+def new_findings(trial: Trial) -> str:
+    """Describe the findings that fail a test, and that no earlier call has; empty if there are none."""
+    failure = None if trial.fail_on is FailOn.NEVER else trial.new_failure()
+    if failure is None:
+        return ""
 
-    Attributes:
-        sources: for each fixture that is set up, a function that returns its uses so far.
-    """
-
-    def __init__(self, test: str, policy: Policy) -> None:
-        self.policy = policy
-        self.sources: dict[str, Callable[[], Rows]] = {}
-        self._test = test
-        self._ended: Rows = []
-        self._reported: list[Finding] = []
-
-    def end(self, fixture: str) -> Rows:
-        """Return the uses of a fixture that is torn down, for the report of the run."""
-        source = self.sources.pop(fixture)
-        rows = source()
-        self._ended += rows
-        return observations_as_json(
-            of_test(self._test, self.policy.declarations.applied_to(observations_from_json(rows)))
-        )
-
-    def new_findings(self) -> str:
-        """Describe the findings that fail the test, and that no earlier call has; empty if there are none."""
-        if self.policy.fail_on is FailOn.NEVER:
-            return ""
-
-        rows = self._ended + [row for source in self.sources.values() for row in source()]
-        failing = judge(self.policy.declarations.applied_to(observations_from_json(rows))).failing(self.policy.fail_on)
-        failure = failure_of([finding for finding in failing if finding not in self._reported], self._test)
-        self._reported = failing
-        if failure is None:
-            return ""
-
-        lines = [failure.text, ""]
-        if failure.refusals:
-            lines.append(f"If the test is meant to meet the refusal, expect it: {_marker('expect', failure.refusals)}")
-        lines.append(f"If it does no harm, accept it: {_marker('accept', failure.names)}")
-        return "\n".join(lines)
+    lines = [failure.text, ""]
+    if failure.refusals:
+        lines.append(f"If the test is meant to meet the refusal, expect it: {_marker('expect', failure.refusals)}")
+    lines.append(f"If it does no harm, accept it: {_marker('accept', failure.names)}")
+    return "\n".join(lines)

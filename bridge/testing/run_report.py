@@ -21,9 +21,7 @@ from bridge.production.report_file import (
     MAX_RATE,
     Part,
     ReportFile,
-    Rows,
     observations_as_json,
-    observations_from_json,
     still_valid,
     update_report_file,
 )
@@ -40,15 +38,15 @@ _MAX_RATE_DIGITS = 19
 _COMPILED = ("target/classes", "target/test-classes", "build/classes/*/main", "build/classes/*/test")
 
 
-def usage_rows(home: Path, *, take: bool = False) -> Rows:
+def observations_in(home: Path, *, take: bool = False) -> Counter[Observation]:
     """Return the observations of a home, as :func:`of_test` does; with ``take``, count anew from here."""
-    return observations_as_json(of_test("", collect(home, take=take)))
+    return of_test("", collect(home, take=take))
 
 
-def of_test(test: str, uses: Mapping[Observation, int]) -> Counter[Observation]:
+def of_test(test: str, observations: Mapping[Observation, int]) -> Counter[Observation]:
     """Make a test the place of the findings that have none, and leave out those about what the fixtures choose."""
     placed = Counter[Observation]()
-    for each, count in uses.items():
+    for each, count in observations.items():
         if not each.place and each.name in _PLACED_IN_TESTS:
             each = each._replace(place=test)
         if each.name not in _CHOSEN_BY_FIXTURES:
@@ -56,10 +54,9 @@ def of_test(test: str, uses: Mapping[Observation, int]) -> Counter[Observation]:
     return placed
 
 
-def build_report(rows: Rows, rate: int | None = None) -> dict[str, Any]:
-    """Return the report, including its rows."""
-    uses = observations_from_json(rows)
-    return {**report_of(uses, rate), "uses": observations_as_json(uses)}
+def build_report(observations: Counter[Observation], rate: int | None = None) -> dict[str, Any]:
+    """Return the report, including its observations."""
+    return {**report_of(observations, rate), "uses": observations_as_json(observations)}
 
 
 def report_lines(report: dict[str, Any], explained: Collection[str] = ()) -> list[str]:
@@ -84,7 +81,7 @@ class RunReport:
         self, file: str = "", rate: str = "", runner: str = "tests", code: Iterable[str] | None = None
     ) -> None:
         """File, rate and code default to variables."""
-        self._uses = Counter[Observation]()
+        self._observations = Counter[Observation]()
         self._tests = defaultdict[str, Counter[Observation]](Counter)
         self.tests_run: set[str] = set()
         self.began = time.time()
@@ -95,29 +92,31 @@ class RunReport:
         self.runner = runner
         self._contents = Code()
         self.code = set(_class_path() if code is None else code)
-        self.publish([], is_finished=False)  # an error is reported at the end, when it occurs again
+        self.publish(is_finished=False)  # an error is reported at the end, when it occurs again
 
-    def add(self, rows: Rows) -> None:
+    def add(self, observations: Counter[Observation]) -> None:
         """Add the observations of an HSM that is removed."""
-        self._uses.update(observations_from_json(rows))
+        self._observations.update(observations)
 
-    def add_of_test(self, test: str, rows: Rows) -> None:
+    def add_of_test(self, test: str, observations: Counter[Observation]) -> None:
         """Add observations that end when a later process runs this test again."""
-        self.add(rows)
-        self._tests[test].update(observations_from_json(rows))
+        self.add(observations)
+        self._tests[test].update(observations)
 
-    def publish(self, open_rows: Rows, *, is_finished: bool = True, explained: Collection[str] = ()) -> str:
-        """Return the report as text, and add it to the file. ``open_rows`` are those of the HSMs that remain."""
-        uses = self._uses + observations_from_json(open_rows)
+    def publish(
+        self, of_open: Counter[Observation] | None = None, *, is_finished: bool = True, explained: Collection[str] = ()
+    ) -> str:
+        """Return the report as text, and add it to the file. ``of_open`` is what the remaining HSMs have observed."""
+        observations = self._observations + Counter(of_open)
         rate = _parse_rate(self._rate)
-        text = report_lines(report_of(uses, rate), explained) if uses else []
+        text = report_lines(report_of(observations, rate), explained) if observations else []
         if self._rate and rate is None:
             text.append(f"The rate {self._rate!r} is left out: give the requests per second as a whole number above 0.")
 
         file = self._file
         try:
             if file:
-                own = self._part(uses, is_finished=is_finished)
+                own = self._part(observations, is_finished=is_finished)
                 update_report_file(absolute_path(file), rate, lambda parts: self._with_part(parts, own))
         except OSError as error:
             text.append(f"The report cannot be written to {file}: {error.strerror}.")
@@ -130,10 +129,12 @@ class RunReport:
 
         return "".join(f"{line}\n" for line in text)
 
-    def _part(self, uses: Counter[Observation], *, is_finished: bool) -> Part:
+    def _part(self, observations: Counter[Observation], *, is_finished: bool) -> Part:
         paths = [] if self._run else sorted(self.code)
-        versions = self._contents.versions(paths, (each.place for each in uses))
-        return Part(self._writer, self._run or self.runner, time.time(), is_finished, uses, versions, self._tests)
+        versions = self._contents.versions(paths, (each.place for each in observations))
+        return Part(
+            self._writer, self._run or self.runner, time.time(), is_finished, observations, versions, self._tests
+        )
 
     def _with_part(self, parts: Sequence[Part], own: Part) -> list[Part]:
         if own.run == PYTEST and own.is_finished:

@@ -27,6 +27,7 @@ from bridge.aws.server import Interfaces, Options
 from bridge.cluster.identifiers import devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.strict_mode import Strictness
+from bridge.production.report_file import observations_as_json
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.threaded_daemon import prepare_process
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY, clusters_in, set_strictness
@@ -35,7 +36,7 @@ from bridge.system.process_privacy import forget_secrets
 from bridge.testing.fixture_options import Shape
 from bridge.testing.hsm_requests import Answer
 from bridge.testing.line_protocol import LineProtocol
-from bridge.testing.run_report import RunReport, usage_rows
+from bridge.testing.run_report import RunReport, observations_in
 from bridge.testing.templates import parse_shape
 from bridge.testing.temporary_folder import TemporaryFolder, stop_daemons, translate_full_disk
 from bridge.text import setting, words
@@ -55,7 +56,7 @@ def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[l
     os.environ["AWS_REGION"] = FIRST_REGION
     prepare_process()
 
-    # The client passes the uses on to another process. This part of the report only shows whether it was killed.
+    # The client passes the observations on. This part of the report only shows whether the client was killed.
     report = RunReport()
 
     with translate_full_disk():
@@ -77,7 +78,7 @@ def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[l
             server.close()
 
         if setting("HSMBRIDGE_REPORT") and protocol.has_client():
-            report.publish([])
+            report.publish()
 
 
 class _Server:
@@ -126,7 +127,7 @@ class _Server:
             hsms = (hsm for home in clusters_in(self._home).values() for hsm in devices(home))
             return {"addresses": " ".join(hsm.membership.address for hsm in hsms)}
         if request == "uses":
-            return self._take_uses()
+            return self._take_observations()
         if request not in ("reset", "cluster"):
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
 
@@ -142,7 +143,7 @@ class _Server:
         return answer
 
     def _reset(self, plan: Plan, strictness: Strictness) -> Answer:
-        uses = self._take_uses()
+        answer = self._take_observations()
 
         if strictness is not self._strictness:
             # Skip the prepared home, which has the old strictness.
@@ -150,11 +151,11 @@ class _Server:
         self._switch_home(strictness)
 
         add_twin_keys(self._clusters, time.time(), plan.kms_keys)
-        return uses
+        return answer
 
-    def _take_uses(self) -> Answer:
-        uses = usage_rows(self._home, take=True)
-        return {"uses": json.dumps(uses)} if uses else {}
+    def _take_observations(self) -> Answer:
+        observations = observations_in(self._home, take=True)
+        return {"uses": json.dumps(observations_as_json(observations))} if observations else {}
 
     def _switch_home(self, strictness: Strictness) -> None:
         """Serve the prepared home, prepare another with this strictness, and remove the old one."""

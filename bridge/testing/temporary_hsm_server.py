@@ -4,24 +4,27 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any, NamedTuple, TextIO
 
 from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.findings.observations import Observation
 from bridge.installation import require_unix
-from bridge.production.report_file import Rows
+from bridge.production.judge import WITH_KEYS, FailOn
+from bridge.production.report_file import observations_from_json
 from bridge.server.threaded_daemon import prepare_process
 from bridge.system.process_privacy import forget_secrets
 from bridge.system.resources import allow_open_files
-from bridge.testing.checks import parse_fail_on
+from bridge.testing.checks import Trial, parse_fail_on
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol
 from bridge.testing.network_access import Endpoint, open_endpoint, serve_in_threads
-from bridge.testing.run_checks import RunChecks
+from bridge.testing.other_sources import OtherSources
 from bridge.testing.run_report import RunReport
 from bridge.text import setting, words
 from bridge.twin.key_files import PASSWORD_VARIABLES
@@ -63,14 +66,15 @@ class _Server:
         self._parse_options = parse_options
         self._hsms: dict[str, _ServedHsm] = {}
         self._report = RunReport()
-        self._checks = RunChecks()
+        self._others = OtherSources()
+        self._explained: set[str] = set()  # the findings that have failed a test, with their remedies
         self._has_just_reported = False
 
     def serve(self) -> None:
         """Answer until the input ends. The run of a killed client stays unfinished."""
         self._protocol.serve_until()
         if setting("HSMBRIDGE_REPORT") and not self._has_just_reported and self._protocol.has_client():
-            self._report.publish(self._open_rows())
+            self._report.publish(self._of_open())
 
     def close(self) -> None:
         """Remove the remaining HSMs, even if one of them fails."""
@@ -78,18 +82,18 @@ class _Server:
             for hsm in self._hsms.values():
                 remaining.push(hsm.parts)
 
-    def _open_rows(self) -> Rows:
-        """Return the uses of AWS's API, and of the HSMs that are not removed yet."""
-        return [*self._checks.rows(), *(row for hsm in self._hsms.values() for row in hsm.control.rows())]
+    def _of_open(self) -> Counter[Observation]:
+        """Return the observations of AWS's API, and of the HSMs that are not removed yet."""
+        return sum((hsm.control.observations() for hsm in self._hsms.values()), self._others.all_of_aws())
 
     def _handle(self, line: str) -> Answer:
         name, more, rest = line.partition(" ")
         self._has_just_reported = name == "report"
 
         if name == "report":
-            return {"text": self._report.publish(self._open_rows(), explained=self._checks.explained)}
+            return {"text": self._report.publish(self._of_open(), explained=self._explained)}
         if name == "used":
-            self._checks.add(json.loads(rest))
+            self._others.add_of_aws(observations_from_json(json.loads(rest)))
             return {}
         if name == "check":
             return self._check(words(rest))
@@ -110,7 +114,7 @@ class _Server:
     def _answer(self, hsm: _ServedHsm, request: Sequence[str]) -> Answer:
         match request:
             case ["watch"]:
-                self._checks.watch(hsm.control)
+                self._others.watch(hsm.control)
                 return {}
             case ["endpoint"]:
                 endpoint = hsm.endpoint()
@@ -126,8 +130,27 @@ class _Server:
         match arguments:
             case [fail_on, test, own, *others]:
                 allowed = [self._hsm(name).control for name in others]
-                return self._checks.check(test, parse_fail_on(fail_on), self._hsm(own).control, allowed)
+                return self._judge(test, parse_fail_on(fail_on), self._hsm(own).control, allowed)
         raise HsmError(ReturnCode.ARGUMENTS_BAD, "Write `check LEVEL TEST NAME`, with the name of the test's HSM.")
+
+    def _judge(self, test: str, fail_on: FailOn, own: HsmRequests, allowed: Collection[HsmRequests]) -> Answer:
+        """Judge all that has happened since the last check, with the declarations of the test's own HSM.
+
+        The answer has ``strayed`` if the test has worked with keys on an HSM that is not allowed: that is another
+        cluster than the test describes, so its findings prove nothing.
+        """
+        of_hsms = self._others.take_of_hsms(test, own)
+        taken = [own.take(test), self._others.take_of_aws(test, own.declarations), *of_hsms.values()]
+        failure = Trial(test, fail_on, [each.copy for each in taken]).new_failure()
+
+        answer: dict[str, object] = {}
+        of_forbidden = (each for hsm in of_hsms.keys() - allowed for each in of_hsms[hsm])
+        if fail_on is not FailOn.NEVER and any(each.name in WITH_KEYS for each in of_forbidden):
+            answer["strayed"] = True
+        if failure:
+            self._explained.update(failure.names)
+            answer |= failure.as_answer()
+        return answer
 
     def _add_hsm(self, options: Any) -> Answer:
         self._require_free_files()
@@ -156,5 +179,5 @@ class _Server:
     def _remove_hsm(self, name: str) -> None:
         control, parts = self._hsms.pop(name)
         with parts:
-            self._checks.forget(control)
-            self._report.add(control.rows())
+            self._others.forget(control)
+            self._report.add(control.observations())

@@ -9,6 +9,7 @@ import pytest
 
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.locate.runs import RUN_VARIABLES
+from bridge.production.report_file import observations_from_json as counted
 from bridge.testing.run_report import RunReport
 from bridge.text import MAX_FILE_BYTES
 from support.cli.command import answer, refusal, run
@@ -163,18 +164,18 @@ def test_markdown_describes_a_need_only_if_the_hsm_has_refused_it(file):
 @pytest.mark.parametrize("variable", [names[0] for names in RUN_VARIABLES])
 def test_a_named_run_adds_up_and_the_next_starts_anew(file, monkeypatch, variable):
     monkeypatch.setenv(variable, "1")
-    RunReport().publish([REFUSED])
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([REFUSED]))
+    RunReport().publish(counted([SIGNED]))
     assert verdict(file) == "fails"
 
     monkeypatch.setenv(variable, "2")
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert report(file, "--check", **{variable: "2"}).exit_code == 0
 
 
 def test_the_pass_of_another_run_is_refused(file, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_RUN", "1")
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     message = refusal(report(file, "--check", "--json", HSMBRIDGE_RUN="2"))
     assert "It is from HSMBRIDGE_RUN=1, but this run is HSMBRIDGE_RUN=2." in message
 
@@ -186,17 +187,17 @@ def test_a_process_that_is_still_working_is_never_erased(file, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_RUN", "1")
     slow = RunReport()
     monkeypatch.setenv("HSMBRIDGE_RUN", "2")
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert answer(report(file, "--json", HSMBRIDGE_RUN="1"))["verdict"] == "unfinished"
 
-    slow.publish([REFUSED])
+    slow.publish(counted([REFUSED]))
     assert verdict(file) == "fails"
 
 
 def test_a_second_report_of_one_process_counts_nothing_twice(file):
     writer = RunReport()
-    writer.publish([SIGNED])
-    writer.publish([SIGNED])
+    writer.publish(counted([SIGNED]))
+    writer.publish(counted([SIGNED]))
     assert json.loads(file.read_text())["uses"] == [list(SIGNED)]
 
 
@@ -213,10 +214,10 @@ def test_a_killed_client_leaves_the_run_unfinished(file, monkeypatch, script):
     client = subprocess.run([sys.executable, "-c", KILLED_CLIENT, *script, *TEMPORARY], capture_output=True)
     assert client.stderr == b""
 
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert verdict(file) == "unfinished"
     assert report(file, "--check").exit_code == 3
 
     monkeypatch.setenv("HSMBRIDGE_RUN", "2")
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert verdict(file) == "passes"

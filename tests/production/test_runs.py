@@ -12,7 +12,7 @@ from bridge.engine.findings.observations import Observation
 from bridge.engine.findings.rules.table import FORBIDDEN
 from bridge.locate.runs import KEPT_RUNS, RUN_VARIABLES
 from bridge.production.collection import record_twin
-from bridge.production.report_file import observations_from_json
+from bridge.production.report_file import observations_from_json as counted
 from bridge.store.home.retired_uses import retire_uses
 from bridge.store.home.stored_counts import StoredCounts, add_uses
 from bridge.testing.run_report import RunReport
@@ -46,8 +46,8 @@ def check(file, *options, **variables):
 
 
 def test_a_second_step_keeps_the_findings_of_the_first(file):
-    RunReport().publish([REFUSED])
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([REFUSED]))
+    RunReport().publish(counted([SIGNED]))
     assert check(file) == 3
 
 
@@ -63,9 +63,9 @@ def test_a_second_step_keeps_the_findings_of_the_first(file):
     ],
 )
 def test_a_finding_ends_only_with_the_contents_of_its_classes(file, classes, name, content, code):
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
     (classes / f"{name}.class").write_text(content)
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert check(file) == code
 
 
@@ -73,18 +73,18 @@ def test_a_finding_outlasts_a_change_of_a_class_with_its_name_in_another_package
     other = classes.with_name("billing") / "Signer.class"
     other.parent.mkdir()
     other.write_text("first")
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
     other.write_text("second")
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert check(file) == 3
 
 
 @pytest.mark.parametrize(("removed", "code"), [("Signer*", 0), ("*", 3)])
 def test_a_finding_ends_with_its_class_but_not_with_a_clean_build(file, classes, removed, code):
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
     for path in classes.glob(removed):
         path.unlink()
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert check(file) == code
 
 
@@ -94,13 +94,13 @@ def test_the_classes_may_be_in_a_jar(file, monkeypatch):
     for content, row in (("first", REFUSED), ("first", SIGNED), ("second", SIGNED)):
         with zipfile.ZipFile("shop.jar", "w") as jar:
             jar.writestr("shop/Signer.class", content)
-        RunReport().publish([row])
+        RunReport().publish(counted([row]))
         codes.append(check(file))
     assert codes == [3, 3, 0]
 
 
 def test_a_pass_is_outdated_by_other_contents_and_not_by_a_later_time(file, classes):
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     os.utime(classes / "Other.class", (2**32, 2**32))
     assert check(file) == 0
 
@@ -109,26 +109,26 @@ def test_a_pass_is_outdated_by_other_contents_and_not_by_a_later_time(file, clas
 
 
 def test_the_operations_of_older_code_do_not_pass_a_run_that_uses_no_key(file, classes):
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     (classes / "Other.class").write_text("second")
-    RunReport().publish([])
+    RunReport().publish()
     assert json.loads(file.read_text())["verdict"] == "empty"
 
 
 def test_a_killed_process_counts_until_the_code_changes(file, classes):
     RunReport()
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert check(file) == 3
 
     (classes / "Other.class").write_text("second")
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert check(file) == 0
 
 
 def test_many_steps_take_few_parts_and_lose_nothing(file, classes):
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
     for _ in range(50):
-        RunReport().publish([SIGNED])
+        RunReport().publish(counted([SIGNED]))
     content = json.loads(file.read_text())
     assert len(content["parts"]) <= 34
     assert sorted(content["uses"]) == [list(REFUSED), [*SIGNED[:3], 50]]
@@ -137,7 +137,7 @@ def test_many_steps_take_few_parts_and_lose_nothing(file, classes):
 def test_named_runs_share_a_file_without_clearing_each_other(file, monkeypatch):
     for name, row in (("a", REFUSED), ("b", SIGNED), ("a", SIGNED)):
         monkeypatch.setenv("HSMBRIDGE_RUN", name)
-        RunReport().publish([row])
+        RunReport().publish(counted([row]))
 
     assert check(file, "--clear", HSMBRIDGE_RUN="b") == 0
     assert check(file, HSMBRIDGE_RUN="b") == 1
@@ -146,11 +146,11 @@ def test_named_runs_share_a_file_without_clearing_each_other(file, monkeypatch):
 
 
 def test_a_file_of_release_0_5_is_judged_and_added_to(file):
-    RunReport().publish([])
+    RunReport().publish()
     uses = [["hkdf is accepted: Rare", "", "", 1], ["fips-ed25519", FORBIDDEN, "", 1]]
     part = {"writer": "1 a#b", "run": "process 1", "program": "", "launch": "", "code": [], "written": 1}
     file.write_text(json.dumps(json.loads(file.read_text()) | {"parts": [{**part, "finished": True, "uses": uses}]}))
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
     assert check(file) == 3
     assert check(file, "--fail-on", "may-fail", "--expect", "fips-ed25519=A probe") == 0
 
@@ -213,9 +213,9 @@ def test_a_finding_of_pytest_outlasts_changes_of_other_tests(file, changed, code
     files = [file.with_name(name) for name in ("test_a.py", "test_b.py", "shop.py")]
     for each in files:
         each.write_text("first")
-    RunReport(code=map(str, files)).publish([("ecdsa-p1363", "", "test_a.py::test_signs", 1)])
+    RunReport(code=map(str, files)).publish(counted([("ecdsa-p1363", "", "test_a.py::test_signs", 1)]))
     file.with_name(changed).write_text("second")
-    RunReport(code=map(str, files)).publish([SIGNED])
+    RunReport(code=map(str, files)).publish(counted([SIGNED]))
     assert check(file) == code
 
 
@@ -269,9 +269,9 @@ def check_both(home, file, *options, **variables):
     ],
 )
 def test_a_check_judges_the_home_and_the_file_of_the_variable(home, file, in_home, in_file, code):
-    add_uses(home, observations_from_json(in_home))
+    add_uses(home, counted(in_home))
     if in_file is not None:
-        RunReport().publish(in_file)
+        RunReport().publish(counted(in_file))
 
     result = check_both(home, file)
 
@@ -282,7 +282,7 @@ def test_a_check_judges_the_home_and_the_file_of_the_variable(home, file, in_hom
 
 @pytest.mark.parametrize(("rows", "code"), [([SIGNED], 0), ([REFUSED], 3)])
 def test_without_a_home_it_judges_the_file(file, rows, code):
-    RunReport().publish(rows)
+    RunReport().publish(counted(rows))
     assert check_both(file.parent / "no home", file).exit_code == code
 
 
@@ -292,12 +292,12 @@ def test_without_a_home_and_a_file_it_is_refused(file):
 
 @pytest.fixture
 def passing_home(home):
-    add_uses(home, observations_from_json([SIGNED]))
+    add_uses(home, counted([SIGNED]))
     return home
 
 
 def test_a_named_home_is_judged_alone(passing_home, file):
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
     assert check_both(passing_home, file, "--home", passing_home).exit_code == 0
 
 
@@ -313,20 +313,20 @@ def test_a_passing_home_hides_no_damaged_file(passing_home, file):
 
 def test_the_file_of_another_run_does_not_count_beside_a_home(passing_home, file, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_RUN", "1")
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
 
     assert check_both(passing_home, file, HSMBRIDGE_RUN="1").exit_code == 3
     assert check_both(passing_home, file, HSMBRIDGE_RUN="2").exit_code == 0
 
 
 def test_tests_that_do_not_know_the_name_of_the_run_count_beside_a_home(passing_home, file):
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
     assert check_both(passing_home, file, HSMBRIDGE_RUN="1").exit_code == 3
 
 
 @pytest.mark.parametrize(("changed", "code"), [("Signer", 0), ("Other", 3)])
 def test_only_the_findings_of_unchanged_classes_count_beside_a_home(passing_home, file, classes, changed, code):
-    RunReport().publish([REFUSED])
+    RunReport().publish(counted([REFUSED]))
     (classes / f"{changed}.class").write_text("second")
 
     result = check_both(passing_home, file)
@@ -336,7 +336,7 @@ def test_only_the_findings_of_unchanged_classes_count_beside_a_home(passing_home
 
 
 def test_a_check_of_both_clears_only_the_home(passing_home, file):
-    RunReport().publish([SIGNED])
+    RunReport().publish(counted([SIGNED]))
 
     assert check_both(passing_home, file, "--clear").exit_code == 0
 
@@ -348,28 +348,28 @@ def pytest_with(results):
     """Begin a pytest whose tests have run with these rows."""
     report = RunReport()
     for test, rows in results.items():
-        report.add_of_test(test, rows)
+        report.add_of_test(test, counted(rows))
         report.tests_run.add(test)
     return report
 
 
 def test_equal_findings_of_two_tests_end_one_by_one(file):
-    pytest_with({"first": [REFUSED], "second": [REFUSED]}).publish([])
+    pytest_with({"first": [REFUSED], "second": [REFUSED]}).publish()
 
-    pytest_with({"first": [SIGNED]}).publish([])
+    pytest_with({"first": [SIGNED]}).publish()
     assert check(file) == 3
 
-    pytest_with({"second": [SIGNED]}).publish([])
+    pytest_with({"second": [SIGNED]}).publish()
     assert check(file) == 0
 
 
 def test_a_test_replaces_its_results_in_parts_that_were_joined(file):
-    pytest_with({"first": [REFUSED]}).publish([])
+    pytest_with({"first": [REFUSED]}).publish()
     for number in range(40):
-        pytest_with({f"other {number}": [SIGNED]}).publish([])
+        pytest_with({f"other {number}": [SIGNED]}).publish()
     assert check(file) == 3
 
-    pytest_with({"first": []}).publish([])
+    pytest_with({"first": []}).publish()
     assert check(file) == 0
 
 
@@ -377,8 +377,8 @@ def test_two_commands_at_the_same_time_replace_nothing(file):
     first = pytest_with({"test": [REFUSED]})
     second = pytest_with({"test": [SIGNED]})
 
-    first.publish([])
-    second.publish([])
+    first.publish()
+    second.publish()
 
     assert check(file) == 3
 
@@ -386,14 +386,14 @@ def test_two_commands_at_the_same_time_replace_nothing(file):
 def test_a_test_replaces_nothing_of_another_named_run(file, monkeypatch):
     for name, rows in {"1": [REFUSED], "2": [SIGNED]}.items():
         monkeypatch.setenv("HSMBRIDGE_RUN", name)
-        pytest_with({"test": rows}).publish([])
+        pytest_with({"test": rows}).publish()
 
     assert check(file, HSMBRIDGE_RUN="1") == 3
 
 
 @pytest.mark.parametrize("share", ["7:1", "0:0", "0", "0:x", "-1:1", 5])
 def test_a_file_with_a_wrong_share_of_a_test_is_damaged(file, share):
-    pytest_with({"test": [SIGNED]}).publish([])
+    pytest_with({"test": [SIGNED]}).publish()
     content = json.loads(file.read_text())
     content["parts"][0]["tests"]["test"] = share
     file.write_text(json.dumps(content))

@@ -14,12 +14,14 @@ from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.operations.doors import Door
 from bridge.production.declarations import Declarations, checked_reasons
 from bridge.production.judge import REPEATS, SESSION_KEYS, FailOn
+from bridge.production.report_file import observations_as_json
 from bridge.production.report_formats import lines
 from bridge.production.twin_cluster import Production, write_production
 from bridge.store.disk.layout import set_strictness
 from bridge.store.disk.private_files import make_folder
 from bridge.store.home.stored_counts import FOLDER, StoredCounts
-from bridge.testing.checks import Checks
+from bridge.testing.backlog import Backlog
+from bridge.testing.checks import Trial
 from bridge.testing.run_report import build_report
 from support.engine.samples import new_aes
 from support.users import log_in
@@ -29,6 +31,16 @@ DOUBT = "hkdf"
 SEARCHES = "search-for-each-operation"
 PLACE = "Signer.sign(Signer.java:7)"
 PATH = 7
+
+
+class Checks(Backlog):
+    """Judges a home's backlog as the request ``check`` does."""
+
+    def check(self, test, fail_on):
+        return Trial(test, fail_on, [lambda: self.take(test)]).new_failure()
+
+    def rows(self):
+        return observations_as_json(self.observations())
 
 
 @pytest.fixture
@@ -204,7 +216,7 @@ def test_a_finding_is_accepted_only_for_the_uses_made_meanwhile(checks, session)
     session.record_finding(REFUSED, "", "after")
 
     assert checks.check("a test", FailOn.FAILS).places == ["after", "before"]
-    (accepted,) = build_report(checks.rows())["accepted"]
+    (accepted,) = build_report(checks.observations())["accepted"]
     assert accepted["reason"] == "Only in tests"
     assert accepted["places"] == ["meanwhile"]
 
@@ -215,7 +227,7 @@ def test_an_accepted_finding_does_not_count_for_the_verdict(checks, session):
     session.record_finding(REFUSED)
     assert failing(checks) == []
 
-    report = build_report(checks.rows())
+    report = build_report(checks.observations())
     assert report["verdict"] == "passes"
     assert f"Accepted\n  {REFUSED}: Only in tests\n    at a test\n\n" in "\n".join(lines(report))
 
@@ -223,7 +235,7 @@ def test_an_accepted_finding_does_not_count_for_the_verdict(checks, session):
 def test_an_accepted_need_is_still_needed(checks, session):
     accept(checks, {"fips-ed25519": "Production is not in FIPS mode"})
     session.record_finding("fips-ed25519")
-    assert build_report(checks.rows())["mode"] == "NON_FIPS"
+    assert build_report(checks.observations())["mode"] == "NON_FIPS"
 
 
 @pytest.mark.parametrize("is_logged_in", [True, False])

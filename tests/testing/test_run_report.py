@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from bridge.locate.runs import RUN_VARIABLES
-from bridge.production.report_file import observations_from_json
+from bridge.production.report_file import observations_from_json as counted
 from bridge.testing.run_report import RunReport, of_test
 from support.run_files import publish
 
@@ -16,7 +16,7 @@ SIGNED = [("sign", "EC secp256r1", "", 2)]
 
 def test_only_findings_without_a_place_get_the_name_of_the_test():
     rows = [*SIGNED, ("hkdf", "", "", 1), ("hkdf", "", "Keys.java:7", 1)]
-    assert [each.place for each in of_test("test_keys", observations_from_json(rows))] == [
+    assert [each.place for each in of_test("test_keys", counted(rows))] == [
         "",
         "test_keys",
         "Keys.java:7",
@@ -30,7 +30,7 @@ def test_processes_add_to_the_file(tmp_path, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_REPORT", str(file))
     monkeypatch.setenv("HSMBRIDGE_RATE", "4000")
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(lambda n: RunReport().publish([*SIGNED, ("hkdf", "", f"{n}", 1)]), range(8)))
+        list(pool.map(lambda n: RunReport().publish(counted([*SIGNED, ("hkdf", "", f"{n}", 1)])), range(8)))
     report = json.loads(file.read_text())
     assert report["may-be-refused"][0]["places"] == list("01234567")
     assert report["operations"][0]["count"] == 16
@@ -44,7 +44,7 @@ def test_another_file_is_left_as_it_is(tmp_path, monkeypatch, content):
     file = tmp_path / "other"
     file.write_text(content)
     monkeypatch.setenv("HSMBRIDGE_REPORT", str(file))
-    assert f"The report is not added to {file}" in RunReport().publish(SIGNED)
+    assert f"The report is not added to {file}" in RunReport().publish(counted(SIGNED))
     assert file.read_text() == content
 
 
