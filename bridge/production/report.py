@@ -1,4 +1,4 @@
-"""The report: whether the recorded uses would work in production, and its requirements for them."""
+"""The report: whether the observed programs would work in production, and what they require of it."""
 
 from __future__ import annotations
 
@@ -55,9 +55,7 @@ def report_of(observations: Mapping[Observation, int], rate: int | None = None) 
         **sections,
         "tested": _tested(observations),
         "twin-keys": _twin_keys(observations),
-        "allowed-by-probe": sorted(
-            {observation.detail for observation in observations if observation.name == ALLOWED_BY_PROBE}
-        ),
+        "allowed-by-probe": sorted({each.detail for each in observations if each.name == ALLOWED_BY_PROBE}),
         "hsm-type": _needed_type(used),
         "mode": _needed_mode(used),
         "deprecated": [{**finding_for(name, {}), "what": what} for name, what in DEPRECATED.items() if name in used],
@@ -84,37 +82,33 @@ def _needed_mode(used: set[str]) -> str:
 
 def _tested(observations: Mapping[Observation, int]) -> list[Report]:
     """Return the type and mode of each kind of HSM that has worked."""
-    kinds = sorted(observation.detail.partition(" ") for observation in observations if observation.name == TESTED)
+    kinds = sorted(each.detail.partition(" ") for each in observations if each.name == TESTED)
     return [{"hsm-type": hsm_type, "mode": mode} for hsm_type, _, mode in kinds]
 
 
 def _twin_keys(observations: Mapping[Observation, int]) -> Report | None:
     """Return how many keys the twins have, and how many of them were used; None without a twin that has keys."""
-    keys = [
-        observation for observation in observations if observation.name == TWIN_KEYS and observation.detail.isdecimal()
-    ]
+    keys = [each for each in observations if each.name == TWIN_KEYS and each.detail.isdecimal()]
     if not keys:
         return None
     return {
-        "used": sum(bool(observation.place) for observation in keys),
-        "total": sum({int(observation.detail) for observation in keys}),
+        "used": sum(bool(each.place) for each in keys),
+        "total": sum({int(each.detail) for each in keys}),
     }
 
 
 def _smallest_twin(observations: Mapping[Observation, int]) -> Production | None:
     """Return the cluster that a run is judged against: of several twins, the one with the fewest HSMs."""
-    twins = filter(
-        None, (production_of(observation.detail) for observation in observations if observation.name == TWIN)
-    )
+    twins = filter(None, (production_of(each.detail) for each in observations if each.name == TWIN))
     return min(twins, key=lambda twin: twin.hsms or MAX_HSMS, default=None)
 
 
 def _searches_per_request(observations: Mapping[Observation, int]) -> float:
     """Return the searches that come with each operation."""
-    searches = sum(count for observation, count in observations.items() if observation.name == "find")
-    operations = sum(count for observation, count in observations.items() if is_sized(observation))
+    searches = sum(count for each, count in observations.items() if each.name == "find")
+    operations = sum(count for each, count in observations.items() if is_sized(each))
     if not operations:
-        operations = sum(count for observation, count in observations.items() if observation.name in WITH_KEYS)
+        operations = sum(count for each, count in observations.items() if each.name in WITH_KEYS)
     return round(searches / max(1, operations), 1)
 
 
@@ -125,8 +119,8 @@ def _sizes(
     if not rate:
         return {}
 
-    sizes = {observation: size_for(observation, hsm_type, rate, searches) for observation in observations}
-    return {observation: size for observation, size in sizes.items() if size is not None}
+    sizes = {each: size_for(each, hsm_type, rate, searches) for each in observations}
+    return {each: size for each, size in sizes.items() if size is not None}
 
 
 def _operations(
@@ -134,12 +128,12 @@ def _operations(
 ) -> list[Report]:
     """Return the operations, the most frequent first, with the HSMs that the rate takes if each request does one."""
     operations = []
-    for observation, count in sorted(observations.items(), key=lambda item: (-item[1], item[0])):
-        if observation.name in FINDINGS or observation.name in _NOT_OPERATIONS:
+    for each, count in sorted(observations.items(), key=lambda item: (-item[1], item[0])):
+        if each.name in FINDINGS or each.name in _NOT_OPERATIONS:
             continue
 
-        operation: Report = {"operation": observation.name, "key": observation.detail, "count": count}
-        if size := sizes.get(observation):
+        operation: Report = {"operation": each.name, "key": each.detail, "count": count}
+        if size := sizes.get(each):
             operation |= {"hsms": max(size.hsms, fewest), "evidence": size.evidence.value, "source": SOURCE}
         operations.append(operation)
     return operations

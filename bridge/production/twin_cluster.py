@@ -101,7 +101,7 @@ def with_twin(home: Path, observations: Mapping[Observation, int]) -> Counter[Ob
 
 
 def _as_probed(observations: Mapping[Observation, int], refused: Mapping[str, bool]) -> dict[Observation, int]:
-    """Mark the findings that the cluster refuses, and replace the uses of those that it allows.
+    """Mark the findings that the cluster refuses, and replace the observations of those that it allows.
 
     Refusals stay in any case. hsmbridge has made them for another reason, which the probe has not tried.
     """

@@ -288,7 +288,7 @@ class Server:
 
     def _update_totals(self) -> None:
         totals = self._sessions.totals()
-        self.counters.put(session_keys=sum(sum(totals.keys.values()) for totals in totals.values()))
+        self.counters.put(session_keys=sum(sum(each.keys.values()) for each in totals.values()))
         if totals != self._totals:
             write_totals(self.home, totals)
             self._totals = totals

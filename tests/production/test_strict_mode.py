@@ -281,7 +281,7 @@ def test_there_is_no_rate_where_it_cannot_be_counted(home, log_in):
     assert session.sign(new_pair(session)[1], M.ECDSA, bytes(32))
 
 
-def test_a_label_is_in_the_refusal_and_not_in_the_tally(home, log_in):
+def test_a_label_is_in_the_refusal_and_not_in_the_counts(home, log_in):
     with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, 'The given alias "payroll" does not match label ""'):
         log_in(as_aws=ON).record_finding("key-without-label", "payroll")
     assert rows(home) == {"key-without-label"}

@@ -92,6 +92,6 @@ def test_too_many_method_names_are_refused(tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
-def test_failure_to_write_the_tallies_is_only_logged(tmp_path, caplog):
+def test_failure_to_write_the_totals_is_only_logged(tmp_path, caplog):
     write_totals(tmp_path / "removed", {})
     assert "the number of sessions cannot be written" in caplog.text

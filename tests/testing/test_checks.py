@@ -1,4 +1,4 @@
-"""The checks of tests that share an HSM: each is judged by its own uses."""
+"""The checks of tests that share an HSM: each is judged by its own observations."""
 
 from contextlib import closing
 

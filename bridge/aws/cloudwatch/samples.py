@@ -176,9 +176,9 @@ def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, fl
 
     values = {
         "HsmUnhealthy": int(not hsm.membership.reachable),
-        "HsmKeysSessionOccupied": sum(totals.keys.get(str(hsm.membership.number), 0) for totals in totals),
+        "HsmKeysSessionOccupied": sum(each.keys.get(str(hsm.membership.number), 0) for each in totals),
         "HsmKeysTokenOccupied": usage.keys,
-        "HsmSessionCount": sum(totals.sessions for totals in totals),
+        "HsmSessionCount": sum(each.sessions for each in totals),
         "HsmUsersAvailable": max(usage.max_users - usage.users, 0),
     }
 

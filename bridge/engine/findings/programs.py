@@ -34,7 +34,7 @@ class Request(StrEnum):
 class Program(Locking):
     """One process that uses a cluster, through any number of sessions.
 
-    Use its parts in a ``with`` block, which locks them. They start anew with each round of the tally, so that nothing
+    Use its parts in a ``with`` block, which locks them. They start anew with each round of counting, so that nothing
     that one test does follows what another has done.
 
     Attributes:

@@ -38,7 +38,7 @@ class _CachedUse:
         shortest: the length of the shortest data that it covers, because FIPS mode forbids short digests.
         generation: the HSM's generation when the checks ran.
         version: the session's version then.
-        cleared: the value of the tally's ``clearings`` then. The checks record their findings again after a clearing.
+        cleared: the value of the counts' ``clearings`` then. The checks record their findings again after a clearing.
     """
 
     obj: ReferenceType[HsmObject]

@@ -47,7 +47,7 @@ class State(Locking):
         is_current: :meth:`Storage.is_current` itself, because every use of a key calls it; always false while the HSM
             is unreachable.
         peers: the rest of the cluster; None if the HSM is used alone.
-        tally: counts what programs use.
+        observations: counts what programs do.
         programs: the programs that use it, and their requests.
         session_keys: counts the session keys that take room in this HSM.
         uncounted_failures: wrong passwords that could not be written to the storage.
