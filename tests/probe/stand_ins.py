@@ -31,7 +31,9 @@ NEEDS_AN_EXPONENT = Change(
     "onUse.run();\n    }",
     'throw new InvalidAlgorithmParameterException("No exponent.");\n    }',
 )
-HAS_P1363 = Change("io/hsmbridge/spi/ServiceRow.java", 'return "ecdsa-p1363";', "return null;")
+HAS_P1363 = Change(
+    "io/hsmbridge/spi/ServiceRow.java", "if (finding != null)", 'if (finding != null && !finding.equals("ecdsa-p1363"))'
+)
 
 LACKS_ONE_NAME = Change(
     f"{_OF_AWS}/CloudHsmProvider.java",

@@ -25,6 +25,39 @@ SIGNATURES = {
     "ML-DSA": ["ML-DSA", "ML-DSA-EXTERNAL-MU"],
 }
 
+HMACS = [f"Hmac{name}" for name in SHORT_HASHES]
+PADDINGS = ("NoPadding", "PKCS5Padding")
+OAEP = ("OAEPPadding", *(f"OAEPWith{name}ANDMGF1Padding" for name in HASHES))
+
+IN_AWS = {
+    "Cipher": [
+        *(f"{key}/{mode}/{padding}" for key in ("AES", "DESede") for mode in ("CBC", "ECB") for padding in PADDINGS),
+        *(f"AES/{mode}/NoPadding" for mode in ("CTR", "GCM")),
+        *(f"AESWrap/ECB/{padding}" for padding in (*PADDINGS, "ZeroPadding")),
+        *(f"RSA/ECB/{padding}" for padding in ("NoPadding", "PKCS1Padding", *OAEP)),
+        *(f"RSAAESWrap/ECB/{padding}" for padding in OAEP),
+    ],
+    "KeyAgreement": ["ECDH", *(f"ECDHwithX963{name}KDF" for name in SHORT_HASHES)],
+    "KeyFactory": ["RSA", "EC", "Ed25519", "EdDSA", "ML-DSA"],
+    "KeyGenerator": ["AES", "DESede", "GenericSecret", *HMACS],
+    "KeyPairGenerator": ["RSA", "EC", "Ed25519", "EdDSA", "ML-DSA"],
+    "KeyStore": ["CloudHSM"],
+    "Mac": [*HMACS, "AESCMAC"],
+    "MessageDigest": list(HASHES),
+    "SecretKeyFactory": ["AES", "DESede", "GenericSecret", *HMACS],
+    "SecureRandom": ["AES-CTR-DRBG"],
+    "Signature": [
+        *(name for names in SIGNATURES.values() for name in names),
+        "RSASSA-PSS",
+        *(f"ML-DSA-{number}" for number in (44, 65, 87)),
+    ],
+}
+"""AWS's algorithms: the user guide's "java-lib-supported_5" and "java-lib-keys_5", and its samples. Plain ECDH is
+behind a switch of configure-jce.
+
+Add a name only with such a source. Otherwise give its row a finding.
+"""
+
 DEFAULTS = {
     "SECRET_KEY": "DECRYPT ENCRYPT EXTRACTABLE PRIVATE SIGN UNWRAP VERIFY WRAP",
     "PUBLIC_KEY": "ENCRYPT PRIVATE VERIFY WRAP",
@@ -64,6 +97,12 @@ def has(provider: Any, object_class: str, name: str, value: bool) -> bool:
     """Return whether a search finds a key of a class with this attribute."""
     wanted = attributes(OBJECT_CLASS=choice("ObjectClassType", object_class), **{name: value})
     return not open_store(provider).getKeys(wanted).isEmpty()
+
+
+def test_exactly_the_listed_algorithms_count_as_those_of_aws(jvm):
+    without_finding = set(map(str, java("io.hsmbridge.spi.Services").namesWith(None)))
+
+    assert without_finding == {f"{kind} {name}" for kind, names in IN_AWS.items() for name in names}
 
 
 @pytest.mark.parametrize("algorithm", SIGNATURES)

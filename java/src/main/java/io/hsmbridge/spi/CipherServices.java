@@ -39,86 +39,107 @@ final class CipherServices {
   static final List<ServiceRow> ROWS =
       List.of(
           block(
-              "AES/CBC/NoPadding", BlockMode.CBC, AES_CBC, AES_CBC, Transformation.DATA_AND_UNWRAP),
-          block("AES/CBC/PKCS5Padding", BlockMode.CBC, AES_CBC, AES_CBC_PAD, Transformation.DATA),
-          block("AES/ECB/NoPadding", BlockMode.ECB, AES_ECB, AES_ECB, Transformation.DATA),
+                  "AES/CBC/NoPadding",
+                  BlockMode.CBC,
+                  AES_CBC,
+                  AES_CBC,
+                  Transformation.DATA_AND_UNWRAP)
+              .inAws(),
+          block("AES/CBC/PKCS5Padding", BlockMode.CBC, AES_CBC, AES_CBC_PAD, Transformation.DATA)
+              .inAws(),
+          block("AES/ECB/NoPadding", BlockMode.ECB, AES_ECB, AES_ECB, Transformation.DATA).inAws(),
           block(
-              "AES/ECB/PKCS5Padding",
-              BlockMode.ECB,
-              AES_ECB,
-              AES_ECB_PAD,
-              Transformation.DATA,
-              "AES"),
-          block("AES/CTR/NoPadding", BlockMode.CTR, AES_CTR, AES_CTR, Transformation.DATA),
+                  "AES/ECB/PKCS5Padding",
+                  BlockMode.ECB,
+                  AES_ECB,
+                  AES_ECB_PAD,
+                  Transformation.DATA,
+                  "AES")
+              .inAws(),
+          block("AES/CTR/NoPadding", BlockMode.CTR, AES_CTR, AES_CTR, Transformation.DATA).inAws(),
           cipher(
-              "AES/GCM/NoPadding",
-              "AES",
-              CLOUDHSM_AES_GCM,
-              Transformation.ALL,
-              GcmCipher::new,
-              GCM_NAMES),
-          block("DESede/CBC/NoPadding", BlockMode.CBC, DES3_CBC, DES3_CBC, Transformation.DATA),
+                  "AES/GCM/NoPadding",
+                  "AES",
+                  CLOUDHSM_AES_GCM,
+                  Transformation.ALL,
+                  GcmCipher::new,
+                  GCM_NAMES)
+              .inAws(),
+          block("DESede/CBC/NoPadding", BlockMode.CBC, DES3_CBC, DES3_CBC, Transformation.DATA)
+              .inAws(),
           block(
-              "DESede/CBC/PKCS5Padding",
-              BlockMode.CBC,
-              DES3_CBC,
-              DES3_CBC_PAD,
-              Transformation.DATA),
-          block("DESede/ECB/NoPadding", BlockMode.ECB, DES3_ECB, DES3_ECB, Transformation.DATA),
+                  "DESede/CBC/PKCS5Padding",
+                  BlockMode.CBC,
+                  DES3_CBC,
+                  DES3_CBC_PAD,
+                  Transformation.DATA)
+              .inAws(),
+          block("DESede/ECB/NoPadding", BlockMode.ECB, DES3_ECB, DES3_ECB, Transformation.DATA)
+              .inAws(),
           block(
-              "DESede/ECB/PKCS5Padding",
-              BlockMode.ECB,
-              DES3_ECB,
-              DES3_ECB_PAD,
-              Transformation.DATA,
-              "DESede",
-              "TripleDES"),
+                  "DESede/ECB/PKCS5Padding",
+                  BlockMode.ECB,
+                  DES3_ECB,
+                  DES3_ECB_PAD,
+                  Transformation.DATA,
+                  "DESede",
+                  "TripleDES")
+              .inAws(),
           cipher(
-              "AESWrap/ECB/NoPadding",
-              "AES",
-              CLOUDHSM_AES_KEY_WRAP_NO_PAD,
-              Transformation.KEYS,
-              AesWrapCipher::new,
-              "AESWrap",
-              "2.16.840.1.101.3.4.1.5",
-              "2.16.840.1.101.3.4.1.25",
-              "2.16.840.1.101.3.4.1.45"),
+                  "AESWrap/ECB/NoPadding",
+                  "AES",
+                  CLOUDHSM_AES_KEY_WRAP_NO_PAD,
+                  Transformation.KEYS,
+                  AesWrapCipher::new,
+                  "AESWrap",
+                  "2.16.840.1.101.3.4.1.5",
+                  "2.16.840.1.101.3.4.1.25",
+                  "2.16.840.1.101.3.4.1.45")
+              .inAws(),
           cipher(
-              "AESWrap/ECB/PKCS5Padding",
-              "AES",
-              CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD,
-              Transformation.KEYS,
-              AesWrapCipher::new),
+                  "AESWrap/ECB/PKCS5Padding",
+                  "AES",
+                  CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD,
+                  Transformation.KEYS,
+                  AesWrapCipher::new)
+              .inAws(),
           cipher(
-              "AESWrap/ECB/ZeroPadding",
-              "AES",
-              CLOUDHSM_AES_KEY_WRAP_ZERO_PAD,
-              Transformation.KEYS,
-              AesWrapCipher::new,
-              "2.16.840.1.101.3.4.1.8",
-              "2.16.840.1.101.3.4.1.28",
-              "2.16.840.1.101.3.4.1.48"),
+                  "AESWrap/ECB/ZeroPadding",
+                  "AES",
+                  CLOUDHSM_AES_KEY_WRAP_ZERO_PAD,
+                  Transformation.KEYS,
+                  AesWrapCipher::new,
+                  "2.16.840.1.101.3.4.1.8",
+                  "2.16.840.1.101.3.4.1.28",
+                  "2.16.840.1.101.3.4.1.48")
+              .inAws(),
           cipher(
-              "RSA/ECB/NoPadding", "RSA", RSA_X_509, Transformation.DATA, CipherServices::plainRsa),
+                  "RSA/ECB/NoPadding",
+                  "RSA",
+                  RSA_X_509,
+                  Transformation.DATA,
+                  CipherServices::plainRsa)
+              .inAws(),
           cipher(
-              "RSA/ECB/PKCS1Padding",
-              "RSA",
-              RSA_PKCS,
-              Transformation.ALL,
-              CipherServices::plainRsa,
-              "RSA"),
-          rsa("RSA/ECB/OAEPPadding", Hash.SHA1),
-          rsa("RSA/ECB/OAEPWithSHA-1ANDMGF1Padding", Hash.SHA1),
-          rsa("RSA/ECB/OAEPWithSHA-224ANDMGF1Padding", Hash.SHA224),
-          rsa("RSA/ECB/OAEPWithSHA-256ANDMGF1Padding", Hash.SHA256),
-          rsa("RSA/ECB/OAEPWithSHA-384ANDMGF1Padding", Hash.SHA384),
-          rsa("RSA/ECB/OAEPWithSHA-512ANDMGF1Padding", Hash.SHA512),
-          rsa("RSAAESWrap/ECB/OAEPPadding", Hash.SHA1),
-          rsa("RSAAESWrap/ECB/OAEPWithSHA-1ANDMGF1Padding", Hash.SHA1),
-          rsa("RSAAESWrap/ECB/OAEPWithSHA-224ANDMGF1Padding", Hash.SHA224),
-          rsa("RSAAESWrap/ECB/OAEPWithSHA-256ANDMGF1Padding", Hash.SHA256),
-          rsa("RSAAESWrap/ECB/OAEPWithSHA-384ANDMGF1Padding", Hash.SHA384),
-          rsa("RSAAESWrap/ECB/OAEPWithSHA-512ANDMGF1Padding", Hash.SHA512));
+                  "RSA/ECB/PKCS1Padding",
+                  "RSA",
+                  RSA_PKCS,
+                  Transformation.ALL,
+                  CipherServices::plainRsa,
+                  "RSA")
+              .inAws(),
+          rsa("RSA/ECB/OAEPPadding", Hash.SHA1).inAws(),
+          rsa("RSA/ECB/OAEPWithSHA-1ANDMGF1Padding", Hash.SHA1).inAws(),
+          rsa("RSA/ECB/OAEPWithSHA-224ANDMGF1Padding", Hash.SHA224).inAws(),
+          rsa("RSA/ECB/OAEPWithSHA-256ANDMGF1Padding", Hash.SHA256).inAws(),
+          rsa("RSA/ECB/OAEPWithSHA-384ANDMGF1Padding", Hash.SHA384).inAws(),
+          rsa("RSA/ECB/OAEPWithSHA-512ANDMGF1Padding", Hash.SHA512).inAws(),
+          rsa("RSAAESWrap/ECB/OAEPPadding", Hash.SHA1).inAws(),
+          rsa("RSAAESWrap/ECB/OAEPWithSHA-1ANDMGF1Padding", Hash.SHA1).inAws(),
+          rsa("RSAAESWrap/ECB/OAEPWithSHA-224ANDMGF1Padding", Hash.SHA224).inAws(),
+          rsa("RSAAESWrap/ECB/OAEPWithSHA-256ANDMGF1Padding", Hash.SHA256).inAws(),
+          rsa("RSAAESWrap/ECB/OAEPWithSHA-384ANDMGF1Padding", Hash.SHA384).inAws(),
+          rsa("RSAAESWrap/ECB/OAEPWithSHA-512ANDMGF1Padding", Hash.SHA512).inAws());
 
   /** Creates a cipher for one transformation. */
   private interface Factory {
@@ -134,14 +155,14 @@ final class CipherServices {
   static List<String> partsAfter(String start) {
     String prefix = start + "/";
     return ROWS.stream()
-        .map(ServiceRow::algorithm)
+        .map(row -> row.algorithm().name())
         .filter(name -> name.regionMatches(true, 0, prefix, 0, prefix.length()))
         .map(name -> name.substring(prefix.length()).split("/")[0])
         .distinct()
         .toList();
   }
 
-  private static ServiceRow block(
+  private static Algorithm block(
       String name,
       BlockMode mode,
       long mechanism,
@@ -163,7 +184,7 @@ final class CipherServices {
   }
 
   /** The hash is also spelt without its hyphen, as in SunJCE. */
-  private static ServiceRow rsa(String name, Hash hash) {
+  private static Algorithm rsa(String name, Hash hash) {
     boolean wraps = name.startsWith("RSAAESWrap");
     boolean anyHash = name.endsWith("OAEPPadding");
     Oaep standard = new Oaep(hash, hash, PSource.PSpecified.DEFAULT);
@@ -178,7 +199,7 @@ final class CipherServices {
         aliases);
   }
 
-  private static ServiceRow cipher(
+  private static Algorithm cipher(
       String name,
       String keyAlgorithm,
       long mechanism,
@@ -186,7 +207,7 @@ final class CipherServices {
       Factory factory,
       String... aliases) {
     Transformation transformation = new Transformation(name, keyAlgorithm, mechanism, modes);
-    return ServiceRow.row(
+    return Algorithm.of(
         "Cipher", name, connection -> factory.create(connection, transformation), aliases);
   }
 }

@@ -1,7 +1,5 @@
 package io.hsmbridge.spi;
 
-import static io.hsmbridge.spi.ServiceRow.row;
-
 import java.util.List;
 
 /** Parameters of ciphers, signatures and keys, with the same names as in the JDK. */
@@ -19,17 +17,17 @@ final class ParameterServices {
 
   static final List<ServiceRow> ROWS =
       List.of(
-          parameters("AES", "2.16.840.1.101.3.4.1"),
-          parameters("DESede", "TripleDES"),
-          parameters("GCM", CipherServices.GCM_NAMES),
-          parameters("OAEP", "1.2.840.113549.1.1.7"),
-          parameters("RSASSA-PSS", PSS_NAMES),
-          parameters("EC", KeyServices.EC_NAMES));
+          parameters("AES", "2.16.840.1.101.3.4.1").notInAws("algorithm-parameters"),
+          parameters("DESede", "TripleDES").notInAws("algorithm-parameters"),
+          parameters("GCM", CipherServices.GCM_NAMES).notInAws("algorithm-parameters"),
+          parameters("OAEP", "1.2.840.113549.1.1.7").notInAws("algorithm-parameters"),
+          parameters("RSASSA-PSS", PSS_NAMES).notInAws("algorithm-parameters"),
+          parameters("EC", KeyServices.EC_NAMES).notInAws("algorithm-parameters"));
 
   private ParameterServices() {}
 
-  private static ServiceRow parameters(String algorithm, String... aliases) {
-    return row(
+  private static Algorithm parameters(String algorithm, String... aliases) {
+    return Algorithm.of(
         "AlgorithmParameters", algorithm, connection -> new SoftwareParameters(algorithm), aliases);
   }
 }

@@ -40,20 +40,28 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   private final long family;
 
   ProviderService(Provider provider, Connection connection, ServiceRow row, String requested) {
-    // While it chooses a provider, Cipher compares the mode and the padding with the service's
-    // name, not its aliases.
     super(
         provider,
-        row.type(),
-        row.type().equals("Cipher") && requested.contains("/") ? requested : row.algorithm(),
-        "io.hsmbridge.spi." + row.type(),
-        row.aliases(),
-        row.attributes());
+        row.algorithm().type(),
+        nameInJca(row.algorithm(), requested),
+        "io.hsmbridge.spi." + row.algorithm().type(),
+        row.algorithm().aliases(),
+        row.algorithm().attributes());
     this.row = row;
     this.connection = connection;
     this.requested = requested;
-    this.finding = row.finding(requested);
-    this.family = AlgorithmRequests.family(row.type(), row.algorithm());
+    this.finding = row.findingOf(requested);
+    this.family = AlgorithmRequests.family(getType(), row.algorithm().name());
+  }
+
+  /**
+   * While it chooses a provider, Cipher compares the mode and the padding with the service's name,
+   * not its aliases.
+   */
+  private static String nameInJca(Algorithm algorithm, String requested) {
+    return algorithm.type().equals("Cipher") && requested.contains("/")
+        ? requested
+        : algorithm.name();
   }
 
   ProviderService withName(String name) {
@@ -75,10 +83,10 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   public Object newInstance(Object constructorParameter) throws NoSuchAlgorithmException {
     if (constructorParameter != null) {
       throw new NoSuchAlgorithmException(
-          row.type() + " " + row.algorithm() + " of the HSM takes no parameters.");
+          getType() + " " + row.algorithm().name() + " of the HSM takes no parameters.");
     }
     // The JDK fails without its random source, which handles this case itself.
-    if (SoftwareOnlyThreads.isMarked() && !row.type().equals("SecureRandom")) {
+    if (SoftwareOnlyThreads.isMarked() && !getType().equals("SecureRandom")) {
       throw new NoSuchAlgorithmException(
           "The connection with the HSM needs algorithms of other providers.");
     }
@@ -86,7 +94,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
 
-    if (WITHOUT_KEY.contains(row.type()) && ProviderSearch.isUnderWay(row.type(), requested)) {
+    if (WITHOUT_KEY.contains(getType()) && ProviderSearch.isUnderWay(getType(), requested)) {
       return ProviderSearch.spi(this, requested, this::createSpi);
     }
     return createSpi(finding != null && isNeeded());
@@ -102,13 +110,13 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     }
 
     connection.reportJvm(getProvider());
-    Object spi = row.factory().create(connection);
+    Object spi = row.algorithm().factory().create(connection);
     observe(spi, finding != null && isNeeded);
     return spi;
   }
 
   private boolean mustConnect() {
-    return !connection.isOpen() && !WITHOUT_CONNECTION.contains(row.type());
+    return !connection.isOpen() && !WITHOUT_CONNECTION.contains(getType());
   }
 
   /**
@@ -117,7 +125,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    * {@code javax.net.ssl.keyStoreType} names.
    */
   private boolean isKeptFromTheJdk() {
-    return WITHOUT_KEY.contains(row.type()) || mustConnect() && !row.type().equals("KeyStore");
+    return WITHOUT_KEY.contains(getType()) || mustConnect() && !getType().equals("KeyStore");
   }
 
   /**
@@ -126,7 +134,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    * libraries look those up, to choose a format.
    */
   boolean isHiddenFromCaller() {
-    if (finding == null || !row.type().equals("Signature") || !ServiceRequest.isDirect()) {
+    if (finding == null || !getType().equals("Signature") || !ServiceRequest.isDirect()) {
       return false;
     }
     try {
@@ -189,7 +197,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
       return false;
     }
     return ServiceRequest.isForThisProvider()
-        || !JdkProviderLoader.isLoading() && !Software.has(row.type(), requested);
+        || !JdkProviderLoader.isLoading() && !Software.has(getType(), requested);
   }
 
   /** Accepts keys of this HSM, and software keys only if no other provider has the algorithm. */
@@ -200,6 +208,6 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     }
     return parameter instanceof HsmKey own
         ? own.belongsTo(connection)
-        : parameter != null && !Software.has(row.type(), row.algorithm());
+        : parameter != null && !Software.has(getType(), row.algorithm().name());
   }
 }

@@ -2,20 +2,23 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import java.security.Provider;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The table of all services; to add an algorithm, add a row. */
 public final class Services {
 
   private static final ServiceRow RANDOM =
-      new ServiceRow(
-          "SecureRandom",
-          "AES-CTR-DRBG",
-          HsmSecureRandom::new,
-          List.of(),
-          Map.of("ThreadSafe", "true"));
+      new Algorithm(
+              "SecureRandom",
+              "AES-CTR-DRBG",
+              HsmSecureRandom::new,
+              List.of(),
+              Map.of("ThreadSafe", "true"))
+          .inAws();
 
   private static final List<ServiceRow> TABLE =
       Stream.of(
@@ -35,20 +38,22 @@ public final class Services {
   /** Creates the services of a provider. */
   public static Stream<Provider.Service> of(Provider provider, Connection connection) {
     return TABLE.stream()
-        .map(row -> new ProviderService(provider, connection, row, row.algorithm()));
+        .map(row -> new ProviderService(provider, connection, row, row.algorithm().name()));
   }
 
   /**
-   * Returns each {@code TYPE NAME} whose request is a finding. The probe asks a cluster for them.
+   * Returns each {@code TYPE NAME} whose request is a finding; for null, each that AWS has. The
+   * probe asks a cluster for them.
    */
   public static List<String> namesWith(String finding) {
-    return TABLE.stream()
-        .flatMap(
-            row ->
-                Stream.concat(Stream.of(row.algorithm()), row.aliases().stream())
-                    .filter(name -> finding.equals(row.finding(name)))
-                    .map(name -> row.type() + " " + name))
-        .toList();
+    List<String> found = new ArrayList<>();
+    for (ServiceRow row : TABLE) {
+      Algorithm algorithm = row.algorithm();
+      Stream.concat(Stream.of(algorithm.name()), algorithm.aliases().stream())
+          .filter(name -> Objects.equals(finding, row.findingOf(name)))
+          .forEach(name -> found.add(algorithm.type() + " " + name));
+    }
+    return found;
   }
 
   /**

@@ -20,72 +20,91 @@ final class SignatureServices {
 
   static final List<ServiceRow> ROWS =
       List.of(
-          rsa("NONEwithRSA", SignatureInput::message),
+          rsa("NONEwithRSA", SignatureInput::message).inAws(),
           rsa(
-              "SHA1withRSA",
-              () -> SignatureInput.digestInfo(Hash.SHA1),
-              "1.2.840.113549.1.1.5",
-              "1.3.14.3.2.29"),
+                  "SHA1withRSA",
+                  () -> SignatureInput.digestInfo(Hash.SHA1),
+                  "1.2.840.113549.1.1.5",
+                  "1.3.14.3.2.29")
+              .inAws(),
           rsa(
-              "SHA224withRSA",
-              () -> SignatureInput.digestInfo(Hash.SHA224),
-              "1.2.840.113549.1.1.14"),
+                  "SHA224withRSA",
+                  () -> SignatureInput.digestInfo(Hash.SHA224),
+                  "1.2.840.113549.1.1.14")
+              .inAws(),
           rsa(
-              "SHA256withRSA",
-              () -> SignatureInput.digestInfo(Hash.SHA256),
-              "1.2.840.113549.1.1.11"),
+                  "SHA256withRSA",
+                  () -> SignatureInput.digestInfo(Hash.SHA256),
+                  "1.2.840.113549.1.1.11")
+              .inAws(),
           rsa(
-              "SHA384withRSA",
-              () -> SignatureInput.digestInfo(Hash.SHA384),
-              "1.2.840.113549.1.1.12"),
+                  "SHA384withRSA",
+                  () -> SignatureInput.digestInfo(Hash.SHA384),
+                  "1.2.840.113549.1.1.12")
+              .inAws(),
           rsa(
-              "SHA512withRSA",
-              () -> SignatureInput.digestInfo(Hash.SHA512),
-              "1.2.840.113549.1.1.13"),
+                  "SHA512withRSA",
+                  () -> SignatureInput.digestInfo(Hash.SHA512),
+                  "1.2.840.113549.1.1.13")
+              .inAws(),
           signature(
-              "RSASSA-PSS",
-              connection -> new PssSignature(connection, null),
-              "1.2.840.113549.1.1.10"),
-          pss("SHA1withRSA/PSS", Hash.SHA1),
-          pss("SHA224withRSA/PSS", Hash.SHA224),
-          pss("SHA256withRSA/PSS", Hash.SHA256),
-          pss("SHA384withRSA/PSS", Hash.SHA384),
-          pss("SHA512withRSA/PSS", Hash.SHA512),
-          pss("SHA1withRSAandMGF1", Hash.SHA1),
-          pss("SHA224withRSAandMGF1", Hash.SHA224),
-          pss("SHA256withRSAandMGF1", Hash.SHA256),
-          pss("SHA384withRSAandMGF1", Hash.SHA384),
-          pss("SHA512withRSAandMGF1", Hash.SHA512),
-          ecdsa("NONEwithECDSA", () -> SignatureInput.precomputedDigest(MAX_DIGEST)),
-          ecdsa("SHA1withECDSA", () -> SignatureInput.digest(Hash.SHA1), "1.2.840.10045.4.1"),
-          ecdsa("SHA224withECDSA", () -> SignatureInput.digest(Hash.SHA224), "1.2.840.10045.4.3.1"),
-          ecdsa("SHA256withECDSA", () -> SignatureInput.digest(Hash.SHA256), "1.2.840.10045.4.3.2"),
-          ecdsa("SHA384withECDSA", () -> SignatureInput.digest(Hash.SHA384), "1.2.840.10045.4.3.3"),
-          ecdsa("SHA512withECDSA", () -> SignatureInput.digest(Hash.SHA512), "1.2.840.10045.4.3.4"),
-          p1363("NONEwithECDSAinP1363Format", () -> SignatureInput.precomputedDigest(MAX_DIGEST)),
-          p1363("SHA1withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA1)),
-          p1363("SHA224withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA224)),
-          p1363("SHA256withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA256)),
-          p1363("SHA384withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA384)),
-          p1363("SHA512withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA512)),
+                  "RSASSA-PSS",
+                  connection -> new PssSignature(connection, null),
+                  "1.2.840.113549.1.1.10")
+              .inAws(),
+          pss("SHA1withRSA/PSS", Hash.SHA1).inAws(),
+          pss("SHA224withRSA/PSS", Hash.SHA224).inAws(),
+          pss("SHA256withRSA/PSS", Hash.SHA256).inAws(),
+          pss("SHA384withRSA/PSS", Hash.SHA384).inAws(),
+          pss("SHA512withRSA/PSS", Hash.SHA512).inAws(),
+          pss("SHA1withRSAandMGF1", Hash.SHA1).inAws(),
+          pss("SHA224withRSAandMGF1", Hash.SHA224).inAws(),
+          pss("SHA256withRSAandMGF1", Hash.SHA256).inAws(),
+          pss("SHA384withRSAandMGF1", Hash.SHA384).inAws(),
+          pss("SHA512withRSAandMGF1", Hash.SHA512).inAws(),
+          ecdsa("NONEwithECDSA", () -> SignatureInput.precomputedDigest(MAX_DIGEST)).inAws(),
+          ecdsa("SHA1withECDSA", () -> SignatureInput.digest(Hash.SHA1), "1.2.840.10045.4.1")
+              .inAws(),
+          ecdsa("SHA224withECDSA", () -> SignatureInput.digest(Hash.SHA224), "1.2.840.10045.4.3.1")
+              .inAws(),
+          ecdsa("SHA256withECDSA", () -> SignatureInput.digest(Hash.SHA256), "1.2.840.10045.4.3.2")
+              .inAws(),
+          ecdsa("SHA384withECDSA", () -> SignatureInput.digest(Hash.SHA384), "1.2.840.10045.4.3.3")
+              .inAws(),
+          ecdsa("SHA512withECDSA", () -> SignatureInput.digest(Hash.SHA512), "1.2.840.10045.4.3.4")
+              .inAws(),
+          p1363("NONEwithECDSAinP1363Format", () -> SignatureInput.precomputedDigest(MAX_DIGEST))
+              .notInAws("ecdsa-p1363"),
+          p1363("SHA1withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA1))
+              .notInAws("ecdsa-p1363"),
+          p1363("SHA224withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA224))
+              .notInAws("ecdsa-p1363"),
+          p1363("SHA256withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA256))
+              .notInAws("ecdsa-p1363"),
+          p1363("SHA384withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA384))
+              .notInAws("ecdsa-p1363"),
+          p1363("SHA512withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA512))
+              .notInAws("ecdsa-p1363"),
           signature(
-              "Ed25519",
-              connection -> new EddsaSignature(connection, false),
-              "1.3.101.112",
-              "EdDSA"),
-          signature("Ed25519ph", connection -> new EddsaSignature(connection, true)),
-          mldsa("ML-DSA", ML_DSA, SignatureInput::message),
-          mldsa(MldsaSet.ML_DSA_44),
-          mldsa(MldsaSet.ML_DSA_65),
-          mldsa(MldsaSet.ML_DSA_87),
+                  "Ed25519",
+                  connection -> new EddsaSignature(connection, false),
+                  "1.3.101.112",
+                  "EdDSA")
+              .inAws(),
+          signature("Ed25519ph", connection -> new EddsaSignature(connection, true)).inAws(),
+          mldsa("ML-DSA", ML_DSA, SignatureInput::message).inAws(),
+          mldsa(MldsaSet.ML_DSA_44).inAws(),
+          mldsa(MldsaSet.ML_DSA_65).inAws(),
+          mldsa(MldsaSet.ML_DSA_87).inAws(),
           mldsa(
-              "ML-DSA-EXTERNAL-MU",
-              ML_DSA_EXTERNAL_MU,
-              () -> SignatureInput.precomputedDigest(MU_BYTES)));
+                  "ML-DSA-EXTERNAL-MU",
+                  ML_DSA_EXTERNAL_MU,
+                  () -> SignatureInput.precomputedDigest(MU_BYTES))
+              .inAws());
 
   private SignatureServices() {}
 
-  private static ServiceRow rsa(
+  private static Algorithm rsa(
       String algorithm, Supplier<SignatureInput> input, String... aliases) {
     return signature(
         algorithm,
@@ -93,35 +112,34 @@ final class SignatureServices {
         aliases);
   }
 
-  private static ServiceRow pss(String algorithm, Hash hash) {
+  private static Algorithm pss(String algorithm, Hash hash) {
     return signature(algorithm, connection -> new PssSignature(connection, hash));
   }
 
-  private static ServiceRow ecdsa(
+  private static Algorithm ecdsa(
       String algorithm, Supplier<SignatureInput> input, String... aliases) {
     return signature(
         algorithm, connection -> new EcdsaSignature(connection, input.get(), false), aliases);
   }
 
-  private static ServiceRow p1363(String algorithm, Supplier<SignatureInput> input) {
+  private static Algorithm p1363(String algorithm, Supplier<SignatureInput> input) {
     return signature(algorithm, connection -> new EcdsaSignature(connection, input.get(), true));
   }
 
   /** With keys of any parameter set. */
-  private static ServiceRow mldsa(
-      String algorithm, long mechanism, Supplier<SignatureInput> input) {
+  private static Algorithm mldsa(String algorithm, long mechanism, Supplier<SignatureInput> input) {
     return signature(
         algorithm,
         connection ->
             new HsmSignature(connection, mechanism, input.get(), MldsaSet.keyAlgorithms()));
   }
 
-  private static ServiceRow mldsa(MldsaSet set) {
+  private static Algorithm mldsa(MldsaSet set) {
     return signature(set.standardName, connection -> new MldsaSignature(connection, set), set.oid);
   }
 
-  private static ServiceRow signature(
-      String algorithm, ServiceRow.Factory factory, String... aliases) {
-    return ServiceRow.row("Signature", algorithm, factory, aliases);
+  private static Algorithm signature(
+      String algorithm, Algorithm.Factory factory, String... aliases) {
+    return Algorithm.of("Signature", algorithm, factory, aliases);
   }
 }
