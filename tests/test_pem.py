@@ -4,7 +4,6 @@ import random
 import re
 import subprocess
 from base64 import b64encode
-from contextlib import suppress
 from datetime import UTC, datetime
 from itertools import permutations
 from pathlib import Path
@@ -158,13 +157,28 @@ def test_the_command_for_a_private_key_of_openssh_makes_it_readable(tmp_path):
     assert pem.public_key(follow_advice(saved, 0, tmp_path)) == P256.public_key()
 
 
-def test_a_damaged_public_key_is_refused_with_a_reason():
+def damaged_public_keys():
     chance = random.Random(3)
     for key in (P256, software_rsa()):
         for whole in (public_info(key.public_key()), certificate(public_info(key.public_key()))):
             for at in range(len(whole)):
-                with suppress(ValueError, UnsupportedAlgorithm):
-                    pem.public_key(whole[:at] + chance.randbytes(chance.randrange(3)) + whole[at + 1 :])
+                yield whole[:at] + chance.randbytes(chance.randrange(3)) + whole[at + 1 :]
+
+
+def test_a_damaged_public_key_is_refused_with_a_reason():
+    damaged = list(damaged_public_keys())
+    reasons = []
+    for data in damaged:
+        try:
+            pem.public_key(data)
+        except ValueError as refusal:
+            reasons.append(str(refusal))
+        except UnsupportedAlgorithm:
+            continue  # the damage has named another algorithm
+
+    # Most changes of a number or a signature leave a key, but those of the length do not.
+    assert len(reasons) > len(damaged) / 2
+    assert all(reason.startswith("it holds no public key in PEM or DER, or a damaged one.") for reason in reasons)
 
 
 @pytest.mark.parametrize(("read", "value"), [(octets, b"\x04\x02ab"), (items, b"\x30\x02\x05\x00")])

@@ -62,6 +62,14 @@ class HsmBridgeContainerTest {
   }
 
   @Test
+  void typeAndLimitsBecomeTheVariablesOfTheImage() {
+    hsm.withHsmType("hsm1.medium").withAwsLimits();
+
+    assertEquals("hsm1.medium", hsm.getEnvMap().get("HSMBRIDGE_HSM_TYPE"));
+    assertEquals("limits", hsm.getEnvMap().get("HSMBRIDGE_AS_AWS"));
+  }
+
+  @Test
   @SuppressWarnings("deprecation") // without an engine, nothing else shows the copies
   void variablesNameTheCopiesOfTheTestCa(@TempDir Path folder) throws IOException {
     Path certificate = Files.createFile(folder.resolve("ca.crt"));
