@@ -66,6 +66,7 @@ def test_a_finding_in_a_test_of_junit_4_fails_the_build_at_its_end(build_file, t
     log = failed_build(project)
 
     assert "SignerTest.signs: This would fail in production." in log
+    assert ("the plugin test-retry has hidden" in log) is (build_file == "build.gradle")
 
 
 @needs("mvn")
@@ -86,14 +87,17 @@ def test_a_surefire_whose_launcher_cannot_fail_the_run_is_refused(tmp_path_facto
 
 
 @needs("mvn")
-def test_a_finding_that_does_not_come_again_in_a_repeated_test_still_counts(tmp_path_factory):
+@pytest.mark.parametrize("surefire", ["3.5.3", "3.6.1"], ids=["new session", "same session"])
+def test_a_finding_that_does_not_come_again_in_a_repeated_test_still_counts(surefire, tmp_path_factory):
     project = new_project("pom.xml", tmp_path_factory, "org.junit.jupiter.api.Test")
+    project.edit("pom.xml", "3.6.1", surefire)
     once = 'if (System.setProperty("started", "true") == null) Signer.sign();'
     project.edit("src/test/java/SignerTest.java", "Signer.sign();", once)
 
     log = output_of(project.maven("test", "-Dsurefire.rerunFailingTestsCount=1"), exit_code=1)
 
-    assert "SignerTest.signs has passed when it was run again" in log
+    assert "This test has failed for that finding before" in log
+    assert "Flakes" not in log
 
 
 @pytest.mark.soak

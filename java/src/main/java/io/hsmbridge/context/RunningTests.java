@@ -14,7 +14,6 @@ public final class RunningTests {
   private static final Deque<String> RUNNING = JvmWide.value("tests", ConcurrentLinkedDeque::new);
 
   private static final AtomicLong CHECKS = JvmWide.value("checks", AtomicLong::new);
-  private static final AtomicLong FAILED_CHECKS = JvmWide.value("failed checks", AtomicLong::new);
   private static final AtomicReference<Runnable> PREPARATION =
       JvmWide.value("preparation", AtomicReference::new);
 
@@ -51,15 +50,6 @@ public final class RunningTests {
 
   public static void countCheck() {
     CHECKS.incrementAndGet();
-  }
-
-  /** Returns the number of checks that have had a failure. */
-  public static long failedChecks() {
-    return FAILED_CHECKS.get();
-  }
-
-  public static void countFailedCheck() {
-    FAILED_CHECKS.incrementAndGet();
   }
 
   /** Sets what must happen before the program creates its next provider; null cancels it. */

@@ -99,7 +99,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
     if (!names.isEmpty()) {
       declarationFor(names.get(0), forms, thrown).ifPresent(paragraphs::add);
     }
-    return new AssertionError(String.join("\n\n", paragraphs), ShortCause.of(thrown));
+    return FailedTests.newError(String.join("\n\n", paragraphs), ShortCause.of(thrown));
   }
 
   /**

@@ -31,11 +31,7 @@ public final class RunChecks {
     try {
       HsmCommand.ENDPOINTS.values().forEach(endpoint -> HsmCommand.addUses(endpoint.apply("uses")));
       String request = "check %s ''%s %s".formatted(failOn, Channel.quote(test), names);
-      Optional<Failure> failure = Failure.in(HsmCommand.send(request));
-      if (failure.isPresent()) {
-        RunningTests.countFailedCheck();
-      }
-      return failure;
+      return Failure.in(HsmCommand.send(request));
     } catch (IOException e) {
       throw new IllegalStateException(e.getMessage(), e);
     } finally {
@@ -67,11 +63,14 @@ public final class RunChecks {
   /** Judges a test that asks for it, and returns the error with the declarations that apply. */
   public static Optional<AssertionError> checkOnRequest(String test, LocalHsm hsm) {
     Optional<Failure> failure = check(test, hsm.mode().properties().failOn(), hsm, List.of());
-    if (hsm.kind() == LocalHsm.Kind.TEMPORARY) {
-      return failure.map(each -> new AssertionError(each.text()));
-    }
+    return failure.map(each -> errorFor(each, hsm)).or(FailedTests::errorOfRunning);
+  }
 
-    List<Form> forms = List.of(hsm.mode() == LoginMode.PROGRAM ? Form.FILE : Form.ANNOTATIONS);
-    return failure.map(each -> each.asError(forms, null));
+  private static AssertionError errorFor(Failure failure, LocalHsm hsm) {
+    if (hsm.kind() == LocalHsm.Kind.TEMPORARY) {
+      return FailedTests.newError(failure.text(), null);
+    }
+    return failure.asError(
+        List.of(hsm.mode() == LoginMode.PROGRAM ? Form.FILE : Form.ANNOTATIONS), null);
   }
 }

@@ -10,7 +10,6 @@ import java.security.Provider;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
  */
 final class CloudHsmExtension extends JudgingExtension
     implements ExecutionCondition,
-        BeforeAllCallback,
         TestInstancePreConstructCallback,
         TestTemplateInvocationContextProvider,
         BeforeEachCallback {
@@ -50,7 +48,8 @@ final class CloudHsmExtension extends JudgingExtension
   }
 
   @Override
-  public void beforeAll(ExtensionContext context) throws ClassNotFoundException {
+  public void beforeAll(ExtensionContext context) throws Exception {
+    super.beforeAll(context);
     Optional<Scope> scope = Scope.enter(mode, context);
     if (scope.isPresent()) {
       // The first test would do this otherwise, and its end would undo the keys of static fields.

@@ -1,6 +1,7 @@
 package io.hsmbridge.junit;
 
 import io.hsmbridge.context.LoginMode;
+import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.LocalHsm;
 import io.hsmbridge.run.OpenHsms;
 import java.lang.reflect.Method;
@@ -8,6 +9,7 @@ import java.security.NoSuchProviderException;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
@@ -17,7 +19,11 @@ import org.opentest4j.TestAbortedException;
 
 /** Has the code of classes and tests judged, and fails them for its findings. */
 abstract class JudgingExtension
-    implements ParameterResolver, InvocationInterceptor, AfterEachCallback, AfterAllCallback {
+    implements BeforeAllCallback,
+        ParameterResolver,
+        InvocationInterceptor,
+        AfterEachCallback,
+        AfterAllCallback {
 
   private static final String NOT_REGISTERED =
       "The tests describe several clusters, and the program must register a provider for each. If it"
@@ -42,6 +48,12 @@ abstract class JudgingExtension
   /** Makes the last check of a class or a test. */
   Optional<AssertionError> checkAtEnd(ExtensionContext context) {
     return check(context, null);
+  }
+
+  /** A class that has had a finding runs no test: Surefire would count that as a later pass. */
+  @Override
+  public void beforeAll(ExtensionContext context) throws Exception {
+    Findings.requireNone(FailedTests.errorOf(context.getUniqueId()));
   }
 
   @Override
@@ -93,20 +105,28 @@ abstract class JudgingExtension
       check(context, null).ifPresent(e::addSuppressed);
       throw e;
     } catch (TestAbortedException e) {
-      Findings.requireNone(check(context, null));
+      requireNoFindings(check(context, null), context);
       throw e;
     }
-    Findings.requireNone(check(context, null));
+    requireNoFindings(check(context, null), context);
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    Findings.requireNone(checkAtEnd(context));
+    requireNoFindings(checkAtEnd(context), context);
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
-    Findings.requireNone(checkAtEnd(context));
+    requireNoFindings(checkAtEnd(context), context);
+  }
+
+  /** Ends a class or a test with the error of its last check, or else with an earlier finding. */
+  private static void requireNoFindings(Optional<AssertionError> last, ExtensionContext context) {
+    Findings.requireNone(last);
+    if (context.getExecutionException().flatMap(FailedTests::findingIn).isEmpty()) {
+      Findings.requireNone(FailedTests.errorOf(context.getUniqueId()));
+    }
   }
 
   private <T> T proceedInTest(Invocation<T> call, ExtensionContext context) throws Throwable {
@@ -127,9 +147,22 @@ abstract class JudgingExtension
       if (lacksProvider(e) && hasSeveralClusters()) {
         e.addSuppressed(new IllegalStateException(NOT_REGISTERED));
       }
-      Findings.requireNone(check(context, e));
-      throw e;
+      throw failureFor(e, context);
     }
+  }
+
+  /**
+   * Another extension may catch a finding in order to retry, so the end of the test knows it too.
+   */
+  private Throwable failureFor(Exception thrown, ExtensionContext context) {
+    Optional<AssertionError> finding = check(context, thrown);
+    if (finding.isEmpty()) {
+      return thrown;
+    }
+    context
+        .getTestClass()
+        .ifPresent(type -> FailedTests.add(context.getUniqueId(), type, finding.get()));
+    return finding.get();
   }
 
   private static boolean lacksProvider(Exception thrown) {

@@ -12,13 +12,17 @@ final class Console {
 
   private Console() {}
 
+  static boolean isGradle() {
+    return System.getProperty("org.gradle.test.worker") != null;
+  }
+
   static void warn(String message) {
     print("WARNING: " + message);
   }
 
   /** Returns the exception that ends the run. */
   static IllegalStateException failure(String message) {
-    if (System.getProperty("org.gradle.test.worker") != null) {
+    if (isGradle()) {
       print(message);
     }
     return new IllegalStateException(message);

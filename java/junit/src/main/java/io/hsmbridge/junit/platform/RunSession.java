@@ -23,6 +23,12 @@ public final class RunSession implements LauncherSessionListener {
       "A setting, such as -Dhsmbridge.home, names another HSM than that of"
           + " hsmbridge.properties. Tests without @CloudHsmTest use that HSM, and its findings do not fail them.";
 
+  /** The plugin repeats only tests, and ignores all failures of the task once those pass. */
+  private static final String HIDDEN_BY_RETRY =
+      "If this build succeeds all the same, the plugin test-retry has hidden the failure above. It"
+          + " does that in Gradle 8 when any test passes on a retry. Use Gradle 9.3 or newer, or set"
+          + " failOnPassedAfterRetry = true.";
+
   private final List<String> failures = new CopyOnWriteArrayList<>();
 
   /** Creates the listener. */
@@ -74,7 +80,11 @@ public final class RunSession implements LauncherSessionListener {
     if (!failures.isEmpty()) {
       String message = String.join("\n\n", failures);
       failures.clear();
-      throw Console.failure(message);
+      IllegalStateException failure = Console.failure(message);
+      if (Console.isGradle()) {
+        Console.warn(HIDDEN_BY_RETRY);
+      }
+      throw failure;
     }
   }
 }

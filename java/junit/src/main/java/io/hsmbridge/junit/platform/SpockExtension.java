@@ -1,6 +1,7 @@
 package io.hsmbridge.junit.platform;
 
 import io.hsmbridge.context.LoginMode;
+import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.RunChecks;
 import java.util.List;
@@ -29,9 +30,12 @@ public final class SpockExtension implements IGlobalExtension {
 
     String test =
         iteration.getSpec().getReflection().getName() + "." + iteration.getFeature().getName();
-    Optional<Failure> failure = RunChecks.checkByFile(LoginMode.ofJvm(), test);
-    if (failure.isPresent()) {
-      throw failure.get().asError(List.of(Failure.Form.FILE), null);
+    Optional<AssertionError> error =
+        RunChecks.checkByFile(LoginMode.ofJvm(), test)
+            .map(failure -> failure.asError(List.of(Failure.Form.FILE), null))
+            .or(FailedTests::errorOfRunning);
+    if (error.isPresent()) {
+      throw error.get();
     }
   }
 }

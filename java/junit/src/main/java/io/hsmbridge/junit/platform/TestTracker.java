@@ -2,13 +2,16 @@ package io.hsmbridge.junit.platform;
 
 import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
+import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.text.Quoting;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.junit.platform.commons.PreconditionViolationException;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -18,13 +21,8 @@ import org.junit.platform.launcher.TestIdentifier;
 /** Reports the tests of all engines as they run, and judges what no extension has judged. */
 final class TestTracker implements TestExecutionListener {
 
-  private static final String PASSED_WHEN_REPEATED =
-      " has passed when it was run again, but its first failure was a finding, which still counts.";
-
   private final LoginMode mode;
   private final Consumer<String> atEnd;
-  private final Set<String> failedForFinding = new HashSet<>();
-  private long failedChecksAtLastEnd = RunningTests.failedChecks();
 
   /** Many tests can have one finding, whose remedy is needed once. */
   private final Set<Object> reported = new HashSet<>();
@@ -39,6 +37,7 @@ final class TestTracker implements TestExecutionListener {
 
   @Override
   public void executionStarted(TestIdentifier test) {
+    FailedTests.forgetIfReloaded(test.getUniqueId(), () -> classOf(test));
     RunningTests.started(test.getUniqueId());
     checksAtLastStart = RunningTests.checks();
   }
@@ -46,42 +45,58 @@ final class TestTracker implements TestExecutionListener {
   @Override
   public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
     String name = nameOf(test);
-    // A failed assertion is not how a refusal ends a test.
-    Throwable thrown = result.getThrowable().filter(Exception.class::isInstance).orElse(null);
     try {
-      watchRepetition(test, result);
-
-      // The check of the test's container gets what an extension's check has left.
-      boolean isJudged = test.isTest() && RunningTests.checks() != checksAtLastStart;
-      if (!isJudged) {
-        RunChecks.checkByFile(mode, name).ifPresent(failure -> report(name, failure, thrown));
+      result
+          .getThrowable()
+          .flatMap(FailedTests::findingIn)
+          .ifPresent(finding -> remember(test, finding));
+      boolean hasFailed = result.getStatus() == TestExecutionResult.Status.FAILED;
+      if (!judge(test, name, result) && !hasFailed) {
+        FailedTests.errorOf(test.getUniqueId())
+            .ifPresent(error -> atEnd.accept(name + ": " + error.getMessage()));
       }
     } catch (RuntimeException e) {
       reportOnce(e.toString(), name + " cannot be judged: " + e.getMessage());
     } finally {
       RunningTests.finished(test.getUniqueId());
-      failedChecksAtLastEnd = RunningTests.failedChecks();
     }
   }
 
-  /**
-   * A build may run a failed test again, and that passes if the finding came from start-up code.
-   */
-  private void watchRepetition(TestIdentifier test, TestExecutionResult result) {
-    boolean hasFinding = RunningTests.failedChecks() != failedChecksAtLastEnd;
-    if (result.getStatus() == TestExecutionResult.Status.SUCCESSFUL) {
-      if (failedForFinding.remove(test.getUniqueId())) {
-        atEnd.accept(nameOf(test) + PASSED_WHEN_REPEATED);
-      }
-    } else if (hasFinding && mode == LoginMode.PROGRAM) {
-      failedForFinding.add(test.getUniqueId());
+  /** Judges a test that no extension has judged, and returns whether that fails the run. */
+  private boolean judge(TestIdentifier test, String name, TestExecutionResult result) {
+    // The check of the test's container gets what an extension's check has left.
+    boolean isJudged = test.isTest() && RunningTests.checks() != checksAtLastStart;
+    Optional<Failure> found = isJudged ? Optional.empty() : RunChecks.checkByFile(mode, name);
+    if (found.isEmpty()) {
+      return false;
     }
-  }
 
-  private void report(String test, Failure failure, Throwable thrown) {
-    Object kind = failure.names().isEmpty() ? failure.text() : failure.names();
+    // A failed assertion is not how a refusal ends a test.
+    Throwable thrown = result.getThrowable().filter(Exception.class::isInstance).orElse(null);
+    Failure failure = found.get();
+    AssertionError error = failure.asError(List.of(Failure.Form.FILE), thrown);
+    remember(test, error);
     reportOnce(
-        kind, test + ": " + failure.asError(List.of(Failure.Form.FILE), thrown).getMessage());
+        failure.names().isEmpty() ? failure.text() : failure.names(),
+        name + ": " + error.getMessage());
+    return true;
+  }
+
+  private static void remember(TestIdentifier test, Throwable finding) {
+    FailedTests.add(test.getUniqueId(), classOf(test), finding);
+  }
+
+  /** Returns null if a test has no class, or only the name of one. */
+  private static Class<?> classOf(TestIdentifier test) {
+    Object source = test.getSource().orElse(null);
+    try {
+      if (source instanceof MethodSource method) {
+        return method.getJavaClass();
+      }
+      return source instanceof ClassSource type ? type.getJavaClass() : null;
+    } catch (PreconditionViolationException e) {
+      return null;
+    }
   }
 
   private void reportOnce(Object kind, String message) {
