@@ -4,10 +4,7 @@ import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.Executable;
 import java.security.Provider;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -95,30 +92,13 @@ final class CloudHsmExtension extends JudgingExtension
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
     Class<?> type = parameter.getParameter().getType();
     boolean isOurs = type == TestHsm.class || type == TemporaryHsm.class;
-    return (isOurs || isProvider(type) && !isForOthers(parameter))
-        && Settings.of(mode, context).isPresent();
+    return (isOurs || isProvider(type) && !OtherResolvers.isDeclaredFor(parameter))
+        && Settings.of(mode, context).isPresent()
+        && !OtherResolvers.supply(parameter, context);
   }
 
   private static boolean isProvider(Class<?> type) {
     return Provider.class.isAssignableFrom(type) && type.isAssignableFrom(CloudHsmProvider.class);
-  }
-
-  /**
-   * A provider with an annotation, such as Autowired or Mock, comes from another extension. So does
-   * the first parameter of a parameterized test.
-   */
-  private static boolean isForOthers(ParameterContext parameter) {
-    Executable executable = parameter.getDeclaringExecutable();
-    return parameter.getParameter().getAnnotations().length > 0
-        || executable instanceof Constructor && executable.getAnnotations().length > 0
-        || parameter.getIndex() == 0 && isParameterizedTest(executable);
-  }
-
-  /** Compares names, because a build may exclude the jar of this annotation. */
-  private static boolean isParameterizedTest(Executable executable) {
-    return Arrays.stream(executable.getAnnotations())
-        .map(annotation -> annotation.annotationType().getName())
-        .anyMatch("org.junit.jupiter.params.ParameterizedTest"::equals);
   }
 
   @Override

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.parallel.Resources;
  *
  * <p>Constructors, tests and their set-up methods can have parameters of the types {@link
  * java.security.Provider}, {@code AuthProvider}, {@code CloudHsmProvider}, {@link
- * io.hsmbridge.testing.TestHsm} and {@code TemporaryHsm}. The first parameter of a parameterized
- * test always comes from its source.
+ * io.hsmbridge.testing.TestHsm} and {@code TemporaryHsm}. A parameter that the source of a
+ * parameterized test or another extension supplies is left to it.
  *
  * <p>A class has one HSM. What a test changes in it is undone after the test. Keys from {@code
  * BeforeAll} methods stay until the class ends, as do those of constructors before JUnit 5.12.

@@ -24,7 +24,8 @@ public final class RunExtension extends JudgingExtension {
     Class<?> type = parameter.getParameter().getType();
     return (type == TestHsm.class || type == TemporaryHsm.class)
         && mode == LoginMode.PROGRAM
-        && Settings.of(mode, context).isEmpty();
+        && Settings.of(mode, context).isEmpty()
+        && !OtherResolvers.supply(parameter, context);
   }
 
   @Override

@@ -21,6 +21,14 @@ import org.junit.platform.launcher.TestIdentifier;
 /** Reports the tests of all engines as they run, and judges what no extension has judged. */
 final class TestTracker implements TestExecutionListener {
 
+  /** JUnit's words, and its fault: it copies a class's locks to each set of arguments. */
+  private static final String REFUSED_LOCKS = "must not declare exclusive resources";
+
+  private static final String NEEDS_NEWER_JUNIT =
+      "This release of JUnit runs no @ParameterizedClass that has a @ResourceLock, as @CloudHsmTest,"
+          + " @AcceptFinding and @ExpectFinding do. Use JUnit 5.14.2 or 6.0.2 or newer, or put the"
+          + " annotation on the methods.";
+
   private final LoginMode mode;
   private final Consumer<String> atEnd;
 
@@ -44,6 +52,10 @@ final class TestTracker implements TestExecutionListener {
 
   @Override
   public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    if (result.getThrowable().toString().contains(REFUSED_LOCKS) && reported.add(REFUSED_LOCKS)) {
+      Console.warn(NEEDS_NEWER_JUNIT);
+    }
+
     String name = nameOf(test);
     try {
       result
