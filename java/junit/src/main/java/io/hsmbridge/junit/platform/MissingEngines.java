@@ -17,7 +17,8 @@ import org.junit.platform.launcher.LauncherDiscoveryRequest;
 
 /**
  * Notices tests for which the JUnit Platform has no engine. Surefire changes to that platform when
- * a project gets our dependency, and would then skip them without a word.
+ * a project gets our dependency, and would then skip them without a word. If the build may have
+ * another runner for them, this only warns.
  */
 final class MissingEngines implements LauncherDiscoveryListener {
 
@@ -27,17 +28,26 @@ final class MissingEngines implements LauncherDiscoveryListener {
       "The %s tests of %s do not run, because the JUnit Platform has no engine for them."
           + " Add the test dependency %s.";
 
+  private static final String MAY_NOT_RUN =
+      "The JUnit Platform has no engine for the %s tests of %s. Unless another part of your build"
+          + " runs them, add the test dependency %s.";
+
+  private static final String SUREFIRE = "org.apache.maven.surefire.";
+  private static final String SUREFIRE_TESTNG = SUREFIRE + "testng.TestNGProvider";
+
   private enum Engine {
     VINTAGE(
         "JUnit 4",
         "org.junit.vintage:junit-vintage-engine, in the version of your junit-jupiter",
         "org.junit.vintage.engine.VintageTestEngine",
-        List.of("org.junit.Test", RUN_WITH, "junit.framework.TestCase")),
+        List.of("org.junit.Test", RUN_WITH, "junit.framework.TestCase"),
+        List.of(SUREFIRE + "junit4.JUnit4Provider", SUREFIRE + "junitcore.JUnitCoreProvider")),
     TESTNG(
         "TestNG",
         "org.junit.support:testng-engine",
         "org.junit.support.testng.engine.TestNGTestEngine",
-        List.of("org.testng.annotations.Test"));
+        List.of("org.testng.annotations.Test"),
+        List.of(SUREFIRE_TESTNG));
 
     private final String framework;
     private final String artifact;
@@ -46,15 +56,26 @@ final class MissingEngines implements LauncherDiscoveryListener {
     /** The annotations and superclasses of its tests. */
     private final List<String> marks;
 
-    Engine(String framework, String artifact, String className, List<String> marks) {
+    /** Surefire's own runners for its tests. A fork has all that the build has configured. */
+    private final List<String> providers;
+
+    Engine(
+        String framework,
+        String artifact,
+        String className,
+        List<String> marks,
+        List<String> providers) {
       this.framework = framework;
       this.artifact = artifact;
       this.className = className;
       this.marks = marks;
+      this.providers = providers;
     }
 
     boolean isMissing() {
-      return exists(marks.get(0)) && !exists(className);
+      return exists(marks.get(0))
+          && !exists(className)
+          && providers.stream().noneMatch(MissingEngines::exists);
     }
   }
 
@@ -73,22 +94,35 @@ final class MissingEngines implements LauncherDiscoveryListener {
   @Override
   public void launcherDiscoveryStarted(LauncherDiscoveryRequest request) {
     for (ClassSelector selector : request.getSelectorsByType(ClassSelector.class)) {
-      unreported.removeIf(engine -> complainsAbout(selector, engine));
+      unreported.removeIf(engine -> complainsAbout(selector, engine, isOnlyRunner(request)));
     }
   }
 
-  private boolean complainsAbout(ClassSelector selector, Engine engine) {
+  /**
+   * Returns whether nothing points to another runner. Gradle gives the same classes to all tasks,
+   * Surefire's TestNG can run JUnit 4 too, and a filter chooses engines on purpose.
+   */
+  private static boolean isOnlyRunner(LauncherDiscoveryRequest request) {
+    return !Console.isGradle() && request.getEngineFilters().isEmpty() && !exists(SUREFIRE_TESTNG);
+  }
+
+  private boolean complainsAbout(ClassSelector selector, Engine engine, boolean isOnlyRunner) {
     List<String> marks = new ArrayList<>(marksOf(selector));
     if (marks.stream().anyMatch(mark -> mark.startsWith("org.junit.jupiter."))) {
       marks.remove(RUN_WITH); // left over from a migration
     }
 
-    boolean isLeftOut = marks.stream().anyMatch(engine.marks::contains);
-    if (isLeftOut) {
-      complaint.accept(
-          NOT_RUN.formatted(engine.framework, selector.getClassName(), engine.artifact));
+    if (marks.stream().noneMatch(engine.marks::contains)) {
+      return false;
     }
-    return isLeftOut;
+
+    String name = selector.getClassName();
+    if (isOnlyRunner) {
+      complaint.accept(NOT_RUN.formatted(engine.framework, name, engine.artifact));
+    } else {
+      Console.warn(MAY_NOT_RUN.formatted(engine.framework, name, engine.artifact));
+    }
+    return true;
   }
 
   private static List<String> marksOf(ClassSelector selector) {
