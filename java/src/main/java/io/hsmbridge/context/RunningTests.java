@@ -3,9 +3,12 @@ package io.hsmbridge.context;
 import io.hsmbridge.caller.Runners;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /** The tests that run in this JVM now, as {@code hsmbridge-junit} reports them. */
 public final class RunningTests {
@@ -16,6 +19,9 @@ public final class RunningTests {
   private static final AtomicLong CHECKS = JvmWide.value("checks", AtomicLong::new);
   private static final AtomicReference<Runnable> PREPARATION =
       JvmWide.value("preparation", AtomicReference::new);
+
+  private static final Queue<String> FAILURES =
+      JvmWide.value("failures", ConcurrentLinkedQueue::new);
 
   private RunningTests() {}
 
@@ -52,9 +58,25 @@ public final class RunningTests {
     CHECKS.incrementAndGet();
   }
 
-  /** Sets what must happen before the program creates its next provider; null cancels it. */
-  public static void setPreparation(Runnable preparation) {
-    PREPARATION.set(preparation);
+  /** Has the run fail at its end, for something that is no test's doing. */
+  public static void failRun(String message) {
+    FAILURES.add(message);
+  }
+
+  /** Passes on the messages of {@link #failRun}, and forgets them. */
+  public static void takeFailures(Consumer<String> receiver) {
+    for (String message = FAILURES.poll(); message != null; message = FAILURES.poll()) {
+      receiver.accept(message);
+    }
+  }
+
+  /**
+   * Sets what must happen before the program creates its next provider; null cancels it.
+   *
+   * @return what was set before, or null
+   */
+  public static Runnable setPreparation(Runnable preparation) {
+    return PREPARATION.getAndSet(preparation);
   }
 
   /** Runs what {@link #setPreparation} has set, once. */

@@ -32,6 +32,9 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     RUN
   }
 
+  /** The thread that has entered a scope last. */
+  private static Thread lastThread;
+
   private final ExtensionContext context;
   private final Settings settings;
   private final Optional<Scope> outer;
@@ -50,6 +53,7 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
    */
   static synchronized Optional<Scope> enter(LoginMode mode, ExtensionContext context) {
     RunningTests.setPreparation(null);
+    lastThread = Thread.currentThread();
     Optional<Scope> scope = find(mode, context);
     scope.ifPresent(Scope::activate);
     return scope;
@@ -72,6 +76,11 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     public void close() {
       RunningTests.setPreparation(null);
     }
+  }
+
+  /** Returns whether the current HSM is that of a test which runs in parallel. */
+  static synchronized boolean isInOtherThread() {
+    return lastThread != null && lastThread != Thread.currentThread();
   }
 
   /** Returns a scope that is open already. */

@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Nested;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -49,7 +51,11 @@ final class SpringContexts implements ContextCustomizerFactory {
         found.begin(context);
       }
       found.beginStartUp();
-      SpringShutdown.watch(context, found::makeCurrentIfOpen);
+      Supplier<Settings> settings =
+          () -> Objects.requireNonNullElse(found.settings, Settings.ofRun(mode));
+      watch(
+          context,
+          new Interlude(configuration.getTestClass().getName(), Optional.of(found.hsm), settings));
     }
   }
 
@@ -58,8 +64,16 @@ final class SpringContexts implements ContextCustomizerFactory {
     @Override
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-      SpringShutdown.watch(context, OpenHsms::suspendAnnotated);
+      Supplier<Settings> settings = () -> Settings.ofRun(LoginMode.PROGRAM);
+      watch(
+          context,
+          new Interlude(configuration.getTestClass().getName(), Optional.empty(), settings));
     }
+  }
+
+  private static void watch(ConfigurableApplicationContext context, Interlude interlude) {
+    SpringPauses.watch(context, interlude);
+    SpringShutdown.watch(context, interlude);
   }
 
   /** An HSM, and the context whose beans use it. A hierarchy of contexts counts as its root. */
@@ -111,12 +125,6 @@ final class SpringContexts implements ContextCustomizerFactory {
     /** Judges what programs have done on this HSM, and on no other. */
     Optional<Failure> checkAlone(String test, FailOn failOn) {
       return hsm.isOpen() ? hsm.control().check(test, failOn.word()) : Optional.empty();
-    }
-
-    void makeCurrentIfOpen() {
-      if (hsm.isOpen()) {
-        OpenHsms.makeCurrent(hsm);
-      }
     }
 
     /** Removes the keys of a closed context, because the next one's beans create them again. */

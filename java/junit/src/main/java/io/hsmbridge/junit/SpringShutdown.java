@@ -14,8 +14,8 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.PriorityOrdered;
 
 /**
- * Gives a context its HSM while Spring's shutdown hook closes it, and makes the report wait for
- * that. Hooks run in parallel, but only one HSM can be current, so the contexts take turns.
+ * Gives a context its HSM while Spring closes it, and makes the report wait for Spring's shutdown
+ * hook. Hooks run in parallel, but only one HSM can be current, so the contexts take turns.
  */
 final class SpringShutdown
     implements ApplicationListener<ContextClosedEvent>, PriorityOrdered, DisposableBean {
@@ -36,22 +36,18 @@ final class SpringShutdown
   }
 
   private final ConfigurableApplicationContext context;
-  private final Runnable useHsm;
+  private final Interlude interlude;
   private boolean hasTurn;
 
-  private SpringShutdown(ConfigurableApplicationContext context, Runnable useHsm) {
+  private SpringShutdown(ConfigurableApplicationContext context, Interlude interlude) {
     this.context = context;
-    this.useHsm = useHsm;
+    this.interlude = interlude;
   }
 
-  /**
-   * Watches a context that has no beans yet. Spring destroys the first bean last.
-   *
-   * @param useHsm makes the context's HSM the one that providers get
-   */
-  static void watch(ConfigurableApplicationContext context, Runnable useHsm) {
+  /** Watches a context that has no beans yet. Spring destroys the first bean last. */
+  static void watch(ConfigurableApplicationContext context, Interlude interlude) {
     if (context.getBeanFactory() instanceof DefaultSingletonBeanRegistry beans) {
-      SpringShutdown shutdown = new SpringShutdown(context, useHsm);
+      SpringShutdown shutdown = new SpringShutdown(context, interlude);
       beans.registerDisposableBean(SpringShutdown.class.getName(), shutdown);
       context.addApplicationListener(shutdown);
       OPEN.add(shutdown);
@@ -65,19 +61,26 @@ final class SpringShutdown
 
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
-    if (event.getApplicationContext() == context && !hasTurn && isJvmEnding()) {
+    if (event.getApplicationContext() != context) {
+      return;
+    }
+    if (!hasTurn && isJvmEnding()) {
       TURN.lock();
       hasTurn = true;
-      useHsm.run();
     }
+    interlude.begin();
   }
 
   @Override
   public void destroy() {
-    OPEN.remove(this);
-    if (hasTurn) {
-      hasTurn = false;
-      TURN.unlock();
+    try {
+      interlude.end();
+    } finally {
+      OPEN.remove(this);
+      if (hasTurn) {
+        hasTurn = false;
+        TURN.unlock();
+      }
     }
   }
 

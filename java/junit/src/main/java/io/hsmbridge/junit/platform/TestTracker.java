@@ -70,6 +70,7 @@ final class TestTracker implements TestExecutionListener {
     } catch (RuntimeException e) {
       reportOnce(e.toString(), name + " cannot be judged: " + e.getMessage());
     } finally {
+      RunningTests.takeFailures(message -> reportOnce(message, message));
       RunningTests.finished(test.getUniqueId());
     }
   }
