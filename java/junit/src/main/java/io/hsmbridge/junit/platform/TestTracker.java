@@ -17,6 +17,7 @@ import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.TestPlan;
 
 /** Reports the tests of all engines as they run, and judges what no extension has judged. */
 final class TestTracker implements TestExecutionListener {
@@ -36,11 +37,17 @@ final class TestTracker implements TestExecutionListener {
   private final Set<Object> reported = new HashSet<>();
 
   private volatile long checksAtLastStart;
+  private volatile TestPlan plan;
 
   /** {@code atEnd} gets the messages with which the run must fail. */
   TestTracker(LoginMode mode, Consumer<String> atEnd) {
     this.mode = mode;
     this.atEnd = atEnd;
+  }
+
+  @Override
+  public void testPlanExecutionStarted(TestPlan started) {
+    plan = started;
   }
 
   @Override
@@ -118,15 +125,30 @@ final class TestTracker implements TestExecutionListener {
     }
   }
 
-  private static String nameOf(TestIdentifier test) {
+  private String nameOf(TestIdentifier test) {
     return Quoting.printable(rawNameOf(test));
   }
 
-  private static String rawNameOf(TestIdentifier test) {
+  /** The tests of Kotest and others are no methods: their source is the class around them. */
+  private String rawNameOf(TestIdentifier test) {
     Object source = test.getSource().orElse(null);
     if (source instanceof MethodSource method) {
       return method.getClassName() + "." + method.getMethodName();
     }
-    return source instanceof ClassSource type ? type.getClassName() : test.getDisplayName();
+    if (!(source instanceof ClassSource type)) {
+      return test.getDisplayName();
+    }
+
+    Optional<String> around =
+        plan.getParent(test)
+            .filter(
+                parent ->
+                    parent.getSource().orElse(null) instanceof ClassSource outer
+                        && outer.getClassName().equals(type.getClassName()))
+            .map(this::rawNameOf);
+    if (around.isEmpty() && test.isContainer()) {
+      return type.getClassName();
+    }
+    return around.orElse(type.getClassName()) + " > " + test.getDisplayName();
   }
 }
