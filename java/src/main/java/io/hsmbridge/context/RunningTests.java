@@ -79,6 +79,11 @@ public final class RunningTests {
     return PREPARATION.getAndSet(preparation);
   }
 
+  /** Returns whether that is set: a class has begun, but does not have its HSM yet. */
+  public static boolean isPreparing() {
+    return PREPARATION.get() != null;
+  }
+
   /** Runs what {@link #setPreparation} has set, once. */
   public static void prepare() {
     Runnable preparation = PREPARATION.getAndSet(null);

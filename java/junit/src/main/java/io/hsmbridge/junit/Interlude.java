@@ -36,14 +36,14 @@ final class Interlude {
   }
 
   /**
-   * Gives providers the application's HSM, unless they have it or a test needs its own right now.
+   * Gives providers the application's HSM, unless the running class has it or a test needs its own.
    */
   void begin() {
     synchronized (Scope.class) {
       Optional<LocalHsm> displaced = OpenHsms.current();
-      if (isInForce()
-          || !own.map(LocalHsm::isOpen).orElse(true)
-          || displaced.filter(Interlude::isNeeded).isPresent()) {
+      boolean isOfRunningClass = isInForce() && !RunningTests.isPreparing();
+      boolean isGone = own.filter(hsm -> !hsm.isOpen()).isPresent();
+      if (isOfRunningClass || isGone || displaced.filter(Interlude::isNeeded).isPresent()) {
         return;
       }
 
@@ -67,29 +67,11 @@ final class Interlude {
     return current.kind() == LocalHsm.Kind.TEMPORARY || Scope.isInOtherThread();
   }
 
-  /** Ends the interlude, if there is one. Its findings go only into the report. */
-  void end() {
-    end(FailOn.NEVER);
-  }
-
   /** Ends the interlude, if there is one. No test has caused its findings, so they fail the run. */
-  void endAndJudge() {
-    Settings last = settings.get();
-    end(last.failOn())
-        .map(failure -> failure.asError(Findings.formsOf(last.mode()), null).getMessage())
-        .ifPresent(
-            text ->
-                RunningTests.failRun(
-                    "The application of "
-                        + application
-                        + ", when it was paused or resumed: "
-                        + text));
-  }
-
-  private Optional<Failure> end(FailOn failOn) {
+  void end() {
     synchronized (Scope.class) {
       if (undo == null) {
-        return Optional.empty();
+        return;
       }
       if (isInForce()) {
         undo.run();
@@ -97,8 +79,14 @@ final class Interlude {
       undo = null;
     }
 
-    return own.or(() -> OpenHsms.hasRunHsm() ? Optional.of(OpenHsms.ofRun()) : Optional.empty())
+    own.or(() -> OpenHsms.hasRunHsm() ? Optional.of(OpenHsms.ofRun()) : Optional.empty())
         .filter(LocalHsm::isOpen)
-        .flatMap(hsm -> hsm.control().check(application, failOn.word()));
+        .flatMap(hsm -> hsm.control().check(application, settings.get().failOn().word()))
+        .ifPresent(this::failRun);
+  }
+
+  private void failRun(Failure failure) {
+    String text = failure.asError(Findings.formsOf(settings.get().mode()), null).getMessage();
+    RunningTests.failRun("The beans of " + application + ", between two classes: " + text);
   }
 }

@@ -285,7 +285,9 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
   public void close() {
     try {
       // JUnit skips its callbacks if a constructor fails. The next test must not get the findings.
-      Findings.requireNone(checkAtEnd());
+      // Spring's own last callback may come after ours, and pause or close the context.
+      boolean isSpringClass = owner == Owner.SPRING && context.getTestMethod().isEmpty();
+      Findings.requireNone(isSpringClass ? check(context, null) : checkAtEnd());
     } finally {
       release();
     }

@@ -50,7 +50,7 @@ final class SpringPauses implements ApplicationListener<ContextRefreshedEvent> {
     public void onApplicationEvent(ApplicationContextEvent event) {
       boolean isEnd = event instanceof ContextStoppedEvent || event instanceof ContextStartedEvent;
       if (isEnd && event.getApplicationContext() == context) {
-        interlude.endAndJudge();
+        interlude.end();
       }
     }
   }
