@@ -226,7 +226,8 @@ public final class ExceptionMapping {
     if (e.code() == ReturnCodes.DEVICE_REMOVED) {
       return "The underlying Provider connection was lost: Communication with the device was lost during the execution"
           + " of the function. "
-          + e.getMessage();
+          + e.getMessage()
+          + adviceAfter(Problem.LOST_CONNECTION);
     }
     if (e.code() == ReturnCodes.DEVICE_BUSY) {
       return "Unexpected error with the Provider: The HSM could not queue the request for processing. "

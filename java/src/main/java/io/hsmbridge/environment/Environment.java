@@ -17,7 +17,8 @@ public interface Environment {
     WRONG_PASSWORD,
     NO_LOGIN,
     LOGIN_BESIDE_SYSTEM_LOGIN,
-    MISSING_KEY
+    MISSING_KEY,
+    LOST_CONNECTION
   }
 
   /** Runs before the program's new provider looks for its HSM and its login. */

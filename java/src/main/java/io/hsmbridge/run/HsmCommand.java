@@ -7,16 +7,22 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /**
  * The one {@code hsmbridge temporary} of this JVM. It has all local HSMs, and the report of the
- * run, which is printed when the JVM ends.
+ * run, which is printed when the JVM ends. If its process dies, later HSMs get another one.
  */
 public final class HsmCommand {
 
@@ -31,13 +37,24 @@ public final class HsmCommand {
   public static final Set<Runnable> BEFORE_REPORT =
       JvmWide.value("before report", ConcurrentHashMap::newKeySet);
 
-  private static final CommandPipe OWN_PIPE = new CommandPipe();
-  private static final UnaryOperator<String> OWN_EXCHANGE = HsmCommand::exchange;
-  private static final BooleanSupplier OWN_STATE = OWN_PIPE::hasStarted;
+  /** The key in the answer to an HSM's creation that has the number of its process. */
+  private static final String PROCESS = "process";
 
-  private static final UnaryOperator<String> EXCHANGE =
+  /** One for each process; all but the last have died. */
+  private static final List<CommandPipe> OWN_PIPES =
+      new CopyOnWriteArrayList<>(List.of(new CommandPipe()));
+
+  private static final BiFunction<Integer, String, String> OWN_EXCHANGE = HsmCommand::exchange;
+  private static final IntSupplier OWN_LIVING = HsmCommand::livingProcess;
+  private static final Supplier<Optional<String>> OWN_DEATH = () -> lastPipe().causeOfDeath();
+
+  private static final BiFunction<Integer, String, String> EXCHANGE =
       JvmWide.field(HsmCommand.class, "OWN_EXCHANGE");
-  private static final BooleanSupplier STATE = JvmWide.field(HsmCommand.class, "OWN_STATE");
+  private static final IntSupplier LIVING = JvmWide.field(HsmCommand.class, "OWN_LIVING");
+  private static final Supplier<Optional<String>> DEATH =
+      JvmWide.field(HsmCommand.class, "OWN_DEATH");
+  private static final AtomicBoolean HAS_ANSWERED =
+      JvmWide.value("has answered", AtomicBoolean::new);
 
   static {
     if (EXCHANGE == OWN_EXCHANGE) {
@@ -47,32 +64,72 @@ public final class HsmCommand {
 
   private HsmCommand() {}
 
-  private static String exchange(String request) {
+  private static CommandPipe lastPipe() {
+    return OWN_PIPES.get(OWN_PIPES.size() - 1);
+  }
+
+  private static synchronized int livingProcess() {
+    if (lastPipe().causeOfDeath().isPresent()) {
+      OWN_PIPES.add(new CommandPipe());
+    }
+    return OWN_PIPES.size() - 1;
+  }
+
+  private static String exchange(int process, String request) {
     try {
-      return OWN_PIPE.exchange(request);
+      return OWN_PIPES.get(process).exchange(request);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Sends a request as {@link Channel#send} does; the first one starts the command. */
-  public static Map<String, String> send(String request) throws IOException {
+  /** Sends a request as {@link Channel#send} does; the first one starts the process. */
+  private static Map<String, String> send(int process, String request) throws IOException {
     try {
-      return Channel.valuesOf(EXCHANGE.apply(request));
+      String answer = EXCHANGE.apply(process, request);
+      HAS_ANSWERED.set(true);
+      return Channel.valuesOf(answer);
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
   }
 
+  /** Creates an HSM with options of the command, and returns the answer that describes it. */
+  static Map<String, String> create(List<String> options) throws IOException {
+    int process = LIVING.getAsInt();
+    Map<String, String> answer =
+        new HashMap<>(send(process, CommandPipe.quoteOptions(options.toArray(String[]::new))));
+    answer.put(PROCESS, String.valueOf(process));
+    return answer;
+  }
+
+  /** The way to one process. */
+  private record ToProcess(int process) implements Channel {
+    @Override
+    public Map<String, String> send(String request) throws IOException {
+      return HsmCommand.send(process, request);
+    }
+  }
+
+  /** Returns the channel of an HSM's process. Those of one process are equal. */
+  static Channel channelOf(Map<String, String> answer) {
+    return new ToProcess(Integer.parseInt(answer.get(PROCESS)));
+  }
+
+  /** Returns why the latest process has died, if it has. */
+  static Optional<String> causeOfDeath() {
+    return DEATH.get();
+  }
+
   /**
-   * Adds the uses in an answer of an endpoint to the next check, and to the report.
+   * Adds the observations in an answer of an endpoint to the next check, and to the report.
    *
    * @throws UncheckedIOException if the command does not answer
    */
   public static void addUses(Map<String, String> answer) {
     try {
       if (answer.containsKey("uses")) {
-        send("used " + answer.get("uses"));
+        send(LIVING.getAsInt(), "used " + answer.get("uses"));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -81,7 +138,7 @@ public final class HsmCommand {
 
   /** Returns whether a test has used an HSM or an endpoint so far. */
   static boolean isInUse() {
-    return STATE.getAsBoolean() || !ENDPOINTS.isEmpty();
+    return HAS_ANSWERED.get() || !ENDPOINTS.isEmpty();
   }
 
   private static void printReport() {
@@ -96,9 +153,19 @@ public final class HsmCommand {
       for (AutoCloseable endpoint : ENDPOINTS.keySet()) {
         endpoint.close();
       }
-      terminal.print(OWN_PIPE.hasStarted() ? send("report").get("text") : "");
+      for (CommandPipe pipe : OWN_PIPES) {
+        terminal.print(reportOf(pipe));
+      }
     } catch (Exception e) {
       terminal.println("hsmbridge has no report of this run: " + e.getMessage());
     }
+  }
+
+  private static String reportOf(CommandPipe pipe) throws IOException {
+    Optional<String> death = pipe.causeOfDeath();
+    if (death.isPresent()) {
+      return "hsmbridge has no complete report of this run: %s%n".formatted(death.get());
+    }
+    return pipe.hasStarted() ? pipe.send("report").get("text") : "";
   }
 }

@@ -92,7 +92,8 @@ public final class LocalHsm {
   }
 
   static HsmControl controlOf(Map<String, String> answer) {
-    return new HsmControl(HsmCommand::send, Path.of(answer.get("home")).getFileName().toString());
+    return new HsmControl(
+        HsmCommand.channelOf(answer), Path.of(answer.get("home")).getFileName().toString());
   }
 
   public Checkpoints checkpoints() {

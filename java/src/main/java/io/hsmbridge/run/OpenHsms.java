@@ -96,8 +96,7 @@ public final class OpenHsms {
 
   private static Map<String, String> create(List<String> options, Switches switches)
       throws IOException {
-    Map<String, String> answer =
-        HsmCommand.send(CommandPipe.quoteOptions(options.toArray(String[]::new)));
+    Map<String, String> answer = HsmCommand.create(options);
     Path home = Path.of(answer.get("home"));
     Files.writeString(Locator.configurationIn(home), switches.asConfiguration());
     return answer;

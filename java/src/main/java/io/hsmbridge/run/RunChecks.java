@@ -24,14 +24,17 @@ public final class RunChecks {
    */
   public static Optional<Failure> check(
       String test, String failOn, LocalHsm own, List<LocalHsm> allowed) {
+    Channel channel = own.control().channel();
     String names =
         Stream.concat(Stream.of(own), allowed.stream())
-            .map(hsm -> hsm.control().name())
+            .map(LocalHsm::control)
+            .filter(hsm -> hsm.channel().equals(channel))
+            .map(HsmControl::name)
             .collect(Collectors.joining(" "));
     try {
       HsmCommand.ENDPOINTS.values().forEach(endpoint -> HsmCommand.addUses(endpoint.apply("uses")));
       String request = "check %s ''%s %s".formatted(failOn, Channel.quote(test), names);
-      return Failure.in(HsmCommand.send(request));
+      return Failure.in(channel.send(request));
     } catch (IOException e) {
       throw new IllegalStateException(e.getMessage(), e);
     } finally {

@@ -41,6 +41,10 @@ final class TestAdvice {
 
   /** Returns the sentences of {@link Environment#adviceAfter}. */
   static String after(Problem problem, LoginMode mode) {
+    if (problem == Problem.LOST_CONNECTION) {
+      return HsmCommand.causeOfDeath().map(cause -> " " + cause).orElse("");
+    }
+
     boolean isAnnotated = OpenHsms.annotatedHome().isPresent();
     if (problem == Problem.MISSING_KEY) {
       return isAnnotated ? UNDONE_KEY : "";

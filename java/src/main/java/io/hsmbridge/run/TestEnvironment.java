@@ -53,9 +53,15 @@ public final class TestEnvironment implements Environment {
   public Locator.Result openSession(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
     boolean hasTestHsm = mode == LoginMode.PROGRAM || OpenHsms.annotatedHome().isPresent();
-    return hasTestHsm && !Locator.isHosted()
-        ? TestLocator.findTestHsm(cluster, logging)
-        : TestLocator.findOtherHsm(cluster, logging);
+    try {
+      return hasTestHsm && !Locator.isHosted()
+          ? TestLocator.findTestHsm(cluster, logging)
+          : TestLocator.findOtherHsm(cluster, logging);
+    } catch (ProviderInitializationException e) {
+      throw HsmCommand.causeOfDeath()
+          .map(cause -> new ProviderInitializationException(cause, e))
+          .orElse(e);
+    }
   }
 
   /** The variables are those of production, and not those of the developer's terminal. */
