@@ -17,6 +17,7 @@ from support.paths import ROOT
 
 CLONE = "/path/to/hsmbridge"
 JUNIT_4 = "junit:junit:4.13.2"
+SUREFIRE = "org.apache.maven.surefire:surefire"
 VINTAGE = "org.junit.vintage:junit-vintage-engine:5.14.5"
 
 
@@ -27,14 +28,17 @@ def new_project(build_file: str, factory: pytest.TempPathFactory, annotation: st
     return project
 
 
+def dependency(coordinates: str) -> str:
+    group, artifact, version = coordinates.split(":")
+    names = f"<groupId>{group}</groupId><artifactId>{artifact}</artifactId><version>{version}</version>"
+    return f"<dependency>{names}</dependency>"
+
+
 def add_dependency(project: Project, coordinates: str) -> None:
     if (project.folder / "build.gradle").exists():
         project.append("build.gradle", f"dependencies {{ testImplementation '{coordinates}' }}")
     else:
-        dependency = "<groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version>".format(
-            *coordinates.split(":")
-        )
-        project.edit("pom.xml", "</dependencies>", f"<dependency>{dependency}</dependency></dependencies>")
+        project.edit("pom.xml", "</dependencies>", f"{dependency(coordinates)}</dependencies>")
 
 
 def failed_build(project: Project) -> str:
@@ -76,6 +80,22 @@ def test_a_surefire_that_would_skip_the_tests_of_junit_4_fails(tmp_path_factory)
     project.edit("pom.xml", "3.6.1", "3.5.3")
 
     assert "The JUnit 4 tests of SignerTest do not run" in failed_build(project)
+
+
+@needs("mvn")
+def test_a_surefire_that_runs_them_beside_the_platform_does_not_fail(tmp_path_factory):
+    project = new_project("pom.xml", tmp_path_factory, "org.junit.Test")
+    add_dependency(project, JUNIT_4)
+    add_dependency(project, "org.junit.platform:junit-platform-launcher:1.14.5")
+    project.edit("src/test/java/SignerTest.java", "Signer.sign();", "")
+    project.write("src/test/java/NewTest.java", "class NewTest { @org.junit.jupiter.api.Test void passes() {} }")
+    providers = "".join(dependency(f"{SUREFIRE}-{name}:3.5.3") for name in ("junit4", "junit-platform"))
+    project.edit("pom.xml", "3.6.1</version>", f"3.5.3</version><dependencies>{providers}</dependencies>")
+
+    log = output_of(project.maven("test"))
+
+    assert project.outcomes() == ["passed", "passed"]
+    assert "no engine" not in log
 
 
 @needs("mvn")

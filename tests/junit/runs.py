@@ -33,7 +33,7 @@ class Run:
         traces: for each test, the stack trace of each of its runs; that of a run that has passed is empty.
         left: the provider and the user that the JVM has after the tests.
         errors: the standard error, which ends with the report.
-        end: the exception with which the run as a whole has failed; empty if there is none.
+        end: the exception with which the run as a whole has failed, for each session; empty if there is none.
     """
 
     traces: dict[str, list[str]]
@@ -96,5 +96,5 @@ class JUnit:
         for name, trace in re.findall(r"^RESULT (\S+) (\S*)$", ran.stdout, re.MULTILINE):
             traces[name].append(base64.b64decode(trace).decode())
         (left,) = re.findall(r"^LEFT (.*)$", ran.stdout, re.MULTILINE)
-        end = "".join(re.findall(r"^END (.*)$", ran.stdout, re.MULTILINE))
-        return Run(dict(traces), left, ran.stderr, base64.b64decode(end).decode())
+        ends = [base64.b64decode(end).decode() for end in re.findall(r"^END (.*)$", ran.stdout, re.MULTILINE)]
+        return Run(dict(traces), left, ran.stderr, "\n".join(ends))

@@ -24,10 +24,12 @@ def engines(compiled, tmp_path_factory):
     jars = [*jars_of("engines"), folder]
     compile_java(list(SOURCES.rglob("*.java")), folder, libraries=[compiled, *jars])
     shutil.copy(SOURCES / "orders.feature", folder)
+    (folder / "META-INF/services").mkdir(parents=True)
+    (folder / "META-INF/services/org.junit.platform.engine.TestEngine").write_text("Sentences")
 
     classpath = ":".join(map(str, [jar_path(), compiled, *jars]))
     groovyc = [find_jdk() / "bin/java", *QUICK_START, "-cp", classpath, "org.codehaus.groovy.tools.FileSystemCompiler"]
-    subprocess.run([*groovyc, "-d", folder, SOURCES / "OrdersSpec.groovy"], check=True)
+    subprocess.run([*groovyc, "-d", folder, *SOURCES.glob("*.groovy")], check=True)
     return JUnit("engines", compiled, jars, tmp_path_factory.mktemp("project"))
 
 
@@ -91,3 +93,22 @@ def test_junit_4_on_the_class_path_alone_is_no_reason_to_complain(engines):
     assert run.count() == 2
     assert run.end == ""
     assert run.errors == ""
+
+
+def test_under_gradle_another_task_may_run_them(engines):
+    run = without_vintage(engines).run("Engines$Vintage", file=FILE, options=["-Dorg.gradle.test.worker=1"])
+
+    assert run.end == ""
+    assert "WARNING: The JUnit Platform has no engine for the JUnit 4 tests of Engines$Vintage." in run.errors
+
+
+def test_a_test_that_is_no_method_is_named_in_each_session(engines):
+    run = engines.run("Sentences", file=FILE, options=["-Dsessions=2"])
+
+    assert run.end.count("Sentences > a voucher > is signed: This would fail in production.") == 2
+
+
+def test_a_feature_of_spock_fails_again_when_it_is_repeated(engines):
+    run = engines.run("RepeatedSpec", file=FILE, options=["-Dsessions=2"])
+
+    assert run.marks("RepeatedSpec.") == {"hasAFinding": "FF", "isRetried": "FF"}

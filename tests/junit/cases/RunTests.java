@@ -17,13 +17,16 @@ import org.junit.platform.launcher.core.LauncherFactory;
 /** Runs classes with JUnit, and prints a line for each test and for each container that fails. */
 public final class RunTests implements TestExecutionListener {
 
+  /** With -Dsessions=2, all run again in a new launcher session. */
   public static void main(String[] classes) {
-    var selectors = Stream.of(classes).map(name -> selectClass(name)).toList();
-    var request = LauncherDiscoveryRequestBuilder.request().selectors(selectors).build();
-    try {
-      LauncherFactory.create().execute(request, new RunTests());
-    } catch (IllegalStateException e) {
-      System.out.println("END " + encode(e.getMessage()));
+    for (int session = 0; session < Integer.getInteger("sessions", 1); session++) {
+      var selectors = Stream.of(classes).map(name -> selectClass(name)).toList();
+      var request = LauncherDiscoveryRequestBuilder.request().selectors(selectors).build();
+      try {
+        LauncherFactory.create().execute(request, new RunTests());
+      } catch (IllegalStateException e) {
+        System.out.println("END " + encode(e.getMessage()));
+      }
     }
 
     System.out.println("LEFT " + Security.getProvider("CloudHSM") + " " + System.getProperty("HSM_USER"));
