@@ -4,7 +4,10 @@ import io.hsmbridge.engine.HsmException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
-/** The process that started this JVM and has the engine implements this interface. */
+/**
+ * The Python process that has started this JVM, and has the engine. {@code bridge/jvm/engine.py}
+ * implements this interface as a proxy of JPype.
+ */
 public interface Host {
 
   /**

@@ -21,9 +21,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Opens sessions with the engine of the process that started this JVM, and passes their frequent
- * calls in memory that both share. A call that takes and returns nothing is several times as fast
- * as one with arguments, which are boxed on this side and converted on the other.
+ * Opens sessions with the engine of the Python process that started this JVM, and passes their
+ * frequent calls in memory that both share. A call through JPype that takes and returns nothing is
+ * several times as fast as one with arguments, which are boxed on this side and converted on the
+ * other.
  *
  * <p>The memory begins with a header of fixed width in little-endian order: two fields of 4 bytes,
  * the numbers of the session and the thread; two of 8 bytes, the key's handle and the mechanism;
