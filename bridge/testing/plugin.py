@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
     from bridge.engine.findings.observations import Observation
     from bridge.testing.aws import AwsEndpoint
-    from bridge.testing.checks import Source
+    from bridge.testing.checks import Source, Trial
     from bridge.testing.hsm import TemporaryHsm
     from bridge.testing.pytest_findings import Policy
     from bridge.testing.run_report import RunReport
@@ -43,7 +43,7 @@ _INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expe
 _POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not shape the HSM
 _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 
-_TRIAL = pytest.StashKey["Trial"]()
+_TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
 _OBSERVED = pytest.StashKey[list[tuple[str, "Counter[Observation]"]]]()  # by test; set once one has used a fixture
