@@ -126,7 +126,7 @@ public final class HsmCommand {
    *
    * @throws UncheckedIOException if the command does not answer
    */
-  public static void addUses(Map<String, String> answer) {
+  public static void addObservations(Map<String, String> answer) {
     try {
       if (answer.containsKey("uses")) {
         send(LIVING.getAsInt(), "used " + answer.get("uses"));

@@ -3,14 +3,11 @@ package io.hsmbridge.run;
 import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.Shape;
-import io.hsmbridge.context.Switches;
 import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.run.LocalHsm.Kind;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -65,41 +62,14 @@ public final class OpenHsms {
     return Optional.ofNullable(ANNOTATED_HOME.get());
   }
 
-  /** Creates an HSM that nobody judges, with options of {@code hsmbridge temporary}. */
+  /** Creates the HSM of a {@code TemporaryHsm}. */
   public static LocalHsm openTemporary(String... options) throws IOException {
-    return add(Kind.TEMPORARY, LoginMode.FIXTURE, null, create(List.of(options), Switches.NONE));
+    return add(Kind.TEMPORARY, LoginMode.FIXTURE, null, HsmCreation.temporary(options));
   }
 
   /** Creates the HSM of an annotation. */
   public static LocalHsm openAnnotated(LoginMode mode, Shape shape) throws IOException {
-    return add(Kind.ANNOTATED, mode, shape, createJudged(shape, mode.properties()));
-  }
-
-  /** Creates an HSM with the users and the declarations of the file. Each check includes it. */
-  private static Map<String, String> createJudged(Shape shape, TestProperties file)
-      throws IOException {
-    List<String> options = new ArrayList<>(shape.options());
-    file.users().forEach((name, password) -> options.add("--user=" + name + "=" + password));
-    Map<String, String> answer = create(options, shape.switches());
-
-    HsmControl control = LocalHsm.controlOf(answer);
-    try {
-      control.watch();
-      control.accept(file.accepted());
-      control.expect(file.expected());
-    } catch (IllegalStateException e) {
-      control.remove();
-      throw e;
-    }
-    return answer;
-  }
-
-  private static Map<String, String> create(List<String> options, Switches switches)
-      throws IOException {
-    Map<String, String> answer = HsmCommand.create(options);
-    Path home = Path.of(answer.get("home"));
-    Files.writeString(Locator.configurationIn(home), switches.asConfiguration());
-    return answer;
+    return add(Kind.ANNOTATED, mode, shape, HsmCreation.judged(shape, mode.properties()));
   }
 
   private static LocalHsm add(Kind kind, LoginMode mode, Shape shape, Map<String, String> answer) {
@@ -133,7 +103,7 @@ public final class OpenHsms {
 
   private static Map<String, String> createOfRun(TestProperties file) {
     try {
-      return createJudged(file.shape(), file);
+      return HsmCreation.judged(file.shape(), file);
     } catch (IOException | IllegalStateException e) {
       String message = "Cannot create the HSM of " + file + ": " + e.getMessage();
       RUN_ERROR.set(message);

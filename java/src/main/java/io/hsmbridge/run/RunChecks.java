@@ -32,7 +32,9 @@ public final class RunChecks {
             .map(HsmControl::name)
             .collect(Collectors.joining(" "));
     try {
-      HsmCommand.ENDPOINTS.values().forEach(endpoint -> HsmCommand.addUses(endpoint.apply("uses")));
+      HsmCommand.ENDPOINTS
+          .values()
+          .forEach(endpoint -> HsmCommand.addObservations(endpoint.apply("uses")));
       String request = "check %s ''%s %s".formatted(failOn, Channel.quote(test), names);
       return Failure.in(channel.send(request));
     } catch (IOException e) {

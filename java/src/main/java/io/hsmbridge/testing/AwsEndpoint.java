@@ -60,7 +60,8 @@ public final class AwsEndpoint implements AutoCloseable {
    * @throws UncheckedIOException if the endpoint's process fails to delete them, or does not answer
    */
   public void reset() {
-    HsmCommand.addUses(pipe.send("reset " + CommandPipe.quoteOptions(), UncheckedIOException::new));
+    HsmCommand.addObservations(
+        pipe.send("reset " + CommandPipe.quoteOptions(), UncheckedIOException::new));
   }
 
   /**
