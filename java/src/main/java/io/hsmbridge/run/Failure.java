@@ -1,5 +1,6 @@
 package io.hsmbridge.run;
 
+import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.Switches;
 import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.RefusalTexts;
@@ -45,6 +46,11 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
       this.accept = accept;
       this.expect = expect;
       this.configure = configure;
+    }
+
+    /** Returns those that a test with annotations can use, the nearest first. */
+    public static List<Form> allOf(LoginMode mode) {
+      return mode == LoginMode.PROGRAM ? List.of(ANNOTATIONS, FILE) : List.of(ANNOTATIONS);
     }
 
     private String advice(String condition, String line) {

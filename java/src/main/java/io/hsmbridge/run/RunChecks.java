@@ -75,7 +75,9 @@ public final class RunChecks {
     if (hsm.kind() == LocalHsm.Kind.TEMPORARY) {
       return FailedTests.newError(failure.text(), null);
     }
-    return failure.asError(
-        List.of(hsm.mode() == LoginMode.PROGRAM ? Form.FILE : Form.ANNOTATIONS), null);
+
+    // The caller may be a test of any framework, so it gets only the widest form.
+    List<Form> forms = Form.allOf(hsm.mode());
+    return failure.asError(forms.subList(forms.size() - 1, forms.size()), null);
   }
 }

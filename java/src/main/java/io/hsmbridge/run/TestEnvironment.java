@@ -4,29 +4,28 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
 import java.io.IOException;
 import java.security.Provider;
-import java.security.Security;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The environment of a program that tests run. */
-public final class TestEnvironment implements Environment {
+/** The environment of a program that tests run. It has a subclass for each {@link LoginMode}. */
+public abstract sealed class TestEnvironment implements Environment
+    permits ProgramLogsIn, FixtureLogsIn {
 
   /** The name of the mode; null until a provider of any class loader has found tests. */
   private static final AtomicReference<String> FOUND = JvmWide.value("mode", AtomicReference::new);
 
-  private final LoginMode mode;
+  private static final String UNDONE_KEY =
+      " @CloudHsmTest removes the keys that a test has created. If a static field or a bean keeps"
+          + " such a key, write @CloudHsmTest(rollback = false): it then stays until the class ends."
+          + " To keep it for all classes, use hsmbridge.properties without the annotation.";
 
-  private TestEnvironment(LoginMode mode) {
-    this.mode = mode;
-  }
+  TestEnvironment() {}
 
   /** Looks for the file, a fixture and a runner. A JVM that has had tests stays one of tests. */
   public static void lookForTests() {
@@ -40,8 +39,25 @@ public final class TestEnvironment implements Environment {
 
   /** Returns the environment, if {@link #lookForTests} has found any. */
   public static Optional<Environment> ifFound() {
-    return Optional.ofNullable(FOUND.get())
-        .map(name -> new TestEnvironment(LoginMode.valueOf(name)));
+    String mode = FOUND.get();
+    if (mode == null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        mode.equals(LoginMode.PROGRAM.name()) ? new ProgramLogsIn() : new FixtureLogsIn());
+  }
+
+  /** Returns whether the file or an annotation has an HSM for new providers. */
+  abstract boolean hasTestHsm();
+
+  /** Returns whether a registered provider must give up its name for the program's new one. */
+  abstract boolean mustMakeRoom(String name, boolean isRestart);
+
+  /** Returns the advice after one of the errors of a login. */
+  abstract String adviceOnLogin(Problem problem);
+
+  static boolean isAnnotated() {
+    return OpenHsms.annotatedHome().isPresent();
   }
 
   @Override
@@ -52,9 +68,8 @@ public final class TestEnvironment implements Environment {
   @Override
   public Locator.Result openSession(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
-    boolean hasTestHsm = mode == LoginMode.PROGRAM || OpenHsms.annotatedHome().isPresent();
     try {
-      return hasTestHsm && !Locator.isHosted()
+      return hasTestHsm() && !Locator.isHosted()
           ? TestLocator.findTestHsm(cluster, logging)
           : TestLocator.findOtherHsm(cluster, logging);
     } catch (ProviderInitializationException e) {
@@ -64,49 +79,14 @@ public final class TestEnvironment implements Environment {
     }
   }
 
-  /** The variables are those of production, and not those of the developer's terminal. */
-  @Override
-  public Optional<Map<String, String>> loginVariables() {
-    if (mode == LoginMode.FIXTURE || TestLocator.isBypassed()) {
-      return Optional.empty();
-    }
-
-    TestProperties file = mode.properties();
-    return Optional.of(
-        file.environmentLogin()
-            .map(user -> Map.of("HSM_USER", user, "HSM_PASSWORD", file.users().get(user)))
-            .orElse(Map.of()));
-  }
-
-  @Override
-  public boolean judgesEachTest() {
-    return OpenHsms.annotatedHome().isPresent()
-        || mode == LoginMode.PROGRAM && RunningTests.innermost().isPresent();
-  }
-
   @Override
   public long testNumber() {
     return RunningTests.checks();
   }
 
   @Override
-  public boolean isRestart(String step) {
-    return mode == LoginMode.PROGRAM && Restarts.isRepeated(step);
-  }
-
-  @Override
   public Runnable prepareRegistration(String name, boolean isRestart) {
-    boolean replaces = isRestart ? Security.getProvider(name) != null : isOfAnnotation(name);
-    return replaces ? new Registration(name)::whenAskedForName : () -> {};
-  }
-
-  /** Returns whether an annotation has registered the provider that has a name. */
-  private boolean isOfAnnotation(String name) {
-    return mode == LoginMode.FIXTURE
-        && OpenHsms.current()
-            .filter(hsm -> hsm.kind() == LocalHsm.Kind.ANNOTATED)
-            .filter(hsm -> hsm.isOwnProvider(Security.getProvider(name)))
-            .isPresent();
+    return mustMakeRoom(name, isRestart) ? new Registration(name)::whenAskedForName : () -> {};
   }
 
   @Override
@@ -116,6 +96,10 @@ public final class TestEnvironment implements Environment {
 
   @Override
   public String adviceAfter(Problem problem) {
-    return TestAdvice.after(problem, mode);
+    return switch (problem) {
+      case LOST_CONNECTION -> HsmCommand.causeOfDeath().map(cause -> " " + cause).orElse("");
+      case MISSING_KEY -> isAnnotated() ? UNDONE_KEY : "";
+      default -> adviceOnLogin(problem);
+    };
   }
 }

@@ -2,6 +2,7 @@ package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.caller.Calls;
+import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Identification;
 import io.hsmbridge.locate.Locator;
@@ -16,6 +17,10 @@ import java.util.Optional;
 
 /** Leads each provider of a test to the test's HSM, and never to a server of production. */
 public final class TestLocator {
+
+  private static final String NO_HSM =
+      "This test has no HSM. Create the file src/test/resources/hsmbridge.properties, which may be"
+          + " empty, or annotate the test with @CloudHsmTest; see docs/testing.md.";
 
   private TestLocator() {}
 
@@ -43,7 +48,7 @@ public final class TestLocator {
   static Locator.Result findIn(Path home, ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
     return Locator.findInTestHome(
-        home, cluster.withServers(List.of()), logging, TestAdvice::forEmptyHome);
+        home, cluster.withServers(List.of()), logging, TestLocator::remedyForEmpty);
   }
 
   /** Opens a session as {@link Locator#find} does, if neither has an HSM for it. */
@@ -55,7 +60,20 @@ public final class TestLocator {
 
   private static Locator.Result find(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
-    return Locator.find(cluster, logging, TestAdvice::forEmptyHome);
+    return Locator.find(cluster, logging, TestLocator::remedyForEmpty);
+  }
+
+  /** A lasting HSM is no remedy for a test, because nobody would judge it. */
+  private static Optional<String> remedyForEmpty(Path home) {
+    if (!RunningTests.isCallerATest()) {
+      return Optional.empty();
+    }
+    if (!Variables.HOME.isProperty()) {
+      return Optional.of(NO_HSM);
+    }
+    return Optional.of(
+        "%s names %s, which has no HSM. Correct that property, or remove it."
+            .formatted(Variables.HOME, home));
   }
 
   /**

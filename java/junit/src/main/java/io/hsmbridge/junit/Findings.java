@@ -43,17 +43,10 @@ final class Findings {
    */
   static AssertionError errorFor(
       Failure failure, LoginMode mode, ExtensionContext test, Throwable thrown) {
-    AssertionError error = failure.asError(formsOf(mode), thrown);
+    AssertionError error = failure.asError(Form.allOf(mode), thrown);
     String place = failure.places().stream().findFirst().orElse("");
     error.setStackTrace(framesOf(place, test).toArray(StackTraceElement[]::new));
     return error;
-  }
-
-  /** Returns where a test of Jupiter can declare something, the nearest place first. */
-  static List<Form> formsOf(LoginMode mode) {
-    return mode == LoginMode.PROGRAM
-        ? List.of(Form.ANNOTATIONS, Form.FILE)
-        : List.of(Form.ANNOTATIONS);
   }
 
   private static List<StackTraceElement> framesOf(String place, ExtensionContext test) {

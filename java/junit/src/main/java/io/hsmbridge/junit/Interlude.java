@@ -86,7 +86,7 @@ final class Interlude {
   }
 
   private void failRun(Failure failure) {
-    String text = failure.asError(Findings.formsOf(settings.get().mode()), null).getMessage();
+    String text = failure.asError(Failure.Form.allOf(settings.get().mode()), null).getMessage();
     RunningTests.failRun("The beans of " + application + ", between two classes: " + text);
   }
 }

@@ -1,0 +1,48 @@
+package io.hsmbridge.run;
+
+import java.security.Security;
+import java.util.Map;
+import java.util.Optional;
+
+/** Tests without {@code hsmbridge.properties}: only an annotation changes what a provider gets. */
+final class FixtureLogsIn extends TestEnvironment {
+
+  private static final String HAS_LOGGED_IN =
+      " @CloudHsmTest has set them, and has registered a provider. If the program logs in itself,"
+          + " create src/test/resources/hsmbridge.properties: hsmbridge then does neither. See"
+          + " docs/testing.md.";
+
+  @Override
+  boolean hasTestHsm() {
+    return isAnnotated();
+  }
+
+  @Override
+  public Optional<Map<String, String>> loginVariables() {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean judgesEachTest() {
+    return isAnnotated();
+  }
+
+  /** The JVM's providers are restored after each test, so no start finds an earlier one's. */
+  @Override
+  public boolean isRestart(String step) {
+    return false;
+  }
+
+  @Override
+  boolean mustMakeRoom(String name, boolean isRestart) {
+    return isAnnotated()
+        && OpenHsms.current()
+            .filter(hsm -> hsm.isOwnProvider(Security.getProvider(name)))
+            .isPresent();
+  }
+
+  @Override
+  String adviceOnLogin(Problem problem) {
+    return problem == Problem.LOGIN_BESIDE_SYSTEM_LOGIN && isAnnotated() ? HAS_LOGGED_IN : "";
+  }
+}
