@@ -8,13 +8,15 @@ import shlex
 import subprocess
 import sys
 from collections.abc import Iterable, Mapping
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 from bridge.store.home.accepted_findings import set_accepted
+
+_KILLED = " Its process was killed, as the system does when memory runs out: give the tests more, or use fewer workers."
 
 
 @dataclass(frozen=True)
@@ -86,10 +88,12 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
                 request += f" --{option}={shlex.quote(str(value))}"
 
         assert self._process.stdout  # noqa: S101 - for mypy
-        print(request, file=self._process.stdin, flush=True)
+        with suppress(BrokenPipeError):
+            print(request, file=self._process.stdin, flush=True)
         line = self._process.stdout.readline()
         if not line:
-            raise RuntimeError("AWS's API for tests has ended.")
+            cause = _KILLED if self._process.wait() < 0 else ""
+            raise RuntimeError(f"AWS's API for tests has ended.{cause}")
 
         response = json.loads(line)
         if "error" in response:

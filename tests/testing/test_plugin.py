@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from bridge.testing.aws import AwsEndpoint
 from support.machine import TWIN
 from testing.pytest_runs import run
 
@@ -174,6 +175,15 @@ def test_each_test_has_an_empty_aws(machine, tmp_path):
     assert " 5 passed in " in output, output
     assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in output
     assert "test-login" not in output
+
+
+def test_an_aws_whose_process_was_killed_says_so():
+    with AwsEndpoint() as endpoint:
+        endpoint._process.kill()
+        endpoint._process.wait()
+
+        with pytest.raises(RuntimeError, match="Its process was killed"):
+            endpoint.reset()
 
 
 def test_the_plugin_loads_nothing_unless_it_is_used(machine, tmp_path):
