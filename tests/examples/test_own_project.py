@@ -20,6 +20,16 @@ JUNIT_4 = "junit:junit:4.13.2"
 SUREFIRE = "org.apache.maven.surefire:surefire"
 VINTAGE = "org.junit.vintage:junit-vintage-engine:5.14.5"
 
+STARTS_ONCE = """
+class SignerTest {
+  @org.junit.jupiter.api.Test void passes() {}
+
+  @%s void signs() throws Exception {
+    if (System.setProperty("started", "true") == null) Signer.sign();
+  }
+}
+"""
+
 
 def new_project(build_file: str, factory: pytest.TempPathFactory, annotation: str) -> Project:
     """Return an application with its own login, the page's build and the page's file."""
@@ -116,8 +126,24 @@ def test_a_finding_that_does_not_come_again_in_a_repeated_test_still_counts(sure
 
     log = output_of(project.maven("test", "-Dsurefire.rerunFailingTestsCount=1"), exit_code=1)
 
-    assert "This test has failed for that finding before" in log
+    assert "This test has failed for that reason before" in log
     assert "Flakes" not in log
+
+
+@needs("mvn")
+@pytest.mark.parametrize(
+    ("surefire", "annotation"),
+    [("3.2.5", "org.junit.jupiter.api.RepeatedTest(2)"), ("3.5.6", "org.junit.jupiter.api.AfterAll static")],
+    ids=["invocations", "class"],
+)
+def test_a_surefire_that_merges_results_makes_no_flake_of_a_finding(surefire, annotation, tmp_path_factory):
+    project = new_project("pom.xml", tmp_path_factory, "org.junit.jupiter.api.Test")
+    project.edit("pom.xml", "3.6.1", surefire)
+    project.write("src/test/java/SignerTest.java", STARTS_ONCE % annotation)
+
+    log = output_of(project.maven("test", "-Dsurefire.rerunFailingTestsCount=1"), exit_code=1)
+
+    assert "This test has failed for that reason before" in log
 
 
 @pytest.mark.soak

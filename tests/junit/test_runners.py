@@ -1,5 +1,7 @@
 """Repeated tests, other resolvers, paused contexts and a killed HSM. See ``cases/Runners.java``."""
 
+import re
+
 import pytest
 
 from junit.runs import HERE, JUnit, jars_of
@@ -32,7 +34,10 @@ def test_a_finding_fails_its_test_again_and_a_flake_stays_a_flake(junit, file):
     }
     assert run.marks(name)[".isFlaky"] == "F."
     assert run.marks("Runners$Asserting.")["expectsAFindingAndIsFlaky"] == "F."
-    assert run.end == ""
+    assert re.findall(r"^(\S+): This would fail", run.end, re.MULTILINE) == [
+        *[f"{name}.hasDynamicTests"] * 2,
+        "Runners$InSetUp",
+    ]
 
 
 def test_a_parameter_is_left_to_its_source_or_resolver(junit):

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 public final class FailedTests {
 
   private static final String EARLIER =
-      "%s\n\nThis test has failed for that finding before, in the same JVM. A repetition cannot show"
+      "%s\n\nThis test has failed for that reason before, in the same JVM. A repetition cannot show"
           + " that it is gone, because start-up code runs only once.";
 
   /** The errors that hsmbridge has made for findings. */

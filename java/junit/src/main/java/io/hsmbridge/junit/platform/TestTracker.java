@@ -8,8 +8,10 @@ import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.text.Quoting;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.junit.platform.commons.PreconditionViolationException;
 import org.junit.platform.engine.TestExecutionResult;
@@ -36,6 +38,9 @@ final class TestTracker implements TestExecutionListener {
   /** Many tests can have one finding, whose remedy is needed once. */
   private final Set<Object> reported = new HashSet<>();
 
+  /** The running tests that had a finding before they started. */
+  private final Map<TestIdentifier, AssertionError> repeated = new ConcurrentHashMap<>();
+
   private volatile long checksAtLastStart;
   private volatile TestPlan plan;
 
@@ -53,6 +58,7 @@ final class TestTracker implements TestExecutionListener {
   @Override
   public void executionStarted(TestIdentifier test) {
     FailedTests.forgetIfReloaded(test.getUniqueId(), () -> classOf(test));
+    FailedTests.errorOf(test.getUniqueId()).ifPresent(error -> repeated.put(test, error));
     RunningTests.started(test.getUniqueId());
     checksAtLastStart = RunningTests.checks();
   }
@@ -65,14 +71,13 @@ final class TestTracker implements TestExecutionListener {
 
     String name = nameOf(test);
     try {
+      Optional<AssertionError> earlier = Optional.ofNullable(repeated.remove(test));
       result
           .getThrowable()
           .flatMap(FailedTests::findingIn)
           .ifPresent(finding -> remember(test, finding));
-      boolean hasFailed = result.getStatus() == TestExecutionResult.Status.FAILED;
-      if (!judge(test, name, result) && !hasFailed) {
-        FailedTests.errorOf(test.getUniqueId())
-            .ifPresent(error -> atEnd.accept(name + ": " + error.getMessage()));
+      if (!judge(test, name, result) && mayCountAsPassed(test, result)) {
+        earlier.ifPresent(error -> atEnd.accept(name + ": " + error.getMessage()));
       }
     } catch (RuntimeException e) {
       reportOnce(e.toString(), name + " cannot be judged: " + e.getMessage());
@@ -80,6 +85,19 @@ final class TestTracker implements TestExecutionListener {
       RunningTests.takeFailures(message -> reportOnce(message, message));
       RunningTests.finished(test.getUniqueId());
     }
+  }
+
+  /**
+   * Returns whether a runner may miss the failure of a repetition. Some releases of Surefire count
+   * a class or a method as flaky if any of its tests or invocations has passed.
+   */
+  private boolean mayCountAsPassed(TestIdentifier test, TestExecutionResult result) {
+    boolean isInvocation =
+        plan.getParent(test).flatMap(TestIdentifier::getSource).orElse(null)
+            instanceof MethodSource;
+    return result.getStatus() != TestExecutionResult.Status.FAILED
+        || test.isContainer()
+        || isInvocation;
   }
 
   /** Judges a test that no extension has judged, and returns whether that fails the run. */
