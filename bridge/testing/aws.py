@@ -16,6 +16,7 @@ from typing import Any
 
 from bridge.store.home.accepted_findings import set_accepted
 
+_SIGKILL = 9  # the module signal lacks it on Windows
 _KILLED = " Its process was killed, as the system does when memory runs out: give the tests more, or use fewer workers."
 
 
@@ -92,7 +93,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
             print(request, file=self._process.stdin, flush=True)
         line = self._process.stdout.readline()
         if not line:
-            cause = _KILLED if self._process.wait() < 0 else ""
+            cause = _KILLED if self._process.wait() == -_SIGKILL else ""
             raise RuntimeError(f"AWS's API for tests has ended.{cause}")
 
         response = json.loads(line)

@@ -104,6 +104,7 @@ def test_a_test_whose_hsm_was_killed_is_told_so(junit, file):
 
     (trace,) = run.traces["Runners$Killed.losesItsHsm"]
     assert "It was killed" in trace.partition("\n")[0]
+    assert "is not closed" not in run.traces["Runners$NextProcess.removesTheFolderOfTheKilledOne"][0]
     assert "hsmbridge has no complete report of this run" in run.errors
 
 

@@ -293,7 +293,17 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     }
   }
 
+  /** Even an HSM whose process has died must leave the JVM to the next class. */
   private void release() {
+    try {
+      giveUpHsm();
+    } finally {
+      OpenHsms.suspendAnnotated();
+      outer.filter(scope -> scope.hsm.isOpen()).ifPresent(Scope::activate);
+    }
+  }
+
+  private void giveUpHsm() {
     if (checkpoint != null) {
       hsm.checkpoints().restore(checkpoint);
     }
@@ -306,8 +316,5 @@ final class Scope implements AutoCloseable, ExtensionContext.Store.CloseableReso
     if (owner == Owner.SPRING) {
       SpringContexts.forgetClosed(outer.isPresent());
     }
-
-    OpenHsms.suspendAnnotated();
-    outer.filter(scope -> scope.hsm.isOpen()).ifPresent(Scope::activate);
   }
 }
