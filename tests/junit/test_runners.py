@@ -99,6 +99,15 @@ def test_a_finding_of_a_pause_fails_the_run_and_no_test(junit, file):
 
 @NEWEST
 @WITH_AND_WITHOUT_FILE
+def test_what_its_class_has_declared_holds_for_a_pause(junit, file):
+    run = junit.run("Pauses$Declaring", "Pauses$First", spring=True, file=file)
+
+    assert run.marks("Pauses$") == {f"{name}.hasTheHsmOfItsBeanAndNoBeanOfOurs": "." for name in ("Declaring", "First")}
+    assert run.end == ""
+
+
+@NEWEST
+@WITH_AND_WITHOUT_FILE
 def test_a_test_whose_hsm_was_killed_is_told_so(junit, file):
     run = junit.run("Runners$Killed", "Runners$NextProcess", file=file)
 

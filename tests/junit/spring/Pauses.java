@@ -1,6 +1,7 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.hsmbridge.junit.CloudHsmTest;
+import io.hsmbridge.junit.ExpectFinding;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
 import java.nio.file.Path;
@@ -125,4 +126,7 @@ final class Pauses {
   @SpringBootTest(classes = FaultyWorker.class)
   @CloudHsmTest
   static class Faulty extends Base {}
+
+  @ExpectFinding(name = "ecdsa-p1363", reason = "The worker probes for it")
+  static class Declaring extends Faulty {}
 }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Provider;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -135,6 +136,20 @@ public final class LocalHsm {
       control().expect(nowExpected);
       expected = nowExpected;
     }
+  }
+
+  /** Adds to those findings, and returns what takes them away again. */
+  public Runnable declareAlso(Map<String, String> alsoAccepted, Map<String, String> alsoExpected) {
+    Map<String, String> wereAccepted = accepted;
+    Map<String, String> wereExpected = expected;
+    declare(union(alsoAccepted, wereAccepted), union(alsoExpected, wereExpected));
+    return () -> declare(wereAccepted, wereExpected);
+  }
+
+  private static Map<String, String> union(Map<String, String> first, Map<String, String> second) {
+    Map<String, String> both = new HashMap<>(first);
+    both.putAll(second);
+    return both;
   }
 
   /**

@@ -23,11 +23,14 @@ final class Interlude {
   /** Puts back what {@link #begin} has displaced; null if it has displaced nothing. */
   private Runnable undo;
 
+  /** Takes the application's declarations off the run's HSM again; null if they are not on it. */
+  private Runnable undeclare;
+
   /**
    * Prepares for one application.
    *
    * @param application the first class that has used it
-   * @param settings those of the class that has used it last
+   * @param settings those of a class that has used it
    */
   Interlude(String application, Optional<LocalHsm> own, Supplier<Settings> settings) {
     this.application = application;
@@ -40,6 +43,8 @@ final class Interlude {
    */
   void begin() {
     synchronized (Scope.class) {
+      declareOnRunHsm();
+
       Optional<LocalHsm> displaced = OpenHsms.current();
       boolean isOfRunningClass = isInForce() && !RunningTests.isPreparing();
       boolean isGone = own.filter(hsm -> !hsm.isOpen()).isPresent();
@@ -59,6 +64,14 @@ final class Interlude {
     }
   }
 
+  /** An HSM of its own keeps the declarations of its last class, but that of the run does not. */
+  private void declareOnRunHsm() {
+    if (own.isEmpty() && undeclare == null && OpenHsms.hasRunHsm()) {
+      undeclare =
+          OpenHsms.ofRun().declareAlso(settings.get().accepted(), settings.get().expected());
+    }
+  }
+
   private boolean isInForce() {
     return OpenHsms.current().filter(hsm -> hsm.kind() != LocalHsm.Kind.OF_RUN).equals(own);
   }
@@ -70,6 +83,10 @@ final class Interlude {
   /** Ends the interlude, if there is one. No test has caused its findings, so they fail the run. */
   void end() {
     synchronized (Scope.class) {
+      if (undeclare != null) {
+        undeclare.run();
+        undeclare = null;
+      }
       if (undo == null) {
         return;
       }

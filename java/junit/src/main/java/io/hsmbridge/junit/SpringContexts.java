@@ -60,14 +60,13 @@ final class SpringContexts implements ContextCustomizerFactory {
   }
 
   /** Part of each other configuration of a run with the file; all are equal. */
-  private record OnRunHsm() implements ContextCustomizer {
+  private record OnRunHsm(LoginMode mode) implements ContextCustomizer {
     @Override
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-      Supplier<Settings> settings = () -> Settings.ofRun(LoginMode.PROGRAM);
-      watch(
-          context,
-          new Interlude(configuration.getTestClass().getName(), Optional.empty(), settings));
+      Class<?> first = configuration.getTestClass();
+      Settings settings = Settings.of(mode, fromOutside(first)).orElse(Settings.ofRun(mode));
+      watch(context, new Interlude(first.getName(), Optional.empty(), () -> settings));
     }
   }
 
@@ -146,7 +145,7 @@ final class SpringContexts implements ContextCustomizerFactory {
     if (own.isPresent()) {
       return new Customizer(mode, own.get().shape());
     }
-    return mode == LoginMode.PROGRAM ? new OnRunHsm() : null;
+    return mode == LoginMode.PROGRAM ? new OnRunHsm(mode) : null;
   }
 
   private static List<Class<?>> fromOutside(Class<?> type) {
