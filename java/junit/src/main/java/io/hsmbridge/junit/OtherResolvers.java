@@ -21,11 +21,16 @@ import org.junit.platform.commons.support.ReflectionSupport;
  */
 final class OtherResolvers {
 
+  /** This annotation came with JUnit 5.11. */
+  private static final boolean IS_JUNIT_5_10 =
+      ReflectionSupport.tryToLoadClass("org.junit.jupiter.api.AutoClose").toOptional().isEmpty();
+
   private OtherResolvers() {}
 
   /** Returns whether a resolver that is not hsmbridge's supports a parameter. */
   static boolean supply(ParameterContext parameter, ExtensionContext context) {
-    return Stream.concat(registered(context), ofInvocation(context))
+    return Stream.concat(
+            registered(context), IS_JUNIT_5_10 ? ofInvocation(context) : Stream.empty())
         .filter(each -> each instanceof ParameterResolver && !(each instanceof JudgingExtension))
         .anyMatch(each -> ((ParameterResolver) each).supportsParameter(parameter, context));
   }
