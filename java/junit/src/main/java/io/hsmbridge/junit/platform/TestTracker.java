@@ -164,7 +164,7 @@ final class TestTracker implements TestExecutionListener {
                     parent.getSource().orElse(null) instanceof ClassSource outer
                         && outer.getClassName().equals(type.getClassName()))
             .map(this::rawNameOf);
-    if (around.isEmpty() && test.isContainer()) {
+    if (around.isEmpty() && !test.isTest()) {
       return type.getClassName();
     }
     return around.orElse(type.getClassName()) + " > " + test.getDisplayName();
