@@ -158,7 +158,7 @@ def test_java_uses_the_names_of_the_table_of_findings():
     texts = {
         name
         for source in sources
-        if re.search("inding|observer", source)
+        if re.search("inding|observer|notInAws", source)
         for name in re.findall(r'"([a-z][a-z\d-]+)"', source)
     }
     named = {name for name in texts if "-" in name or name in FINDINGS} - set(Request)
