@@ -138,7 +138,7 @@ public final class LocalHsm {
     }
   }
 
-  /** Adds to those findings, and returns what takes them away again. */
+  /** Accepts and expects further findings, and returns what takes them away again. */
   public Runnable declareAlso(Map<String, String> alsoAccepted, Map<String, String> alsoExpected) {
     Map<String, String> wereAccepted = accepted;
     Map<String, String> wereExpected = expected;

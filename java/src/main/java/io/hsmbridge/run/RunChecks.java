@@ -76,8 +76,8 @@ public final class RunChecks {
       return FailedTests.newError(failure.text(), null);
     }
 
-    // The caller may be a test of any framework, so it gets only the widest form.
-    List<Form> forms = Form.allOf(hsm.mode());
-    return failure.asError(forms.subList(forms.size() - 1, forms.size()), null);
+    // The caller may be a test of any framework, and the file applies to all of them.
+    Form form = hsm.mode() == LoginMode.PROGRAM ? Form.FILE : Form.ANNOTATIONS;
+    return failure.asError(List.of(form), null);
   }
 }

@@ -108,6 +108,7 @@ public interface TestHsm {
    * Fails if a program has done something that would fail in production, on this HSM or with {@link
    * TemporaryHsm#aws()}. Call it after each test where nothing else does, as with TestNG. Each call
    * judges what has happened since the last one, and begins a new test for {@link #operations}.
+   * With {@code hsmbridge-junit}, it also fails if this JVM repeats a test that had a finding.
    *
    * @throws AssertionError with the findings and their remedies
    */
