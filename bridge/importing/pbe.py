@@ -16,11 +16,7 @@ from Cryptodome.Cipher import AES, ARC2, ARC4, DES, DES3
 from Cryptodome.Util.Padding import unpad
 
 from bridge.der import SEQUENCE, algorithm, items, length_of, octets, to_der
-
-# The purposes of derived bytes (RFC 7292, appendix B.3).
-_KEY = 1
-_IV = 2
-_MAC = 3
+from bridge.importing.pkcs12_kdf import IV, KEY, MAC, derive
 
 _MAX_ITERATIONS = 10_000_000
 _MAX_MEMORY = 1 << 28
@@ -157,8 +153,8 @@ def decrypt(scheme: bytes, data: bytes, password: str) -> bytes:
         iv = derived[8:16]
     else:
         decipher, length = _PKCS12[name]
-        key = derive(hashlib.sha1, _KEY, password, salt, iterations, length)
-        iv = derive(hashlib.sha1, _IV, password, salt, iterations, 8)
+        key = derive(hashlib.sha1, KEY, password, salt, iterations, length)
+        iv = derive(hashlib.sha1, IV, password, salt, iterations, 8)
     return decipher(key, iv, data)
 
 
@@ -181,45 +177,15 @@ def verify_mac(mac: bytes, content: bytes, password: str) -> bool:
         if optional:
             iterations = _check_iterations(*optional)
         key_length = hashlib.new(digest).digest_size
-        key = derive(getattr(hashlib, digest), _MAC, password, octets(mac_salt), iterations, key_length)
+        key = derive(getattr(hashlib, digest), MAC, password, octets(mac_salt), iterations, key_length)
         computed = hmac.digest(key, content, digest)
     else:
         raise Unsupported(name)
     return hmac.compare_digest(computed, octets(expected))
 
 
-def derive(digest: Any, purpose: int, password: str, salt: bytes, iterations: int, length: int) -> bytes:
-    """Derive bytes from a password (RFC 7292, appendix B.2). ``digest`` is a constructor of :mod:`hashlib`."""
-    block = digest().block_size
-    blocks = _fill_blocks(salt, block) + _fill_blocks(password.encode("utf-16-be", "surrogatepass"), block)
-
-    result = b""
-    while len(result) < length:
-        part = digest(bytes([purpose]) * block + blocks).digest()
-        for _ in range(iterations - 1):
-            part = digest(part).digest()
-        result += part
-
-        addend = int.from_bytes((part * block)[:block]) + 1
-        blocks = b"".join(_add(blocks[at : at + block], addend) for at in range(0, len(blocks), block))
-    return result[:length]
-
-
-def _add(block: bytes, addend: int) -> bytes:
-    """Add a number to a block, and drop the carry."""
-    total = int.from_bytes(block) + addend
-    modulus = 1 << 8 * len(block)
-    return (total % modulus).to_bytes(len(block))
-
-
 def _utf_8(password: str) -> bytes:
     return password.removesuffix("\0").encode(errors="surrogateescape")
-
-
-def _fill_blocks(data: bytes, block: int) -> bytes:
-    """Repeat data up to a whole number of blocks."""
-    count = (len(data) + block - 1) // block
-    return (data * block)[: count * block]
 
 
 def _decrypt_pbes2(parameters: bytes, data: bytes, password: str) -> bytes:

@@ -23,8 +23,9 @@ from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.private_files import replace_file
 from bridge.store.home.creation import create_home, staged_home
 from bridge.store.home.probed_findings import write_probed
-from bridge.twin.certificates import KEYSTORE, keystore_file
+from bridge.twin.certificates import KEYSTORE
 from bridge.twin.keys import keys_with_values
+from bridge.twin.keystore_file import keystore_file
 from bridge.twin.plan import Plan
 from bridge.twin.summary import log_line
 

@@ -1,6 +1,5 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.LoginMode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 

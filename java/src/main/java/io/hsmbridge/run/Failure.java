@@ -1,8 +1,5 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.LoginMode;
-import io.hsmbridge.context.Switches;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.engine.RefusalTexts;
 import java.util.ArrayList;
 import java.util.List;

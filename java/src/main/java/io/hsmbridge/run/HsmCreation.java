@@ -1,8 +1,5 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.Shape;
-import io.hsmbridge.context.Switches;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.locate.Locator;
 import java.io.IOException;
 import java.nio.file.Files;

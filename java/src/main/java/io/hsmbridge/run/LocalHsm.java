@@ -1,8 +1,6 @@
 package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
-import io.hsmbridge.context.LoginMode;
-import io.hsmbridge.context.Shape;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
 import java.io.IOException;

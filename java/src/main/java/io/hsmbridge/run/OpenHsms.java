@@ -1,9 +1,6 @@
 package io.hsmbridge.run;
 
 import io.hsmbridge.context.JvmWide;
-import io.hsmbridge.context.LoginMode;
-import io.hsmbridge.context.Shape;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.locate.Locator;
 import io.hsmbridge.run.LocalHsm.Kind;
 import java.io.IOException;

@@ -1,8 +1,6 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
-import io.hsmbridge.context.TestProperties;
 import java.security.Security;
 import java.util.Map;
 import java.util.Optional;

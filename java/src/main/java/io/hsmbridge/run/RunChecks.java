@@ -1,6 +1,5 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.run.Failure.Form;
 import java.io.IOException;

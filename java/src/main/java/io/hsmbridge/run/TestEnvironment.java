@@ -2,7 +2,6 @@ package io.hsmbridge.run;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.context.JvmWide;
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.locate.ClusterConfig;

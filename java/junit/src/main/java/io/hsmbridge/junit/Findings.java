@@ -1,8 +1,8 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.Failure.Form;
+import io.hsmbridge.run.LoginMode;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;

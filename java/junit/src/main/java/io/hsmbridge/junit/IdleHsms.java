@@ -1,9 +1,9 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.Shape;
 import io.hsmbridge.fixture.Fixtures;
 import io.hsmbridge.run.LocalHsm;
 import io.hsmbridge.run.OpenHsms;
+import io.hsmbridge.run.Shape;
 import java.util.HashMap;
 import java.util.Map;
 

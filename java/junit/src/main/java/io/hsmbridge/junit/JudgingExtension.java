@@ -1,8 +1,8 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.OpenHsms;
 import java.lang.reflect.Method;
 import java.security.NoSuchProviderException;

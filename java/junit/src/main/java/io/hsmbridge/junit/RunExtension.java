@@ -1,6 +1,6 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.LoginMode;
+import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;

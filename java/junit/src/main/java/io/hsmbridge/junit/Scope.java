@@ -1,11 +1,11 @@
 package io.hsmbridge.junit;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.fixture.Fixtures;
 import io.hsmbridge.run.Checkpoints;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.OpenHsms;
 import io.hsmbridge.run.RunChecks;
 import java.util.ArrayList;

@@ -3,11 +3,11 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 import static org.junit.platform.commons.support.AnnotationSupport.findRepeatableAnnotations;
 
-import io.hsmbridge.context.LoginMode;
-import io.hsmbridge.context.Shape;
-import io.hsmbridge.context.Switches;
-import io.hsmbridge.context.TestProperties;
 import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.LoginMode;
+import io.hsmbridge.run.Shape;
+import io.hsmbridge.run.Switches;
+import io.hsmbridge.run.TestProperties;
 import java.lang.reflect.AnnotatedElement;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

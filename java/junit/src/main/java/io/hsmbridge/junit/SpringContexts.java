@@ -3,13 +3,13 @@ package io.hsmbridge.junit;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotatedMethods;
 import static org.junit.platform.commons.support.AnnotationSupport.findAnnotation;
 
-import io.hsmbridge.context.LoginMode;
-import io.hsmbridge.context.Shape;
 import io.hsmbridge.fixture.Fixtures;
 import io.hsmbridge.run.Checkpoints;
 import io.hsmbridge.run.Failure;
 import io.hsmbridge.run.LocalHsm;
+import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.OpenHsms;
+import io.hsmbridge.run.Shape;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.LoginMode;
+import io.hsmbridge.run.LoginMode;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestPlan;
 

@@ -1,7 +1,7 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.fixture.ProviderJar;
+import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.TestLocator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -1,8 +1,8 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.RunChecks;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.hsmbridge.junit.platform;
 
-import io.hsmbridge.context.LoginMode;
 import io.hsmbridge.context.RunningTests;
 import io.hsmbridge.run.FailedTests;
 import io.hsmbridge.run.Failure;
+import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.RunChecks;
 import io.hsmbridge.text.Quoting;
 import java.util.HashSet;

@@ -1,4 +1,4 @@
-package io.hsmbridge.context;
+package io.hsmbridge.run;
 
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Spellings;

@@ -1,5 +1,6 @@
-package io.hsmbridge.context;
+package io.hsmbridge.run;
 
+import io.hsmbridge.context.JvmWide;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Text;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.hsmbridge.context;
+package io.hsmbridge.run;
 
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.hsmbridge.context;
+package io.hsmbridge.run;
 
 /** Who registers the provider and logs in. Whoever a runner or a provider calls passes it on. */
 public enum LoginMode {
