@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
 from bridge.cluster.rates import try_add_load
@@ -18,6 +18,7 @@ from bridge.engine.operations.new_keys import work_of
 from bridge.pkcs11 import certificates
 from bridge.pkcs11.attribute_tables import DOUBTFUL_READS, Call, findings_in, is_readable, kind_of
 from bridge.pkcs11.attributes import attribute_name, engine_template, long_bytes, parse_long, read_attribute
+from bridge.pkcs11.constants import Cka
 from bridge.pkcs11.key_components import import_template
 from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.program_state import active_error, inactive_error, map_codes
@@ -27,6 +28,7 @@ _PRIVATE_KEY_CODES = {ReturnCode.KEY_SIZE_RANGE: ReturnCode.FUNCTION_FAILED}
 _FOREIGN_HANDLE = "foreign-handle-read"  # the row for calls that do not use the key
 # Seconds before each retry of a throttled call. AWS publishes none; together these outlast the slowest rate.
 _CERTIFICATE_PAUSES = (0.15, 0.3, 0.6)
+_OF_A_LISTING = {Cka.CLASS, Cka.TOKEN, Cka.CERTIFICATE_TYPE}  # a search by these finds all objects of a class
 
 
 class ObjectCalls(KeyCalls):
@@ -91,7 +93,7 @@ class ObjectCalls(KeyCalls):
             return
 
         try:
-            self._session.record_finding("certificate-rate", use)
+            self._session.record_finding("certificate-rate", use if self._retries else f"{use} without retries")
         except HsmError:
             if not self._retries:
                 raise
@@ -149,6 +151,8 @@ class ObjectCalls(KeyCalls):
         requested = [number for number in numbers if isinstance(number, int)]
         if (certificate := self._certificate(handle)) is not None:
             self._use_certificates("read")
+            if Cka.VALUE in requested:
+                self._note(Request.ATTRIBUTES, hash((handle, *requested)), "C_GetAttributeValue")
             return [certificates.read_attribute(certificate, number) for number in requested]
 
         attributes = self._key_attributes(handle, _FOREIGN_HANDLE)
@@ -224,6 +228,23 @@ class ObjectCalls(KeyCalls):
             self._keys.handles.update(keys)
             found += keys
         state.found = found
+
+        if wanted.keys() <= _OF_A_LISTING:
+            if wanted.get(Cka.CLASS) == long_bytes(ObjectClass.PRIVATE_KEY):
+                state.private_keys = found
+            elif certificates.is_certificate(wanted) and state.private_keys:
+                self._note_hidden_keys(state.private_keys)
+
+    def _note_hidden_keys(self, keys: Sequence[int]) -> None:
+        """Record why SunPKCS11 misses a key. It lists private keys, then certificates, and joins them by their IDs."""
+        if not self._stores_certificates:
+            self._session.record_finding("certificate-storage-off")
+            return
+
+        certified = {each.id for each in self._session.certificates()} - {b""}
+        with suppress(HsmError):  # another program has just deleted a key
+            if any(self._session.attributes(key)[Attribute.ID] not in certified for key in keys):
+                self._session.record_finding("key-without-certificate")
 
     def _find_keys(self, template: Mapping[int, object]) -> list[int]:
         try:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -69,6 +69,7 @@ class SessionState:
     key: int = 0  # the handle of the last key
     key_attributes: Attributes | None = None  # of that key; only its type and size are read, which never change
     found: list[int] | None = None  # the remaining results of a search
+    private_keys: Sequence[int] = ()  # the results of its last search for all of them
     keys: set[int] = field(default_factory=set)  # the session keys that it has created
 
 

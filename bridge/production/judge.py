@@ -9,6 +9,7 @@ from typing import NamedTuple, NotRequired, TypedDict
 
 from bridge.engine.findings.ivs import HAS_NO_IV
 from bridge.engine.findings.observations import PROBED, SET_UP, Observation, Outcome
+from bridge.engine.findings.rules.pkcs11 import RETRIED_READ
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
 from bridge.production.declarations import ACCEPTED, EXPECTED, TESTED_ALGORITHM
@@ -210,6 +211,9 @@ def _ruling(conclusion: Observation, declared: str, *, is_seen_refused: bool) ->
         # The team has chosen the type and mode, while a setting of production may differ from the test's.
         return _CERTAIN_REFUSAL if conclusion.detail == FORBIDDEN else _POSSIBLE_REFUSAL
     if rule.name == "attributes-for-each-operation" and conclusion.place.startswith(_LIBRARIES):
+        return _RULINGS[Effect.TELL]
+    if rule.name == "certificate-rate" and (conclusion.detail, conclusion.outcome) == (RETRIED_READ, Outcome.DONE):
+        # SunPKCS11 exceeds the rate whenever it loads a keystore. Reading for each operation is a habit.
         return _RULINGS[Effect.TELL]
     if conclusion.detail == HAS_NO_IV:
         return _RULINGS[Effect.TELL]  # no provider could decrypt it, so the program drops it, as a health check does

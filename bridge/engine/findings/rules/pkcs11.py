@@ -9,6 +9,9 @@ _TABLES = guide("pkcs11-attributes-interpreting")
 # What a probe measured on hsm2m.medium with client SDK 5.18.
 _PROBE = "https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm"
 
+RETRIED_READ = "read"
+"""The detail of ``certificate-rate`` for a read that the library would try again."""
+
 RULES = (
     FindingRule(
         name="pkcs11-oaep-two-hashes",
@@ -233,6 +236,25 @@ RULES = (
         source=guide("pkcs11-certificate-storage"),
     ),
     FindingRule(
+        name="certificate-storage-off",
+        effect=Effect.TELL,
+        evidence=Evidence.DOCUMENTED,
+        use="lists certificates while their storage is off, so SunPKCS11's keystore shows none of its private keys",
+        at_aws="the same, because the storage is off by default",
+        remedy="Turn it on in production, and add `configure-pkcs11 = --enable-certificate-storage` "
+        "to `hsmbridge.properties`",
+        source=guide("pkcs11-certificate-storage"),
+    ),
+    FindingRule(
+        name="key-without-certificate",
+        effect=Effect.TELL,
+        evidence=Evidence.INFERRED,
+        use="lists certificates, and has a private key with no certificate of its ID, which SunPKCS11's keystore hides",
+        at_aws="the same; an hsm1.medium stores no certificates",
+        remedy="Give the pair an ID and a certificate; in `hsmbridge.properties`, `certificate.LABEL = id=0x01`",
+        source=guide("pkcs11-certificate-storage"),
+    ),
+    FindingRule(
         name="key-wrap-mapping",
         effect=Effect.NEED,
         evidence=Evidence.INFERRED,
@@ -246,7 +268,7 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use=f"reads more than {limits.CERTIFICATE_RATES['read']} certificates a second on an HSM, "
         "or writes more than one",
-        at_aws="the library waits and tries again, then FUNCTION_FAILED",
+        at_aws="since 5.18, the library waits and tries again, then FUNCTION_FAILED; a retried read is only a note",
         remedy="Read each once, and cache it",
         source=guide("pkcs11-certificate-storage-limits"),
         code=ReturnCode.FUNCTION_FAILED,
