@@ -22,11 +22,42 @@ public final class CommandLauncher {
   private static final String HOME = "HSMBRIDGE_HOME";
   private static final Pattern DOWNLOADED = Pattern.compile("[/\\\\]\\.(m2|gradle)[/\\\\]");
 
+  /** They open the key files of a twin. The command hides its variables from other programs. */
+  private static final List<String> KEY_FILE_PASSWORDS =
+      List.of("HSMBRIDGE_SOURCE_PASSWORD", "HSMBRIDGE_KEY_PASSWORD");
+
+  /** ERROR_ACCESS_DISABLED_BY_POLICY of Windows, as the JDK reports it in any language. */
+  private static final String BLOCKED_BY_POLICY = "CreateProcess error=1260,";
+
+  private static final String APPLOCKER_REMEDY =
+      "AppLocker or another policy forbids programs in that folder. Ask your administrator for a"
+          + " folder of your own in which programs and DLLs may run, and name it in HSMBRIDGE_CACHE"
+          + " or -Dhsmbridge.cache. Or use hsmbridge-testcontainers";
+
   private CommandLauncher() {}
 
-  /** Starts the command with pipes for all three streams. */
-  public static Process startWithPipes(String... arguments) throws IOException {
-    return start(Home.find(), Redirect.PIPE, Redirect.PIPE, Redirect.PIPE, arguments);
+  /** Starts the command with pipes for all three streams. It must end with this JVM. */
+  public static Process startForTests(String... arguments) throws IOException {
+    ProcessBuilder builder = builder(Home.find(), arguments);
+    for (String name : KEY_FILE_PASSWORDS) {
+      if (System.getenv(name) != null) {
+        builder.environment().put(name, System.getenv(name));
+      }
+    }
+
+    File temporary = new File(System.getProperty("java.io.tmpdir", ""));
+    if (temporary.isDirectory() && temporary.canWrite() && !isUsual(temporary)) {
+      builder.environment().put("TMPDIR", temporary.getAbsolutePath());
+    }
+    return start(builder);
+  }
+
+  /** Returns whether nobody has chosen this temporary folder; the variable TMPDIR then decides. */
+  private static boolean isUsual(File temporary) {
+    if (SystemText.isWindows()) {
+      return temporary.equals(new File(String.valueOf(System.getenv("TMP"))));
+    }
+    return temporary.getPath().matches("/tmp|/var/folders/[^/]+/[^/]+/T");
   }
 
   /**
@@ -44,6 +75,11 @@ public final class CommandLauncher {
   static Process start(
       Home home, Redirect input, Redirect output, Redirect error, String... arguments)
       throws IOException {
+    return start(
+        builder(home, arguments).redirectInput(input).redirectOutput(output).redirectError(error));
+  }
+
+  private static ProcessBuilder builder(Home home, String... arguments) throws IOException {
     Path program = CommandFinder.find(home);
     if (program == null) {
       throw CommandFinder.notFound(null);
@@ -52,8 +88,10 @@ public final class CommandLauncher {
     ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(CommandLine.of(program)));
     builder.command().addAll(List.of(arguments));
     setVariables(builder.environment(), home);
+    return builder;
+  }
 
-    builder.redirectInput(input).redirectOutput(output).redirectError(error);
+  private static Process start(ProcessBuilder builder) throws IOException {
     // Older JDKs wait for the process in a new thread, which must not keep the application's class
     // loader alive.
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -61,12 +99,20 @@ public final class CommandLauncher {
     try {
       return builder.start();
     } catch (IOException e) {
-      throw CommandFinder.isProgram(program)
-          ? new IOException(program + " cannot be started: " + e.getMessage(), e)
-          : CommandFinder.notFound(e);
+      throw startFailure(Path.of(builder.command().get(0)), e);
     } finally {
       Thread.currentThread().setContextClassLoader(loader);
     }
+  }
+
+  static IOException startFailure(Path program, IOException cause) {
+    String message = program + " cannot be started: " + cause.getMessage();
+    if (message.contains(BLOCKED_BY_POLICY)) {
+      return new IOException(message + ". " + APPLOCKER_REMEDY, cause);
+    }
+    return CommandFinder.isProgram(program)
+        ? new IOException(message, cause)
+        : CommandFinder.notFound(cause);
   }
 
   private static void setVariables(Map<String, String> environment, Home home) {
