@@ -28,7 +28,8 @@ MUTATE ?= $(patsubst %,bridge/engine/model/%.py,objects passwords quorum templat
 		importing lockout login masking new_keys quorum search sharing usage users wrapping)
 MUTANT_TESTS ?= tests/engine tests/matrix tests/cluster/test_availability_at_use.py tests/cluster/test_session.py
 # The files of tests/benchmarks but those that need moto, Podman, Maven or an earlier commit.
-BENCH ?= provider pkcs11 client_tree heavy_work counters slow_inputs xks growth further_tests twin first_test
+BENCH ?= provider pkcs11 client_tree heavy_work counters slow_inputs xks growth further_tests twin first_test \
+	declared_keys
 ENGINE ?= docker
 WYCHEPROOF_DIR ?= tests/vectors/wycheproof
 

@@ -8,6 +8,8 @@ from typing import TypeVar
 
 _Name = TypeVar("_Name", bound=str)
 
+_MAX_COMPARED = 64  # a longer text is no misspelt name
+
 
 def plain(name: str) -> str:
     """Return what all spellings of a name share."""
@@ -17,3 +19,11 @@ def plain(name: str) -> str:
 def member_of(members: Iterable[_Name], text: str) -> _Name | None:
     """Return the member that a text names in any spelling; None if it names none."""
     return next((member for member in members if plain(member) == plain(text)), None)
+
+
+def nearest(text: str, names: Iterable[_Name]) -> _Name:
+    """Return the name that ends with a text, or else the one that is most like it."""
+    from difflib import SequenceMatcher  # only a mistake needs it
+
+    given = plain(text[:_MAX_COMPARED])
+    return max(names, key=lambda name: (plain(name).endswith(given), SequenceMatcher(None, given, plain(name)).ratio()))

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.asymmetric.types import PrivateKeyTypes
+from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes, PrivateKeyTypes
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
@@ -32,7 +32,7 @@ class Issuer:
         key = new_key()
         # Clients could mistake two CAs of one name for each other.
         name = f"{title} {secrets.token_hex(4)}"
-        builder = _certificate(name, key.public_key(), now, now + _CA_LIFE, ca=True)
+        builder = _certificate(_common_name(name), key.public_key(), now, now + _CA_LIFE, _usage(ca=True))
         certificate = builder.issuer_name(_common_name(name)).sign(key, SHA256())
         return cls(certificate, key)
 
@@ -40,18 +40,26 @@ class Issuer:
         self, name: str, key: ec.EllipticCurvePublicKey, now: datetime, hosts: x509.SubjectAlternativeName | None = None
     ) -> x509.Certificate:
         """Sign a client certificate, or a server certificate if there are ``hosts``."""
+        extensions: list[x509.ExtensionType] = [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH])]
+        if hosts:
+            extensions = [x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), hosts]
+        return self.sign(_common_name(name), key, now, _usage(ca=False), extensions)
+
+    def sign(
+        self,
+        subject: x509.Name,
+        key: CertificatePublicKeyTypes,
+        now: datetime,
+        usage: x509.KeyUsage,
+        extensions: Iterable[x509.ExtensionType],
+    ) -> x509.Certificate:
+        """Sign a certificate for a key of any type; the further extensions are not critical."""
         # OpenSSL would blame the wrong certificate, if one were valid for longer than its CA.
         end = min(now + _LEAF_LIFE, self.certificate.not_valid_after_utc)
-        purpose = ExtendedKeyUsageOID.SERVER_AUTH if hosts else ExtendedKeyUsageOID.CLIENT_AUTH
 
-        builder = (
-            _certificate(name, key, now, end, ca=False)
-            .issuer_name(self.certificate.subject)
-            .add_extension(x509.ExtendedKeyUsage([purpose]), critical=False)
-            .add_extension(self._identifier(), critical=False)
-        )
-        if hosts:
-            builder = builder.add_extension(hosts, critical=False)
+        builder = _certificate(subject, key, now, end, usage).issuer_name(self.certificate.subject)
+        for extension in (self._identifier(), *extensions):
+            builder = builder.add_extension(extension, critical=False)
         return builder.sign(self.key, SHA256())
 
     def revocations(
@@ -93,11 +101,8 @@ def private_pem(key: PrivateKeyTypes) -> bytes:
     return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
-def _certificate(
-    name: str, key: ec.EllipticCurvePublicKey, now: datetime, end: datetime, *, ca: bool
-) -> x509.CertificateBuilder:
-    path_length = 0 if ca else None
-    usage = x509.KeyUsage(
+def _usage(*, ca: bool) -> x509.KeyUsage:
+    return x509.KeyUsage(
         digital_signature=not ca,
         content_commitment=False,
         key_encipherment=False,
@@ -109,9 +114,15 @@ def _certificate(
         decipher_only=False,
     )
 
+
+def _certificate(
+    subject: x509.Name, key: CertificatePublicKeyTypes, now: datetime, end: datetime, usage: x509.KeyUsage
+) -> x509.CertificateBuilder:
+    ca = usage.key_cert_sign
+    path_length = 0 if ca else None
     return (
         x509.CertificateBuilder()
-        .subject_name(_common_name(name))
+        .subject_name(subject)
         .public_key(key)
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - _SKEW)

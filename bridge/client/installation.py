@@ -103,6 +103,10 @@ class Installation:
         mode = _SHARED_FILE if self.is_shared else _READABLE
         self._write(path.relative_to(self.prefix), content, mode)
 
+    def link_library(self, path: Path) -> None:
+        """Give the PKCS#11 library a further name in etc/; see :meth:`write_setting`."""
+        self._link(str(path.relative_to(self.prefix)), f"../lib/{build.TREE_MODULE.name}")
+
     @contextmanager
     def writing(self) -> Iterator[None]:
         """Turn an OSError of the block into ``FUNCTION_FAILED``."""

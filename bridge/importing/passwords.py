@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import unicodedata
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from typing import TypeVar
 
@@ -57,9 +57,10 @@ class Passwords:
 
     other_way = ""
 
-    def __init__(self, file_password: str | None, origin: str = "") -> None:
-        """Without ``file_password``, a subclass gets it when it is first needed."""
+    def __init__(self, file_password: str | None, origin: str = "", of_keys: Sequence[str] = ()) -> None:
+        """Without ``file_password``, a subclass gets it when it is first needed. ``of_keys`` are tried too."""
         self._file_password = file_password
+        self._of_keys = of_keys
         self.origin = origin
 
     def file_password(self) -> str:
@@ -88,4 +89,4 @@ class Passwords:
         raise WrongPassword(alias)
 
     def _candidates(self, alias: str) -> Iterator[str]:
-        yield from dict.fromkeys([self.file_password(), *passwords_in(KEY_PASSWORD), ""])
+        yield from dict.fromkeys([self.file_password(), *self._of_keys, *passwords_in(KEY_PASSWORD), ""])

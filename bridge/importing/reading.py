@@ -27,7 +27,9 @@ _HEXADECIMAL = re.compile(rb"(0[xX])?[0-9a-fA-F\s:]+")
 
 
 class LockedKey(HsmError):
-    """The password opens the file, but not one of its keys."""
+    """The password opens the file, but not its key with the ``alias``."""
+
+    alias = ""
 
 
 def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
@@ -58,12 +60,14 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
         raise unreadable(path, str(error)) from None
     except WrongPassword as error:
         if error.alias:
-            raise LockedKey(
+            locked = LockedKey(
                 ReturnCode.PIN_INCORRECT,
                 f"The password for {path} does not open its key {error.alias!r}: "
                 f"put the passwords of such keys into HSMBRIDGE_KEY_PASSWORD, one per line.{passwords.other_way} "
                 "Nothing was changed.",
-            ) from None
+            )
+            locked.alias = error.alias
+            raise locked from None
         raise HsmError(
             ReturnCode.PIN_INCORRECT,
             f"Wrong password for {path}, or the file is damaged.{passwords.origin}{error.remedy} Nothing was changed.",

@@ -8,6 +8,7 @@ from typing import Annotated, TypedDict
 class Shape(TypedDict, total=False):
     """The options with their help; :class:`TemporaryHsm` applies them."""
 
+    properties: Annotated[str | Path, "a file hsmbridge.properties, which the other options override"]
     hsm_type: Annotated[str, "hsm2m.medium or hsm1.medium"]
     mode: Annotated[str, "fips or non-fips"]
     hsms: Annotated[int | str, "how many HSMs a cluster has"]

@@ -16,9 +16,10 @@ from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
 from bridge.engine.findings.observations import Observation
 from bridge.engine.model.users import FIRST_ADMIN
-from bridge.installation import require_unix
 from bridge.production.report_file import JsonObservations, observations_as_json
+from bridge.properties.reading import read_properties
 from bridge.system.files import make_private_folder
+from bridge.testing.client_files import ClientFiles
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.fixture_options import Shape
 from bridge.testing.key_operations import KeyOperations
@@ -28,6 +29,7 @@ from bridge.testing.temporary_folder import TemporaryFolder
 from bridge.typing_override import override
 
 if TYPE_CHECKING:
+    from bridge.client.machine_files import Files
     from bridge.testing.network_access import Endpoint
 
 
@@ -47,12 +49,13 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         """Create the HSM inside ``folder``, by default in the system's temporary folder.
 
         Args:
-            users: crypto users with their test passwords; the first one becomes ``user``.
+            users: crypto users with their passwords, after those of the properties; the first one becomes ``user``.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value; and as :func:`fill_home`.
         """
-        users = users or {}
+        self.properties = read_properties(shape.get("properties"))
+        users = {**self.properties.logins, **(users or {})}
         password = secrets.token_hex(12)
         self.password = next(iter(users.values()), password)
         self.admin_password = secrets.token_hex(12)
@@ -105,10 +108,16 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     @property
     def pkcs11_library(self) -> Path:
         """A PKCS#11 library that reaches this HSM, whatever the variables say. Windows has none."""
-        require_unix()
-        from bridge.testing.pkcs11_library import install_library
+        return self._client.library
 
-        return install_library(self.home, lambda: self._endpoint)
+    @cached_property
+    def files(self) -> Files:
+        """The machine's files, if the properties ask for them. The first read puts them at their chosen paths."""
+        return self._client.files(self.properties, at_chosen_paths=True)
+
+    @cached_property
+    def _client(self) -> ClientFiles:
+        return self._open.enter_context(closing(ClientFiles(self.home, lambda: self._endpoint)))
 
     def reset(self) -> None:
         """Make the HSM as it was when it was new. Sessions stay logged in; see :class:`Checkpoints` for details."""

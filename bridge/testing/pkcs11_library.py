@@ -3,33 +3,83 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+import os
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 from bridge.client.configuration import default_logging
 from bridge.client.installation import Installation
+from bridge.client.machine_files import read_options
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine import HsmError, ReturnCode
-from bridge.locate.config_check import Entry
-from bridge.locate.config_file import ConfigFile
 from bridge.pkcs11.build import TREE_MODULE
-from bridge.store.disk.layout import CONFIG_FILE
+from bridge.runtime import runtime_folder
+from bridge.store.disk.private_files import make_folder
 from bridge.testing.network_access import Endpoint
+from bridge.testing.temporary_folder import TemporaryFolder
 
 _CLIENT = "client"
 
 
-def install_library(home: Path, open_endpoint: Callable[[], Endpoint]) -> Path:
-    """Return a PKCS#11 library that reaches an HSM without any variable; the first call makes its client tree.
+@contextmanager
+def folder_for_programs(home: Path) -> Iterator[Path]:
+    """Yield the home; or, if that is mounted noexec, a temporary folder in hsmbridge's cache.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if the cache cannot be written, or is mounted noexec too.
+    """
+    if _runs_programs(home):
+        yield home
+        return
+
+    cache = _cache()
+    refusal = HsmError(
+        ReturnCode.FUNCTION_FAILED,
+        f"The PKCS#11 library can run neither in {home.parents[1]}, which is mounted noexec, nor in {cache}. "
+        "Name a writable folder that lets programs run in -Djava.io.tmpdir or TMPDIR.",
+    )
+    try:
+        make_folder(cache)
+        folder = TemporaryFolder(cache)
+    except OSError:
+        raise refusal from None
+
+    with closing(folder):
+        if not _runs_programs(folder.path):
+            raise refusal
+        yield folder.path
+
+
+def _runs_programs(folder: Path) -> bool:
+    sample = folder / "sample-program"
+    sample.touch(0o700)
+    try:
+        return os.access(sample, os.X_OK)
+    finally:
+        sample.unlink()
+
+
+def _cache() -> Path:
+    """Return the folder into which the provider has unpacked this runtime, or else the user's cache."""
+    runtime = runtime_folder()
+    if runtime and os.access(runtime.parent, os.W_OK):
+        return runtime.parent
+
+    from platformdirs import user_cache_path
+
+    return user_cache_path("hsmbridge")
+
+
+def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoint]) -> Path:
+    """Make a client tree in a folder, and return its PKCS#11 library, which reaches an HSM without any variable.
 
     Raises:
         HsmError: ``FUNCTION_FAILED`` if this installation has no library; and as ``open_endpoint``.
-        OSError: if the home cannot be written.
+        OSError: if the folder cannot be written.
     """
-    tree = Tree(home / _CLIENT)
+    tree = Tree(folder / _CLIENT)
     library = tree.root / "lib" / TREE_MODULE.name
-    if library.exists():
-        return library
     if not TREE_MODULE.exists():
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
@@ -39,18 +89,13 @@ def install_library(home: Path, open_endpoint: Callable[[], Endpoint]) -> Path:
 
     endpoint = open_endpoint()
     server = {"hostname": endpoint.host, "port": endpoint.port, "enable": True}
-    cluster = {"hsm_ca_file": str(endpoint.ca_file), "servers": [server], "options": _switches(home)}
+    cluster = {"hsm_ca_file": str(endpoint.ca_file), "servers": [server]}
 
     installation = Installation(tree.root, tree.root, links_runtime=True)
     installation.run()
     for name in COMPONENTS:
         component = Component(tree, name)
-        content = {"clusters": [{"type": "hsm1", "cluster": cluster}], "logging": default_logging(component)}
+        own = {**cluster, "options": read_options(home, name)}
+        content = {"clusters": [{"type": "hsm1", "cluster": own}], "logging": default_logging(component)}
         installation.write_setting(component.config, json.dumps(content).encode())
     return library
-
-
-def _switches(home: Path) -> Entry:
-    """Return the options that the test has given its JCE provider."""
-    clusters = ConfigFile(home / CONFIG_FILE).clusters() or [{}]
-    return dict(clusters[0].get("options", {}))

@@ -9,6 +9,7 @@ import sys
 import time
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager, suppress
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
     from bridge.engine.findings.observations import Observation
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.checks import Source, Trial
-    from bridge.testing.hsm import TemporaryHsm
+    from bridge.testing.hsm import JudgedHsm, TemporaryHsm
     from bridge.testing.pytest_findings import Policy
     from bridge.testing.run_report import RunReport
 
@@ -86,15 +87,15 @@ def pytest_configure(config: pytest.Config) -> None:
     """Register the marker, and check the settings.
 
     Raises:
-        pytest.UsageError: for a wrong level or a wrong accepted finding.
+        pytest.UsageError: for a wrong level, a wrong accepted finding, or a mistake in hsmbridge.properties.
     """
     config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *_POLICY])}): options of the test's HSM")
-    if any(_setting(config, name) for name in _POLICY):
+    if any(_setting(config, name) for name in (*_POLICY, "properties")):
         from bridge.engine.errors import HsmError
         from bridge.testing.pytest_findings import Policy
 
         try:
-            Policy(config)
+            Policy(config, _properties_file(config))
         except HsmError as error:
             raise pytest.UsageError(f"hsmbridge: {error.message}") from None
 
@@ -135,6 +136,16 @@ def _setting(config: pytest.Config, name: str) -> Any:
     return values[-1]
 
 
+def _properties_file(config: pytest.Config) -> Path | None:
+    """Return the file hsmbridge.properties of all tests. A path in the ini file begins at that file."""
+    if named := config.getoption("cloudhsm_properties"):
+        return config.invocation_params.dir / os.path.expanduser(str(named[-1]))
+    if named := config.getini("cloudhsm_properties"):
+        folder = config.inipath.parent if config.inipath else config.invocation_params.dir
+        return folder / os.path.expanduser(str(named))
+    return None
+
+
 def _class_path(config: pytest.Config) -> list[str]:
     """Return the project's jars and folders. A missing one fails the test, because the JVM would ignore it."""
     entries = [str(config.invocation_params.dir / path) for path in _setting(config, "classpath")]
@@ -151,11 +162,14 @@ def _class_path(config: pytest.Config) -> list[str]:
 def _shape(request: pytest.FixtureRequest) -> Any:
     """Return the options of a test's HSM. The nearest marker has the highest priority, and the ini file the lowest."""
     shape = {name: _setting(request.config, name) for name in HELP}
+    shape["properties"] = _properties_file(request.config)
     for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
         if marker.args:
             pytest.fail('The marker cloudhsm takes named arguments, such as mode="fips".', pytrace=False)
         shape |= marker.kwargs
 
+    if shape["properties"] and shape["as_aws"] in (None, ""):
+        shape["as_aws"] = True  # as under JUnit
     return {name: value for name, value in shape.items() if name not in _POLICY and value not in (None, "", [])}
 
 
@@ -167,7 +181,7 @@ def _policy(request: pytest.FixtureRequest) -> Policy:
     from bridge.testing.pytest_findings import Policy
 
     try:
-        policy = Policy(request.config)
+        policy = Policy(request.config, _shape(request).get("properties"))
         for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
             policy.apply_marker(marker.kwargs)
         strictness = strictness_of(str(_shape(request).get("as_aws", "")))
@@ -383,17 +397,38 @@ def _add_tests(config: pytest.Config, part: RunReport) -> None:
     part.tests_run.update(test + options for test in config.stash.get(_RAN, []))
 
 
+def _new_hsm(request: pytest.FixtureRequest) -> JudgedHsm:
+    """Create a test's HSM. A mistake in its file gets no traceback, in which pytest would show the passwords."""
+    from bridge.engine.errors import HsmError
+    from bridge.properties.reading import read_properties
+    from bridge.testing.hsm import JudgedHsm
+    from bridge.twin.chosen_paths import chosen_paths, shared_path_error
+
+    shape = _shape(request)
+    if "properties" not in shape:
+        return JudgedHsm(**shape)
+
+    try:
+        chosen = chosen_paths(read_properties(shape["properties"]))
+        if chosen and getattr(request.config, "workerinput", {}).get("workercount", 1) > 1:
+            raise shared_path_error(*chosen.popitem())
+        return JudgedHsm(**shape)
+    except HsmError as error:
+        raise pytest.fail.Exception(error.message, pytrace=False) from None
+
+
 @pytest.fixture
 def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     """A new, empty HSM for this test, with a crypto user.
 
     ``cloudhsm.session`` is logged in; ``cloudhsm.user`` and ``cloudhsm.password`` log in elsewhere. During the test
     HSMBRIDGE_HOME and the variables of both logins are set, so that programs that it starts use the same HSM.
+    With hsmbridge.properties, it has that file's users and keys, and further variables name the machine's files.
     """
+    from bridge.client.machine_files import variables_of
     from bridge.store.home.accepted_findings import set_accepted
-    from bridge.testing.hsm import JudgedHsm
 
-    hsm = JudgedHsm(**_shape(request))
+    hsm = _new_hsm(request)
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
 
@@ -403,6 +438,8 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         environment.setenv("HSM_USER", hsm.user)
         environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
+        for name, path in variables_of(hsm.files).items():
+            environment.setenv(name, path)
 
         policy = _policy(request)
         set_accepted(hsm.home, policy.declarations.accepted)
@@ -446,7 +483,7 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
 
     _record_twin(request.config, _aws_process.twin_summary)
     # The next test may have no twin, and its KMS keys take time.
-    _aws_process.shape = {name: value for name, value in shape.items() if name != "twin"}
+    _aws_process.shape = {name: value for name, value in shape.items() if name not in ("twin", "properties")}
     _aws_process.reset()
 
 
@@ -457,6 +494,9 @@ def cloudhsm_provider(pytestconfig: pytest.Config, cloudhsm: TemporaryHsm) -> It
     The JVM starts with the first test that needs it and serves all others; ``jpype.JClass`` reaches its classes,
     and those of the setting ``cloudhsm_classpath``.
     """
+    from jpype import JClass
+
+    from bridge.client.machine_files import property_of
     from bridge.jvm import start, stop
 
     # It would mistake the JVM's own signals for crashes.
@@ -467,7 +507,14 @@ def cloudhsm_provider(pytestconfig: pytest.Config, cloudhsm: TemporaryHsm) -> It
             environment.delenv(name, raising=False)
         provider = start(cloudhsm.home, cloudhsm.user, cloudhsm.password, classpath=_class_path(pytestconfig))
 
+    # The JVM has the variables of the first test, so Java gets the system properties.
+    system = JClass("java.lang.System")
+    for name, path in cloudhsm.files.items():
+        system.setProperty(property_of(name), str(path))
+
     try:
         yield provider
     finally:
+        for name in cloudhsm.files:
+            system.clearProperty(property_of(name))
         stop()

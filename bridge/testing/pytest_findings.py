@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -10,6 +11,7 @@ import pytest
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.production.declarations import Declarations, checked_reasons, parse_reasons
 from bridge.production.judge import FailOn
+from bridge.properties.reading import read_properties
 from bridge.quoting import one_of
 from bridge.testing.checks import Trial
 
@@ -17,16 +19,21 @@ from bridge.testing.checks import Trial
 class Policy:
     """What fails a test, and what it declares."""
 
-    def __init__(self, config: pytest.Config) -> None:
-        """Read the ini file, and the options, which override it.
+    def __init__(self, config: pytest.Config, file: Path | None = None) -> None:
+        """Read a file hsmbridge.properties, the ini file and the options; each overrides those before it.
 
         Raises:
-            HsmError: ``ARGUMENTS_BAD`` for an unknown level or name, or a blank reason.
+            HsmError: ``ARGUMENTS_BAD`` for an unknown level or name, a blank reason, or a mistake in the file.
         """
-        levels = config.getoption("cloudhsm_fail_on") or [config.getini("cloudhsm_fail_on") or FailOn.NEVER]
+        properties = read_properties(file)
+        default = properties.fail_on if file else FailOn.NEVER
+        levels = config.getoption("cloudhsm_fail_on") or [config.getini("cloudhsm_fail_on") or default]
         self.fail_on = _level(levels[-1])
 
-        self.declarations = Declarations(_configured(config, "accept"), _configured(config, "expect"))
+        self.declarations = Declarations(
+            {**properties.accepted, **_configured(config, "accept")},
+            {**properties.expected, **_configured(config, "expect")},
+        )
 
     def apply_marker(self, arguments: Mapping[str, Any]) -> None:
         """Replace the level, and add the declarations.

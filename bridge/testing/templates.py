@@ -16,6 +16,7 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import PasswordHash, hash_password
 from bridge.engine.model.users import Actor, User, new_user
 from bridge.engine.state.membership import Membership
+from bridge.properties.reading import read_properties
 from bridge.store.disk.layout import set_strictness
 from bridge.store.home.image import HomeImage
 from bridge.system.files import remove_folder
@@ -66,7 +67,10 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The number of HSMs must be a whole number, not {hsms!r}.")
 
     number = int(hsms) if hsms else None
-    plan = plan_of(_twin_paths(shape), hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=number)
+    properties = read_properties(shape.get("properties"))
+    plan = plan_of(
+        _twin_paths(shape), hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=number, properties=properties
+    )
     if not plan.hsms and strictness is not Strictness.OFF:
         plan = replace(plan, hsms=MIN_KEY_COPIES)
     return plan, strictness
@@ -133,7 +137,8 @@ def _new_template(shape: Shape, users: tuple[str, ...], scratch: Path) -> _Templ
     plan, strictness = parse_shape(shape)
     if users:
         actors = dict.fromkeys([*plan.users, *(Actor(Role.CRYPTO_USER, name) for name in users)])
-        plan = replace(plan, user=users[0], users=tuple(actors))
+        # Each copy gets its passwords, with a fast hash.
+        plan = replace(plan, user=users[0], users=tuple(actors), passwords={})
 
     user = plan.user or "alice"
     unused = secrets.token_hex(12).encode()
@@ -150,19 +155,21 @@ def _new_template(shape: Shape, users: tuple[str, ...], scratch: Path) -> _Templ
 def _key_of(shape: Shape) -> Hashable:
     """Return all that a template depends on; None if a twin's file cannot be read, or only once, as a pipe."""
     options = frozenset((name, str(value)) for name, value in shape.items())
+    properties = read_properties(shape.get("properties"))
+    twin = _twin_paths(shape) or [each.path for each in properties.twin]
     try:
-        files = _twin_files(shape)
+        files = _files_in(twin) + [each.path for each in properties.imports.values()]
         if not all(file.is_file() for file in files):
             return None
         contents = tuple(hashlib.sha256(file_bytes(file, MAX_FILE_BYTES)).digest() for file in files)
     except (OSError, ValueError):
         return None
-    return options, strictness_from_env(), contents
+    return options, properties, strictness_from_env(), contents
 
 
-def _twin_files(shape: Shape) -> list[Path]:
+def _files_in(paths: list[Path]) -> list[Path]:
     files: list[Path] = []
-    for path in _twin_paths(shape):
+    for path in paths:
         if path.is_dir():
             files += files_in(path)
         else:

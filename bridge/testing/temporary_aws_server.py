@@ -174,9 +174,9 @@ class _Server:
     def _create_cluster(self, plan: Plan, strictness: Strictness) -> Answer:
         clusters = self._clusters
         now = time.time()
-        users = Users(
-            admin_password=secrets.token_hex(12).encode(), name=_user_of(plan), password=secrets.token_hex(12).encode()
-        )
+        user = _user_of(plan)
+        password = plan.passwords.get(user) or secrets.token_hex(12)
+        users = Users(admin_password=secrets.token_hex(12).encode(), name=user, password=password.encode())
         require_room_for_users(plan, users.name)
 
         add_twin_keys(clusters, now, plan.kms_keys)

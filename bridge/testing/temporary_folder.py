@@ -21,7 +21,7 @@ from bridge.system.locks import unlock
 from bridge.system.users import is_own
 from bridge.typing_override import override
 
-_REMEDY = "Make room, or name another folder in TMPDIR."
+_REMEDY = "Make room, or name another folder in TMPDIR, or for Java in -Djava.io.tmpdir."
 
 
 class TemporaryFolder(Locking):

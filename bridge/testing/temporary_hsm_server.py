@@ -8,18 +8,22 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, closing
 from pathlib import Path
-from typing import Any, NamedTuple, TextIO
+from typing import Any, TextIO
 
+from bridge.client.machine_files import property_of
 from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation
-from bridge.installation import require_unix
 from bridge.production.judge import WITH_KEYS, FailOn
 from bridge.production.report_file import observations_from_json
+from bridge.properties.reading import read_properties
+from bridge.properties.settings import Properties
+from bridge.properties.switches import jce_command_line
 from bridge.server.threaded_daemon import prepare_process
 from bridge.system.process_privacy import forget_secrets
 from bridge.system.resources import allow_open_files
 from bridge.testing.checks import Trial, parse_fail_on
+from bridge.testing.client_files import ClientFiles
 from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.hsm_requests import Answer, HsmRequests, Parser
 from bridge.testing.line_protocol import LineProtocol
@@ -45,11 +49,14 @@ def serve_hsms(requests: Iterator[str], responses: TextIO, parse_faults: Parser,
         server.serve()
 
 
-class _ServedHsm(NamedTuple):
+class _ServedHsm:
     """An HSM of the client. Closing ``parts`` ends its daemon, and removes it."""
 
-    control: HsmRequests
-    parts: ExitStack
+    def __init__(self, control: HsmRequests, properties: Properties, parts: ExitStack) -> None:
+        self.control = control
+        self.properties = properties
+        self.parts = parts
+        self.client = parts.enter_context(closing(ClientFiles(control.home, self.endpoint)))
 
     def serve(self, home: Path) -> None:
         self.parts.enter_context(closing(serve_in_threads(home)))
@@ -97,7 +104,9 @@ class _Server:
             return {}
         if name == "check":
             return self._check(words(rest))
-        if not name or name.startswith("-"):
+        if name == "properties":
+            return _for_java(read_properties(" ".join(words(rest))))
+        if not name or name.lstrip("'\"").startswith("-"):
             return self._add_hsm(self._parse_options(words(line)))
 
         hsm = self._hsm(name)
@@ -120,10 +129,10 @@ class _Server:
                 endpoint = hsm.endpoint()
                 return {"host": endpoint.host, "port": endpoint.port, "ca": str(endpoint.ca_file)}
             case ["pkcs11"]:
-                require_unix()
-                from bridge.testing.pkcs11_library import install_library
-
-                return {"library": str(install_library(hsm.control.home, hsm.endpoint))}
+                return {"library": str(hsm.client.library)}
+            case ["files", "own" | "chosen" as paths]:
+                files = hsm.client.files(hsm.properties, at_chosen_paths=paths == "chosen")
+                return {property_of(name): str(path) for name, path in files.items()}
         return hsm.control.answer(request)
 
     def _check(self, arguments: Sequence[str]) -> Answer:
@@ -159,7 +168,7 @@ class _Server:
             hsm = parts.enter_context(TemporaryHsm(None, users, **options))
             parts.enter_context(closing(serve_in_threads(hsm.home)))
             control = HsmRequests(hsm.home, hsm.checkpoints, self._parse_faults, self._protocol.call_program)
-            self._hsms[hsm.home.name] = _ServedHsm(control, parts.pop_all())
+            self._hsms[hsm.home.name] = _ServedHsm(control, hsm.properties, parts.pop_all())
 
         return {"home": str(hsm.home), "user": hsm.user, "password": hsm.password, "admin_password": hsm.admin_password}
 
@@ -177,7 +186,27 @@ class _Server:
             ) from None
 
     def _remove_hsm(self, name: str) -> None:
-        control, parts = self._hsms.pop(name)
-        with parts:
-            self._others.forget(control)
-            self._report.add(control.observations())
+        hsm = self._hsms.pop(name)
+        with hsm.parts:
+            self._others.forget(hsm.control)
+            self._report.add(hsm.control.observations())
+
+
+def _for_java(properties: Properties) -> Answer:
+    """Return what annotations can override, and the login of the environment."""
+    login = {}
+    if user := properties.environment_login:
+        login = {"variable.HSM_USER": user, "variable.HSM_PASSWORD": properties.users[user]}
+
+    return {
+        "hsm_type": properties.hsm_type or "",
+        "mode": properties.mode or "",
+        "hsms": str(properties.hsms or ""),
+        "twin": "\n".join(str(each.path) for each in properties.twin),
+        "configure_jce": jce_command_line(properties.jce),
+        "fail_on": properties.fail_on,
+        **login,
+        "wants_files": properties.wants_files,
+        **{f"accept.{name}": reason for name, reason in properties.accepted.items()},
+        **{f"expect.{name}": reason for name, reason in properties.expected.items()},
+    }

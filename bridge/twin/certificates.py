@@ -1,36 +1,105 @@
-"""Put the certificates of a twin's key files where programs look for them: in the HSM, and in a keystore file."""
+"""Give key pairs their IDs and certificates, and choose those for the HSM's storage."""
 
 from __future__ import annotations
 
+import hashlib
+from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
+from typing import cast
 
-from bridge.engine import Attribute
+from cryptography.hazmat.primitives.serialization import load_der_public_key
+
+from bridge.engine import Attribute, KeyType
+from bridge.engine.keys.attribute_rules import PRIVATE
+from bridge.engine.keys.material import PublicKey
 from bridge.engine.limits import MAX_CERTIFICATE_FIELD_BYTES, MAX_CERTIFICATES
-from bridge.engine.model.objects import Certificate
+from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
+from bridge.engine.model.objects import Certificate, HsmObject
 from bridge.engine.model.profiles import HsmType
 from bridge.importing import certificates
+from bridge.properties.settings import Properties
 from bridge.twin.differences import Differences
 from bridge.twin.keys import PlannedKey
 
 KEYSTORE = "twin.p12"
 """The name of the keystore file in a home."""
 
+_ID_BYTES = 8
 
-def stored_certificates(keys: Sequence[PlannedKey], hsm_type: HsmType, differences: Differences) -> list[Certificate]:
+
+def with_ids(keys: Sequence[PlannedKey]) -> list[PlannedKey]:
+    """Give an ID to each pair with a key file or a certificate, which PKCS#11 programs join by their IDs.
+
+    An entry that has an ID keeps it, even an empty one: production's key has the same.
+    """
+    ids = {}
+    labels = Counter[str]()
+    for each in keys:
+        has_id = each.key.attributes[Attribute.ID] or each.node["attributes"].get("id") is not None
+        if each.key.object_class is PRIVATE and (each.file or each.is_certified) and not has_id:
+            labels[each.key.label] += 1
+            ids[each.pair] = hashlib.sha256(f"{labels[each.key.label]} {each.key.label}".encode()).digest()[:_ID_BYTES]
+
+    return [
+        each.with_id(ids[each.pair]) if each.pair in ids and not each.key.attributes[Attribute.ID] else each
+        for each in keys
+    ]
+
+
+def note_missing_certificates(
+    keys: Sequence[PlannedKey], hsm_type: HsmType, properties: Properties, differences: Differences
+) -> None:
+    """Note the certificates that PKCS#11 programs will not find, or cannot join to their keys."""
+    file = "the keystore file" if properties.wants_files else KEYSTORE
+    certified = [each for each in keys if each.is_certified]
+    if certified and hsm_type is HsmType.HSM1_MEDIUM:
+        differences.add(f"certificates are only in {file}, because an {hsm_type} has no storage for them")
+        return
+
+    given = _objects([each for each in certified if each.identity is None])
+    issued = sum(each.identity is not None for each in certified)
+    authorities = min(issued, 1)
+    if len(given) + issued + authorities > MAX_CERTIFICATES or not all(map(_fits, given)):
+        differences.add(f"some certificates are only in {file}, because they exceed the HSM's storage")
+
+    for each in certified:
+        if properties.pkcs11 and not each.key.attributes[Attribute.ID]:
+            differences.add(
+                "SunPKCS11 does not show the pairs that have no ID in production. "
+                "If they get one there, write `certificate.LABEL = id=0x01` for each",
+                each.key.label,
+            )
+
+
+def with_issued_certificate(planned: PlannedKey, key: HsmObject, properties: Properties) -> PlannedKey:
+    """Return a planned key with the chain that it gets from the test CA, if any. ``key`` has its value.
+
+    Raises:
+        HsmError: as :func:`require_full_ml_dsa`.
+    """
+    if planned.identity is None:
+        return planned
+    if key.key_type is KeyType.ML_DSA:
+        require_full_ml_dsa("A certificate of an ML-DSA key")
+
+    public = cast(PublicKey, load_der_public_key(cast(bytes, key.attributes[Attribute.PUBLIC_KEY_INFO])))
+    authority = properties.authority
+    chain = (authority.certify(key.label, public, planned.identity), authority.certificate)
+    return replace(planned, chain=tuple(map(certificates.Certificate, chain)))
+
+
+def stored_certificates(keys: Sequence[PlannedKey], hsm_type: HsmType) -> list[Certificate]:
     """Return objects for the HSM's certificate storage, without handles: the keys' certificates, then issuers."""
-    with_chain = [each for each in keys if each.chain]
-    if with_chain and hsm_type is HsmType.HSM1_MEDIUM:
-        differences.add(f"certificates are only in {KEYSTORE}, because an {hsm_type} has no storage for them")
+    if hsm_type is HsmType.HSM1_MEDIUM:
         return []
+    return list(filter(_fits, _objects([each for each in keys if each.chain])))[:MAX_CERTIFICATES]
 
+
+def _objects(with_chain: Sequence[PlannedKey]) -> list[Certificate]:
     leaves = [_object(each.chain[0], each.key.label, each.key.attributes[Attribute.ID]) for each in with_chain]
     issuers = dict.fromkeys(issuer for each in with_chain for issuer in each.chain[1:])
-    objects = leaves + [_object(issuer, "", b"") for issuer in issuers]
-
-    stored = list(filter(_fits, objects))[:MAX_CERTIFICATES]
-    if len(stored) < len(objects):
-        differences.add(f"some certificates are only in {KEYSTORE}, because they exceed the HSM's storage")
-    return stored
+    return leaves + [_object(issuer, "", b"") for issuer in issuers]
 
 
 def _object(certificate: certificates.Certificate, label: str, key_id: object) -> Certificate:

@@ -18,14 +18,14 @@ from bridge.engine.model.profiles import PROFILES
 from bridge.engine.model.users import FIRST_ADMIN, Actor, User, new_user
 from bridge.engine.operations.new_keys import require_room
 from bridge.production.twin_cluster import write_keys, write_production
+from bridge.properties.switches import client_switches
 from bridge.store.backup import Progress
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.private_files import replace_file
 from bridge.store.home.creation import create_home, staged_home
 from bridge.store.home.probed_findings import write_probed
-from bridge.twin.certificates import KEYSTORE
+from bridge.twin.certificates import stored_certificates, with_issued_certificate
+from bridge.twin.home_files import write_home_files
 from bridge.twin.keys import keys_with_values
-from bridge.twin.keystore_file import keystore_file
 from bridge.twin.plan import Plan
 from bridge.twin.summary import log_line
 
@@ -42,7 +42,7 @@ def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login:
     Raises:
         HsmError: ``DEVICE_MEMORY`` if the users do not fit into an HSM; see also :func:`create_home`.
     """
-    if not plan.is_twin and not plan.users and (plan.hsms or 1) == 1:
+    if not (plan.is_twin or plan.users or plan.properties.lines) and (plan.hsms or 1) == 1:
         create_home(home, mode=plan.mode, hsm_type=plan.hsm_type, **login)
         return
 
@@ -94,8 +94,9 @@ def fill(
 
     users = _numbered_users(plan, existing, {Role.ADMIN: admin_password, Role.CRYPTO_USER: password})
     keys = _keys(hsm, plan, first_user, progress or _logged_progress())
+    certified = [with_issued_certificate(*each, plan.properties) for each in zip(plan.keys, keys, strict=True)]
     objects: list[HsmObject | Certificate] = list(keys)
-    for certificate in plan.certificates:
+    for certificate in stored_certificates(certified, plan.hsm_type):
         handle = hsm.next_handle()
         objects.append(replace(certificate, handle=handle))
 
@@ -112,15 +113,18 @@ def fill(
             transaction.put(each)
             transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=each.handle))
 
+    # These are for the clients that bring no switches of their own.
+    if plan.properties.jce:
+        hsm.configure(**client_switches(plan.properties.jce)._asdict())
+
     with translate_errors(cluster.home):
-        if keys:
+        if keys and plan.is_twin:
             write_keys(cluster.home, [key.handle for key in keys])
         if plan.production:
             write_production(cluster.home, plan.production)
         if plan.probed.refused:
             write_probed(cluster.home, plan.probed.refused)
-        if any(each.chain for each in plan.keys):
-            replace_file(cluster.home / KEYSTORE, keystore_file(plan.keys))
+        write_home_files(cluster.home, plan, certified)
 
 
 def _numbered_users(plan: Plan, existing: dict[Actor, User], passwords: dict[Role, bytes]) -> list[User]:
@@ -131,7 +135,10 @@ def _numbered_users(plan: Plan, existing: dict[Actor, User], passwords: dict[Rol
     users = []
     with closing(PasswordHasher()) as hasher:
         for number, actor in enumerate(planned, last + 1):
-            user = existing.get(actor) or new_user(actor.role, actor.name, passwords[actor.role], hasher=hasher)
+            password = passwords[actor.role]
+            if actor.role is Role.CRYPTO_USER and actor.name in plan.passwords:
+                password = plan.passwords[actor.name].encode()
+            user = existing.get(actor) or new_user(actor.role, actor.name, password, hasher=hasher)
             users.append(replace(user, number=number))
     return users
 

@@ -28,16 +28,17 @@ class Differences:
             if name not in known:
                 self.add("fields that hsmbridge does not know are left out", name)
 
-    def sentences(self) -> tuple[str, ...]:
+    def sentences(self, where: str = "the twin") -> tuple[str, ...]:
         """Return one printable line for each difference."""
-        return tuple(message_line(_sentence(difference, list(names))) for difference, names in self._names.items())
+        named = self._names.items()
+        return tuple(message_line(_sentence(f"In {where}, {difference}", list(names))) for difference, names in named)
 
 
 def _sentence(difference: str, names: list[str]) -> str:
     if not names:
-        return f"In the twin, {difference}."
+        return f"{difference}."
 
     shown = ", ".join(names[:_NAMES_SHOWN])
     if len(names) > _NAMES_SHOWN:
         shown += f" and {len(names) - _NAMES_SHOWN:,} more"
-    return f"In the twin, {difference}: {shown}."
+    return f"{difference}: {shown}."

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -19,7 +19,10 @@ from bridge.twin.limit import require_within_limit
 PASSWORD_VARIABLES = (SOURCE_PASSWORD, KEY_PASSWORD)
 """A process that makes twins must keep these."""
 
-_ORIGIN = f" A twin tries each line of {SOURCE_PASSWORD} and {KEY_PASSWORD}."
+_ORIGIN = (
+    f" A twin tries each line of {SOURCE_PASSWORD} and {KEY_PASSWORD}."
+    " In hsmbridge.properties, the line `import.FILE = PASSWORD` gives it too."
+)
 
 
 @dataclass(frozen=True, eq=False)
@@ -46,14 +49,22 @@ class GivenKey:
         return HsmError(ReturnCode.ARGUMENTS_BAD, message_line(f"The {self} {clause}."))
 
 
-def given_keys(files: Sequence[Path], differences: Differences) -> list[GivenKey]:
-    """Return the keys of files that an HSM can hold.
+def given_keys(files: Sequence[Path], differences: Differences, passwords: Sequence[str] = ()) -> list[GivenKey]:
+    """Return the keys of files that an HSM can hold. The ``passwords`` are tried before those of the variables.
 
     Raises:
         HsmError: ``PIN_INCORRECT`` if no password opens a file, ``DATA_INVALID`` if it is damaged, and
             ``ARGUMENTS_BAD`` if a key comes with another key's certificate, or there are more than a twin takes.
     """
-    sources = _read_all(files)
+    return keys_in(_read_all(files, passwords), differences)
+
+
+def keys_in(sources: Mapping[Path, Source], differences: Differences) -> list[GivenKey]:
+    """Return the keys that an HSM can hold, each with its certificates from any of the files.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if a key comes with another key's certificate.
+    """
     certificates: list[Certificate] = []
     for source in sources.values():
         for chain in source.chains.values():
@@ -80,27 +91,31 @@ def given_keys(files: Sequence[Path], differences: Differences) -> list[GivenKey
     return keys
 
 
-def _read_all(files: Sequence[Path]) -> dict[Path, Source]:
+def _read_all(files: Sequence[Path], passwords: Sequence[str]) -> dict[Path, Source]:
     sources = {}
     count = 0
     for file in dict.fromkeys(files):
-        sources[file] = _read(file)
+        sources[file] = read_key_file(file, [*passwords, ""], passwords)
         count += len(sources[file].keys)
         require_within_limit(count, "keys", file)
     return sources
 
 
-def _read(file: Path) -> Source:
-    """Try each password of the variables, because a folder's files may have different ones. Nobody is asked."""
+def read_key_file(file: Path, passwords: Sequence[str], of_keys: Sequence[str]) -> Source:
+    """Try each password, and each of the variables. An empty one comes last, because it skips the check of a JKS file.
+
+    Raises:
+        HsmError: as :func:`bridge.importing.reading.read`.
+    """
     # These are slow to load, and each test run makes a plan.
     from bridge.importing.reading import LockedKey, read, unreadable
     from bridge.jvm.jdk import NoJdk
 
     given = [password for variable in PASSWORD_VARIABLES for password in passwords_in(variable) if password]
     refusals = []
-    for password in dict.fromkeys([*given, ""]):
+    for password in sorted(dict.fromkeys([*passwords, *given]), key=lambda each: not each):
         try:
-            return read(file, Passwords(password, _ORIGIN), lambda *_: None)
+            return read(file, Passwords(password, _ORIGIN, of_keys), lambda *_: None)
         except NoJdk:
             raise unreadable(file, "JKS and JCEKS need a JDK, or hsmbridge's extra `jks`") from None
         except HsmError as error:

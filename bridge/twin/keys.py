@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from bridge.ca.key_certificates import Identity
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC, RULES, SECRET
 from bridge.engine.keys.attributes import Attributes, key_type_of
@@ -58,6 +59,8 @@ class PlannedKey:
         value: the secret, private or public key, if the files give it.
         file: the key file that gives the value.
         chain: the certificate of a private key from a key file, and its issuers.
+        identity: set if a private key gets a certificate of the test CA instead.
+        generate: makes the value, unless the files give it.
     """
 
     node: Node
@@ -68,6 +71,17 @@ class PlannedKey:
     value: Key | None = field(default=None, repr=False)
     file: Path | None = None
     chain: tuple[Certificate, ...] = ()
+    identity: Identity | None = None
+    generate: Callable[[Attributes], Key] = field(default=new_value, repr=False)
+
+    @property
+    def is_certified(self) -> bool:
+        """Whether it has a certificate, or will get one."""
+        return bool(self.chain) or self.identity is not None
+
+    def with_id(self, key_id: bytes) -> PlannedKey:
+        """Return this key with another ID."""
+        return replace(self, key=replace(self.key, attributes={**self.key.attributes, Attribute.ID: key_id}))
 
 
 def planned_keys(entries: Sequence[Node], differences: Differences) -> list[PlannedKey]:
@@ -79,7 +93,7 @@ def planned_keys(entries: Sequence[Node], differences: Differences) -> list[Plan
     keys = []
     for node in entries:
         try:
-            keys += _keys_of(node, differences)
+            keys += keys_of(node, differences)
         except Uncopyable as reason:
             differences.add(f"keys are left out because {reason}", label_of(node["attributes"]))
     return keys
@@ -97,11 +111,7 @@ def is_possible(key: HsmObject, mode: Mode, profile: Profile) -> bool:
 def possible_keys(
     keys: Sequence[PlannedKey], mode: Mode, profile: Profile, differences: Differences
 ) -> list[PlannedKey]:
-    """Return the keys that HSMs of a mode and type have.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if they are more than such an HSM holds.
-    """
+    """Return the keys that HSMs of a mode and type have."""
     possible = []
     for each in keys:
         if is_possible(each.key, mode, profile):
@@ -112,13 +122,20 @@ def possible_keys(
                 f"an {profile.hsm_type} in {mode.name} mode has no such {each.key.key_type.title} keys",
                 each.key.label,
             )
+    return possible
 
-    halves = [each for each in possible if each.key.object_class is not SECRET]
-    _require_room(possible, profile.keys, f"An {profile.hsm_type} holds {profile.keys:,} keys")
+
+def require_room_for_keys(keys: Sequence[PlannedKey], profile: Profile) -> None:
+    """Check that an HSM holds all keys.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if they are too many.
+    """
+    halves = [each for each in keys if each.key.object_class is not SECRET]
+    _require_room(keys, profile.keys, f"An {profile.hsm_type} holds {profile.keys:,} keys")
     _require_room(
         halves, profile.asymmetric_keys, f"An {profile.hsm_type} holds {profile.asymmetric_keys:,} halves of key pairs"
     )
-    return possible
 
 
 def _require_room(keys: Sequence[PlannedKey], limit: int, rule: str) -> None:
@@ -126,8 +143,12 @@ def _require_room(keys: Sequence[PlannedKey], limit: int, rule: str) -> None:
         raise keys[limit].node.error_at(f"{rule}; the files have {len(keys):,}.")
 
 
-def _keys_of(node: Node, differences: Differences) -> list[PlannedKey]:
-    """Return the key of an entry: both halves of a pair if it has no class, and nothing for a session key."""
+def keys_of(node: Node, differences: Differences) -> list[PlannedKey]:
+    """Return the key of an entry: both halves of a pair if it has no class, and nothing for a session key.
+
+    Raises:
+        Uncopyable: if hsmbridge cannot make it.
+    """
     differences.add_unknown(node, _KEY_FIELDS)
     given = read_attributes(node["attributes"], differences)
     label = label_of(node["attributes"])
@@ -258,8 +279,8 @@ def keys_with_values(keys: Sequence[PlannedKey], now_ms: int) -> Iterator[HsmObj
     """Yield the keys with their values. Those that the files do not give are generated on all processors."""
     pool = ThreadPoolExecutor(processor_count())
     try:
-        needed = {each.pair: each.key.attributes for each in keys if each.value is None}
-        generated = {pair: pool.submit(new_value, attributes) for pair, attributes in needed.items()}
+        needed = {each.pair: each for each in keys if each.value is None}
+        generated = {pair: pool.submit(each.generate, each.key.attributes) for pair, each in needed.items()}
 
         for each in keys:
             value = each.value

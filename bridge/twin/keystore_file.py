@@ -1,10 +1,18 @@
-"""Write PKCS#12 files that hold only certificates."""
+"""Write PKCS#12 files that hold only certificates. No library here does that without a JVM.
+
+They are not encrypted. Without a password they have no MAC either, and so open with whatever password a program has.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import hashlib
+import hmac
+import secrets
+from collections.abc import Mapping, Sequence
 
-from bridge.der import EXPLICIT_0, INTEGER, OCTET_STRING, SEQUENCE, encode_identifier, encode_value
+from bridge.der import EXPLICIT_0, INTEGER, NULL, OCTET_STRING, SEQUENCE, encode_identifier, encode_value
+from bridge.importing.certificates import Certificate
+from bridge.importing.pkcs12_kdf import MAC, derive
 from bridge.twin.keys import PlannedKey
 
 _SET = 0x31
@@ -20,27 +28,47 @@ _FRIENDLY_NAME = "1.2.840.113549.1.9.20"
 _TRUSTED_KEY_USAGE = "2.16.840.1.113894.746875.1.1"
 _ANY_USAGE = "2.5.29.37.0"
 
+_SHA256 = "2.16.840.1.101.3.4.2.1"
+_SALT_BYTES = 20
+_ITERATIONS = 2048
 
-def keystore_file(keys: Sequence[PlannedKey]) -> bytes:
-    """Return a CloudHSM keystore file with the chains of keys, as the provider's ``KeyStoreFile`` describes it.
 
-    It is neither encrypted nor has it a MAC, so that it opens with whatever password a program has. No library here
-    writes that without a JVM.
-    """
-    chains = {each.key.label: each.chain for each in keys if each.chain}
-    bags = []
+def keystore_file(keys: Sequence[PlannedKey], trusted: Mapping[str, Certificate], password: str = "") -> bytes:
+    """Return a CloudHSM keystore file with the chains of keys, as the provider's ``KeyStoreFile`` describes it."""
+    chains: dict[str, Sequence[Certificate]] = {alias: [each] for alias, each in trusted.items()}
+    chains |= {each.key.label: each.chain for each in keys if each.chain}
+
+    entries = {}
     for label, chain in chains.items():
-        name = label.encode().hex()
-        bags.append(_bag(name, chain[0].der))
-        bags += [_bag(f"{name}.{number}", issuer.der) for number, issuer in enumerate(chain[1:], 1)]
+        name = label.encode(errors="backslashreplace").hex()
+        entries[name] = chain[0].der
+        entries |= {f"{name}.{number}": issuer.der for number, issuer in enumerate(chain[1:], 1)}
+    return trust_store(entries, password)
 
-    safe = _typed(_DATA, encode_value(SEQUENCE, *bags))
-    content = _typed(_DATA, encode_value(SEQUENCE, safe))
-    return encode_value(SEQUENCE, encode_value(INTEGER, bytes([_PFX_VERSION])), content)
+
+def trust_store(certificates: Mapping[str, bytes], password: str) -> bytes:
+    """Return a file with certificates by their aliases, each of which the JDK trusts."""
+    bags = [_bag(alias, der) for alias, der in certificates.items()]
+    content = encode_value(SEQUENCE, _typed(_DATA, encode_value(SEQUENCE, *bags)))
+
+    parts = [encode_value(INTEGER, bytes([_PFX_VERSION])), _typed(_DATA, content)]
+    if password:
+        parts.append(_mac_data(content, password))
+    return encode_value(SEQUENCE, *parts)
+
+
+def _mac_data(content: bytes, password: str) -> bytes:
+    salt = secrets.token_bytes(_SALT_BYTES)
+    key = derive(hashlib.sha256, MAC, f"{password}\0", salt, _ITERATIONS, hashlib.sha256().digest_size)
+
+    algorithm = encode_value(SEQUENCE, encode_identifier(_SHA256), NULL)
+    digest_info = encode_value(SEQUENCE, algorithm, encode_value(OCTET_STRING, hmac.digest(key, content, "sha256")))
+    iterations = encode_value(INTEGER, _ITERATIONS.to_bytes(2))
+    return encode_value(SEQUENCE, digest_info, encode_value(OCTET_STRING, salt), iterations)
 
 
 def _bag(name: str, certificate: bytes) -> bytes:
-    friendly_name = _attribute(_FRIENDLY_NAME, encode_value(_BMP_STRING, name.encode("utf-16-be")))
+    friendly_name = _attribute(_FRIENDLY_NAME, encode_value(_BMP_STRING, name.encode("utf-16-be", "surrogatepass")))
     trusted = _attribute(_TRUSTED_KEY_USAGE, encode_identifier(_ANY_USAGE))
     value = encode_value(EXPLICIT_0, _typed(_X509_CERTIFICATE, certificate))
     attributes = encode_value(_SET, *sorted([friendly_name, trusted]))

@@ -16,13 +16,16 @@ INCONSISTENT = "inconsistent"
 
 
 class Place(NamedTuple):
-    """A position in the text of a file."""
+    """A position in the text of a file. Without a text, it is the whole file."""
 
     file: Path
     text: str
     offset: int
 
     def __str__(self) -> str:
+        if not self.text:
+            return str(self.file)
+
         line = self.text.count("\n", 0, self.offset) + 1
         column = self.offset - self.text.rfind("\n", 0, self.offset)
         return f"{self.file}, line {line}, column {column}"

@@ -1,27 +1,34 @@
-"""Plan a new cluster from options, and for a twin from the files that describe production."""
+"""Plan a new cluster from options and ``hsmbridge.properties``, and for a twin from its files."""
 
 from __future__ import annotations
 
+import os
 from collections import Counter
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from enum import StrEnum
+from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_HSMS
-from bridge.engine.model.objects import Certificate
 from bridge.engine.model.profiles import PROFILES, HsmType, Mode, mode_of
 from bridge.engine.model.users import Actor
+from bridge.engine.operations.new_keys import require_kind
+from bridge.importing.certificates import Certificate
 from bridge.production.twin_cluster import Production
+from bridge.properties.lines import up_to_value
+from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Properties
 from bridge.spellings import member_of
-from bridge.twin.certificates import stored_certificates
+from bridge.twin.certificates import note_missing_certificates, with_ids
 from bridge.twin.cluster import Description, described_cluster
+from bridge.twin.declared import require_users, with_declared
 from bridge.twin.differences import Differences
 from bridge.twin.files import read_outputs
+from bridge.twin.imports import passwords_of, read_imports
 from bridge.twin.key_files import given_keys
-from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys
+from bridge.twin.keys import PlannedKey, is_possible, planned_keys, possible_keys, require_room_for_keys
 from bridge.twin.kms import PlannedKmsKey, planned_kms_keys
 from bridge.twin.material import entries_for, with_material, without_listed
 from bridge.twin.outputs import Outputs, give_owners
@@ -41,8 +48,9 @@ class Plan:
 
     Attributes:
         hsms: their number; None if it is not specified.
-        user: the default login, the crypto user who owns the most keys; None if the files name none.
-        certificates: those for the HSM's certificate storage, without handles.
+        user: the default login: that of the properties, or else the crypto user who owns the most keys, or None.
+        passwords: those of the crypto users who have their own.
+        trusted: by alias, the imported certificates that belong to no key.
         kms_keys: those for AWS's API, which are not in the cluster.
         notes: sentences on what the twin cannot copy from the files.
         production: the cluster that the files describe, whatever options override; None if they describe none.
@@ -57,33 +65,42 @@ class Plan:
     user: str | None = None
     users: Sequence[Actor] = ()
     keys: Sequence[PlannedKey] = ()
-    certificates: Sequence[Certificate] = ()
+    passwords: Mapping[str, str] = field(default_factory=dict, repr=False)
+    trusted: Mapping[str, Certificate] = field(default_factory=dict)
     kms_keys: Sequence[PlannedKmsKey] = ()
     notes: Sequence[str] = ()
     production: Production | None = None
     probed: Probed = NOT_PROBED
     is_twin: bool = False
     is_mode_assumed: bool = False
+    properties: Properties = NO_PROPERTIES
 
 
 def plan_of(
-    files: Iterable[Path | str] = (), *, hsm_type: str | None = None, mode: str | None = None, hsms: int | None = None
+    files: Iterable[Path | str] = (),
+    *,
+    hsm_type: str | None = None,
+    mode: str | None = None,
+    hsms: int | None = None,
+    properties: Properties = NO_PROPERTIES,
 ) -> Plan:
-    """Read and check a plan. Options that are not None override the files.
+    """Read and check a plan. Options that are not None override the properties, and those the twin's files.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` for a wrong option, or with the place of a mistake in a file. ``PIN_INCORRECT`` or
             ``DATA_INVALID`` for a key file that does not open.
     """
-    wanted_type = _option(HsmType, hsm_type)
-    wanted_mode = _option(Mode, mode)
-    paths = [Path(file) for file in files]
+    wanted_type = _option(HsmType, hsm_type) or properties.hsm_type
+    wanted_mode = _option(Mode, mode) or properties.mode
+    paths = [Path(file) for file in files] or _twin_of(properties)
+    if hsms is None:
+        hsms = properties.hsms
 
     differences = Differences()
     outputs = read_outputs(paths, differences)
     cluster = described_cluster(outputs.clusters, outputs.cluster_lists, differences)
-    listed, kms_keys = _keys(outputs, differences)
-    users = planned_users(outputs.users, listed, differences)
+    listed, kms_keys = _keys(outputs, passwords_of(properties), differences)
+    users = _with_declared_users(planned_users(outputs.users, listed, differences), properties)
 
     production = None
     is_mode_assumed = False
@@ -100,33 +117,65 @@ def plan_of(
     if hsms is not None and not 1 <= hsms <= MAX_HSMS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {MAX_HSMS} HSMs, not {hsms}.")
 
-    keys = possible_keys(listed, chosen_mode, PROFILES[chosen_type], differences)
-    certificates = stored_certificates(keys, chosen_type, differences)
+    keys, trusted = _all_keys(listed, properties, chosen_type, chosen_mode, differences)
     known_mode = cluster.mode if cluster else None
     probed = probed_by(outputs.probe_results, known_mode or chosen_mode, differences, is_mode_known=bool(known_mode))
     return Plan(
         chosen_type,
         chosen_mode,
         hsms,
-        user=_default_user(users, keys),
+        user=properties.default_user or _default_user(users, keys),
         users=tuple(users),
         keys=tuple(keys),
-        certificates=tuple(certificates),
+        passwords=properties.users,
+        trusted=trusted,
         kms_keys=tuple(kms_keys),
-        notes=differences.sentences(),
+        notes=differences.sentences("the twin" if paths else "the cluster"),
         production=production,
         probed=probed,
         is_twin=bool(paths),
         is_mode_assumed=is_mode_assumed,
+        properties=properties,
     )
 
 
-def _keys(outputs: Outputs, differences: Differences) -> tuple[list[PlannedKey], list[PlannedKmsKey]]:
+def _twin_of(properties: Properties) -> list[Path]:
+    for line, path in properties.twin:
+        if not os.path.exists(path):
+            cause = f"{up_to_value(str(path))} cannot be read: it is neither there, nor beside this file."
+            raise line.error(cause, SETTINGS["twin"].example)
+    return [each.path for each in properties.twin]
+
+
+def _with_declared_users(of_twin: Sequence[Actor], properties: Properties) -> list[Actor]:
+    users = list(dict.fromkeys([*of_twin, *(Actor(Role.CRYPTO_USER, name) for name in properties.logins)]))
+    require_users(properties, {user.name for user in users if user.role is Role.CRYPTO_USER})
+    return users
+
+
+def _all_keys(
+    listed: Sequence[PlannedKey], properties: Properties, hsm_type: HsmType, mode: Mode, differences: Differences
+) -> tuple[list[PlannedKey], Mapping[str, Certificate]]:
+    """Return the keys of the twin and of the properties, and the certificates that belong to no key."""
+    profile = PROFILES[hsm_type]
+    check = partial(require_kind, mode=mode, profile=profile)
+    imported = read_imports(properties, check)
+    of_twin = possible_keys(listed, mode, profile, differences)
+    keys = with_ids(with_declared(of_twin, properties, imported, check))
+
+    require_room_for_keys(keys, profile)
+    note_missing_certificates(keys, hsm_type, properties, differences)
+    return keys, imported.trusted
+
+
+def _keys(
+    outputs: Outputs, passwords: Sequence[str], differences: Differences
+) -> tuple[list[PlannedKey], list[PlannedKmsKey]]:
     """Return the keys of the cluster and of KMS.
 
     A key file goes to a listed key that it fits, else to a KMS key. Without a list, the others become new keys.
     """
-    given = given_keys(outputs.key_files, differences)
+    given = given_keys(outputs.key_files, differences, passwords)
     entries = listed_keys(outputs.pages, differences)
     give_owners(entries, outputs, differences)
     listed = with_pairs(planned_keys(entries, differences), differences)

@@ -40,7 +40,7 @@ def summary(plan: Plan, user: str | None) -> list[str]:
 
 
 def log_summary(plan: Plan, user: str | None) -> None:
-    """Log the :func:`summary` and the notes of a twin; nothing for other plans."""
+    """Log the :func:`summary` and the notes of a twin, or only the notes of another plan."""
     for line in _summary_and_notes(plan, user):
         log_line(line)
 
@@ -52,7 +52,7 @@ def summary_text(plan: Plan, user: str | None) -> str:
 
 def _summary_and_notes(plan: Plan, user: str | None) -> list[str]:
     if not plan.is_twin:
-        return []
+        return list(plan.notes)
     return [*summary(plan, user), *plan.notes]
 
 
@@ -101,7 +101,7 @@ def _users_and_keys(plan: Plan, user: str) -> list[str]:
         )
     if from_files := sum(each.file is not None for each in plan.keys):
         details.append(f"Key files give the values of {_count(from_files, 'key')}.")
-    if with_chain := sum(bool(each.chain) for each in plan.keys):
+    if with_chain := sum(each.is_certified for each in plan.keys):
         details.append(f"The keystore file {KEYSTORE} in the home has certificates for {_count(with_chain, 'key')}.")
     return details
 

@@ -41,6 +41,8 @@ def test_every_folder_is_listed():
         "examples/micronaut/pom.xml",
         "examples/quarkus/pom.xml",
         "examples/spring-boot/pom.xml",
+        "examples/spring-https/pom.xml",
+        "examples/sunpkcs11/pom.xml",
         "examples/testcontainers-spring/pom.xml",
         "examples/testcontainers/pom.xml",
     ],

@@ -71,6 +71,7 @@ class JUnit:
         options: Sequence[str] = (),
         spring: bool = False,
         file: str | None = None,
+        beside: Mapping[str, bytes] | None = None,
         variables: Mapping[str, str] | None = None,
     ) -> Run:
         """Run classes in their order, and wait until their HSMs are gone. ``file`` is hsmbridge.properties."""
@@ -78,6 +79,9 @@ class JUnit:
         resources = Path(tempfile.mkdtemp(dir=self.project))
         if file is not None:
             (resources / "hsmbridge.properties").write_text(file)
+        for name, content in (beside or {}).items():
+            (resources / name).parent.mkdir(exist_ok=True)
+            (resources / name).write_bytes(content)
 
         jars = [jar for jar in self.jars if spring or not jar.name.startswith("spring-")]
         classpath = ":".join(map(str, [jar_path(), self.classes, resources, *jars]))

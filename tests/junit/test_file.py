@@ -143,7 +143,7 @@ def test_an_unknown_key_ends_the_run_before_its_first_test(junit):
     run = junit.run("WithFile$WithoutHsm", file="cluster-mode = fips")
 
     assert run.count() == 0
-    assert 'there is no key "cluster-mode". The nearest is mode' in run.end
+    assert 'line 1: There is no key "cluster-mode". The nearest is mode' in run.end
 
 
 @ONE_RELEASE

@@ -152,8 +152,8 @@ def test_page_lists_the_bans_of_fips_mode():
 
 def test_java_uses_the_names_of_the_table_of_findings():
     """Each text with the form of a name counts, in the files that notice findings."""
-    # Those two have the keys and values of hsmbridge.properties.
-    files = [file for file in SOURCES.rglob("*.java") if file.stem not in ("TestProperties", "TestPropertiesParser")]
+    # These have the keys and values of hsmbridge.properties.
+    files = [file for file in SOURCES.rglob("*.java") if file.stem not in ("TestProperties", "Failure")]
     sources = [file.read_text(encoding="utf-8") for file in files]
     texts = {
         name

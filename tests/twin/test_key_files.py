@@ -16,6 +16,7 @@ from bridge.cli.commands.aws.first_cluster import make_ready
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, MechanismType
 from bridge.testing.hsm import TemporaryHsm
+from bridge.twin.certificates import stored_certificates
 from bridge.twin.creation import create
 from bridge.twin.plan import plan_of
 from support.cli.command import clean_environment, process, run
@@ -143,7 +144,7 @@ def test_an_hsm1_has_the_certificates_only_in_the_file(folder):
 
     plan = plan_of([folder.path], hsm_type="hsm1.medium")
 
-    assert plan.certificates == ()
+    assert stored_certificates(plan.keys, plan.hsm_type) == []
     assert "only in twin.p12" in plan.notes[0]
 
 

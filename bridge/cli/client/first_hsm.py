@@ -7,6 +7,7 @@ import os
 import socket
 import ssl
 from contextlib import suppress
+from functools import partial
 from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
@@ -18,6 +19,14 @@ from bridge.cli.session.cluster_addresses import aws_records, customer_ca, local
 from bridge.cli.session.selection import ENDPOINT
 from bridge.cli.terminal.files import read
 from bridge.client.installation import Installation
+from bridge.client.machine_files import (
+    LIBRARY,
+    SUNPKCS11,
+    certificate_files,
+    files_in_tree,
+    read_options,
+    sunpkcs11_config,
+)
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.config_check import Entry
@@ -26,15 +35,19 @@ from bridge.pem import certificates
 from bridge.quoting import printable
 from bridge.server.endpoint import CA_DATA, UNIX, ca_data
 from bridge.server.listeners import Address, parse_address
-from bridge.text import file_bytes, path_setting, setting
+from bridge.text import MAX_FILE_BYTES, file_bytes, path_setting, setting
 
 
 class FirstHsm(NamedTuple):
-    """What a client needs of a cluster: its addresses, its CA in PEM, and its identifier if that is known."""
+    """What a client needs of a cluster: its addresses, its CA in PEM, and its identifier if that is known.
+
+    ``home`` is its folder, if it is on this machine.
+    """
 
     addresses: list[str]
     ca: bytes
     identifier: str | None = None
+    home: Path | None = None
 
 
 def hsm_of_variables() -> FirstHsm | None:
@@ -76,7 +89,7 @@ def hsm_of_home(first_port: int | None = None) -> FirstHsm:
                 addresses = [str(Address(_own_host(), port))]
             else:
                 addresses = local_addresses(identifier)
-            return FirstHsm(addresses, read(ca), identifier)
+            return FirstHsm(addresses, read(ca), identifier, ca.parents[1])
 
     default_hsm()  # a home that this user cannot enter gets its own message
     raise HsmError(
@@ -108,7 +121,7 @@ def configure_for(installation: Installation, hsm: FirstHsm) -> None:
     if hsm.identifier:
         changes["cluster_id"] = hsm.identifier
 
-    def change(file: Editor) -> None:
+    def change(options: Entry, file: Editor) -> None:
         cluster = file.find(hsm.identifier) or file.chosen_cluster(None)
         previous = cluster.pop("cluster_id", None)
         is_same = previous is not None and previous == hsm.identifier
@@ -116,11 +129,28 @@ def configure_for(installation: Installation, hsm: FirstHsm) -> None:
         keeps_ca = is_same and len(file.clusters()) > 1
         if not keeps_ca:
             cluster["hsm_ca_file"] = str(tree.ca)
-        apply_changes(cluster, changes)
+        apply_changes(cluster, changes if is_same or not options else {**changes, "options": options})
 
     for name in COMPONENTS:
         component = Component(tree, name)
-        Editor(component, _written_path(installation, component.config)).update(change)
+        options = read_options(hsm.home, name) if hsm.home and name in ("jce", "pkcs11") else {}
+        Editor(component, _written_path(installation, component.config)).update(partial(change, options))
+    if hsm.home:
+        _copy_machine_files(installation, hsm.home)
+
+
+def _copy_machine_files(installation: Installation, home: Path) -> None:
+    """Give a tree the files that the cluster's hsmbridge.properties has asked for."""
+    files = certificate_files(home)
+    if not files:
+        return
+
+    in_tree = files_in_tree(Tree(installation.prefix))
+    with installation.writing():
+        for name, file in files.items():
+            installation.write_setting(in_tree[name], read(file, MAX_FILE_BYTES))
+        installation.link_library(in_tree[LIBRARY])
+        installation.write_setting(in_tree[SUNPKCS11], sunpkcs11_config(in_tree[LIBRARY]))
 
 
 def _write_ca(installation: Installation, path: Path, ca: bytes) -> None:

@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, load_der_publ
 from cryptography.x509.oid import NameOID
 
 from bridge.ca.alternative_names import subject_name
+from bridge.ca.key_certificates import KEYWORDS
 from bridge.cli.formats.json import reference
 from bridge.cli.formats.keystore_file import stage_certificates
 from bridge.cli.formats.mechanisms.signing import RAW, SIGNINGS
@@ -46,18 +47,6 @@ _shared_options = options(
     host_option("For TLS: a name or address of the server; may be repeated."),
     file_option("--out", text="Write the PEM to FILE, not to standard output."),
 )
-
-_KEYWORDS = {
-    "T": NameOID.TITLE,
-    "SURNAME": NameOID.SURNAME,
-    "GIVENNAME": NameOID.GIVEN_NAME,
-    "INITIALS": NameOID.INITIALS,
-    "GENERATION": NameOID.GENERATION_QUALIFIER,
-    "DNQ": NameOID.DN_QUALIFIER,
-    "SERIALNUMBER": NameOID.SERIAL_NUMBER,
-    "EMAILADDRESS": NameOID.EMAIL_ADDRESS,
-}
-"""Keywords that keytool supports in addition to those of RFC 4514."""
 
 
 @click.group(epilog=environment(*AS_CRYPTO_USER))
@@ -169,10 +158,10 @@ def _parse_subject(text: str | None, label: str) -> x509.Name:
     from bridge.jvm.host import ensure_jvm
 
     ensure_jvm()
-    names = jpype.JClass("java.util.HashMap")({name.dotted_string: keyword for keyword, name in _KEYWORDS.items()})
+    names = jpype.JClass("java.util.HashMap")({name.dotted_string: keyword for keyword, name in KEYWORDS.items()})
     try:
         found = jpype.JClass("javax.security.auth.x500.X500Principal")(text).getName("RFC2253", names)
-        return x509.Name.from_rfc4514_string(str(found) or "CN=", _KEYWORDS)
+        return x509.Name.from_rfc4514_string(str(found) or "CN=", KEYWORDS)
     except jpype.JClass("java.lang.IllegalArgumentException"):
         raise _subject_error(text) from None
     except ValueError as error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import textwrap
+from pathlib import Path
 from typing import Any
 
 import click
@@ -13,8 +14,11 @@ from bridge.cli.session.explanation import warn_if_hsm_changes
 from bridge.cli.session.new_home import NEW_HOME, NewHome, make_home, new_home_options
 from bridge.cli.session.selection import ENDPOINT, HOME, has_home_option, home_option, strict_options
 from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.options import file_option
+from bridge.client.machine_files import variables_of
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.engine.model.profiles import Mode
+from bridge.properties.reading import read_properties
 from bridge.quoting import printable
 from bridge.store import default_home
 from bridge.system.shells import SHELL
@@ -35,6 +39,7 @@ Example:
   hsmbridge init
   hsmbridge init --mode fips --hsms 2
   hsmbridge init --twin users.json --twin keys.json --twin cluster.json
+  hsmbridge init --properties src/test/resources/hsmbridge.properties
   hsmbridge init --hsm-type hsm1.medium
   hsmbridge init --unactivated
 and without a prompt:
@@ -44,29 +49,48 @@ and without a prompt:
 
 @click.command(help=_HELP, epilog=environment(*NEW_HOME))
 @home_option
+@file_option(
+    "--properties",
+    text="Take cluster, users, keys and switches from the hsmbridge.properties of your tests. Options override it.",
+)
 @new_home_options
 @strict_options
-def init(**options: Any) -> None:
+def init(properties: Path | None, **options: Any) -> None:
     """Create an HSM, and print the next steps."""
     with warn_if_hsm_changes():
-        created = make_home(default_home(), default_hsms=1, **options)
+        created = make_home(default_home(), default_hsms=1, properties=read_properties(properties), **options)
 
     click.echo(_headline(created))
     _show_twin(created)
+    for note in created.plan.notes:
+        click.echo(note, err=True)
 
     sealed = created.passphrase is not None
     steps = _first_steps(created)
     if created.login is not None:
         script = SHELL.script(created.login)
         click.echo(f"The login is in {printable(script)}, which only you can read; use it in any new terminal.")
+        if created.files:
+            click.echo(f"It also sets {', '.join(variables_of(created.files))}.")
         _show_next(sealed and not created.keeps_passphrase, SHELL.read_script(script), steps[0])
         return
 
     if created.user is not None:
         click.echo("Keep the passwords: without them its keys are lost.")
+    steps[:0] = _variables(created)
     if has_home_option():
         steps.insert(0, SHELL.set_variable(HOME, str(created.home)))
     _show_next(sealed, *steps)
+
+
+def _variables(created: NewHome) -> list[str]:
+    """Return the commands that lead a terminal to the user and the files of the properties."""
+    commands = [SHELL.set_variable(name, path) for name, path in variables_of(created.files).items()]
+    if created.user and created.plan.passwords:
+        commands.append(SHELL.set_variable("HSM_USER", created.user))
+        if os.environ.get("HSM_PASSWORD"):  # it is another user's, and would lock this one
+            commands.append(SHELL.unset_variables("HSM_PASSWORD"))
+    return commands
 
 
 def _headline(created: NewHome) -> str:
@@ -102,14 +126,13 @@ def _show_twin(created: NewHome) -> None:
         kind = "key" if len(plan.keys) == 1 else "keys"
         if not any(each.file for each in plan.keys):
             kind = f"new {kind}"
-        click.echo(f"It is a twin with {len(plan.keys):,} {kind}. All users of a role have the same password.")
+        who = "The first crypto user and those without a line" if plan.passwords else "All users of a role"
+        click.echo(f"It is a twin with {len(plan.keys):,} {kind}. {who} have the same password.")
     else:
         click.echo("It is a twin, whose files have no users and keys for the cluster.")
 
     for line in summary(plan, created.user):
         click.echo(f"  {line}")
-    for note in plan.notes:
-        click.echo(note, err=True)
 
 
 def _show_next(sealed: bool, *commands: str) -> None:

@@ -15,6 +15,7 @@ from bridge.cli.terminal.progress import exit_on_signals
 from bridge.text import lines
 
 _shape_options = options(
+    file_option("--properties", text="A file hsmbridge.properties, which the other options override."),
     click.option("--hsm-type", metavar="TYPE", help="hsm2m.medium, the default, or hsm1.medium."),
     click.option("--mode", metavar="MODE", help="fips or non-fips."),
     click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 1, or 2 if it is strict."),
@@ -66,10 +67,14 @@ def temporary(aws: bool, **values: Any) -> None:
       NAME report     the "text" of its report
       NAME endpoint   its "host", its "port", and the file of its "ca"
       NAME pkcs11     the path of a PKCS#11 "library" that reaches it
+      NAME files own|chosen
+                      the machine's files, by their system properties;
+                      "chosen" puts them at the paths of --properties
       NAME watch      include it in each `check` below
       check may-fail|fails|never TEST NAME [NAME...]
                       check the first HSM, the watched ones and the USES;
                       work on an HSM that is not named gives "strayed"
+      properties FILE check a file, and tell what a test can override
       used USES       add the "uses" from an answer of --aws
       report          the report of all HSMs so far; writes $HSMBRIDGE_REPORT
 

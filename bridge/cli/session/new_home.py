@@ -16,6 +16,7 @@ from bridge.cli.session.prompts import ask, ask_secret, encode_password, passwor
 from bridge.cli.session.selection import HOME
 from bridge.cli.terminal.options import AnySpelling, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
+from bridge.client.machine_files import Files, certificate_files, library_files, variables_of, write_options
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.findings.observations import NO_COUNTS
@@ -24,12 +25,15 @@ from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType, Mode
 from bridge.engine.model.users import FIRST_ADMIN, require_name
 from bridge.installation import command_to_add, has_extra_aws
+from bridge.properties.switches import client_switches
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import LOGIN, set_strictness
+from bridge.store.disk.layout import C_FILE, LOGIN, set_strictness
 from bridge.store.home.stored_counts import StoredCounts
+from bridge.system import IS_UNIX
 from bridge.system.streams import has_typed_input, is_terminal
 from bridge.text import setting
+from bridge.twin.chosen_paths import ChosenPaths
 from bridge.twin.creation import create, grow
 from bridge.twin.key_files import PASSWORD_VARIABLES
 from bridge.twin.plan import Plan, plan_of
@@ -48,6 +52,7 @@ class NewHome:
     passphrase: str | None = field(repr=False)
     login: Path | None = None
     keeps_passphrase: bool = False
+    files: Files = field(default_factory=dict)
 
 
 passphrase_option = click.option(
@@ -145,6 +150,8 @@ def _is_new_hsm1(plan: Plan) -> bool:
 
 
 def _make_unactivated(home: Path, plan: Plan, strictness: Strictness, *, sealed: bool) -> NewHome:
+    if plan.properties.lines:
+        raise click.UsageError("--properties describes an active cluster: leave out --unactivated.")
     if plan.users or plan.keys:
         raise click.UsageError("An HSM has no users and keys with --unactivated: leave it out for this twin.")
 
@@ -164,17 +171,13 @@ def _make_activated(
     admin_password = ask_secret(
         "HSMBRIDGE_ADMIN_PASSWORD", "New password for admin", new=True, check=password_rule(FIRST_ADMIN)
     )
-    if not setting("HSM_USER") and plan.user:
-        user = plan.user
-    else:
-        user = ask("HSM_USER", "Name of the first crypto user", require_name)
-    password = ask_secret("HSM_PASSWORD", f"New password for crypto user {user}", new=True, check=password_rule(user))
+    user, password = _first_user(plan)
     passphrase = new_passphrase(sealed)
 
     login = {"HSMBRIDGE_ADMIN_PASSWORD": admin_password, "HSM_USER": user, "HSM_PASSWORD": password}
     variables = _login_to_save(home, login, passphrase, keep_login)
 
-    with exit_on_signals(), progress_line() as progress:
+    with exit_on_signals(), closing(ChosenPaths(plan.properties)) as paths, progress_line() as progress:
         shown = progress if is_terminal(sys.stderr) else None
         create(
             home,
@@ -185,19 +188,56 @@ def _make_activated(
             admin_password=encode_password(admin_password),
             password=encode_password(password),
         )
-    _finish(home, plan, strictness)
+        _finish(home, plan, strictness)
+        files = _machine_files(home, plan, passphrase)
+        paths.place(files)
+        paths.keep()
     _add_kms_keys(plan, passphrase)
 
     if not variables:
-        return NewHome(home, plan, user, passphrase)
+        return NewHome(home, plan, user, passphrase, files=files)
 
     file = home / LOGIN
     try:
-        write_login(file, variables)
+        write_login(file, variables | variables_of(files))
     except OSError as error:
         why = f"The HSM was created, but {file} cannot be written ({error.strerror}): keep the passwords yourself."
         raise HsmError(ReturnCode.FUNCTION_FAILED, why) from None
-    return NewHome(home, plan, user, passphrase, login=file, keeps_passphrase=_PASSPHRASE in variables)
+    return NewHome(home, plan, user, passphrase, login=file, keeps_passphrase=_PASSPHRASE in variables, files=files)
+
+
+def _first_user(plan: Plan) -> tuple[str, str]:
+    """Return the name and the password of the first crypto user. The properties override the variables."""
+    if plan.user and plan.passwords:
+        return plan.user, plan.passwords[plan.user]
+
+    if not setting("HSM_USER") and plan.user:
+        user = plan.user
+    else:
+        user = ask("HSM_USER", "Name of the first crypto user", require_name)
+    return user, ask_secret("HSM_PASSWORD", f"New password for crypto user {user}", new=True, check=password_rule(user))
+
+
+def _machine_files(home: Path, plan: Plan, passphrase: str | None) -> Files:
+    """Configure the PKCS#11 module, and return the files that the properties ask for."""
+    properties = plan.properties
+    if not properties.wants_files:
+        return {}
+
+    from bridge.pkcs11.build import MODULE
+
+    # Outside a tree, the module has the HSM's switches, as Java has.
+    switches = client_switches(properties.jce, properties.library_options)
+    with closing(Cluster(home, lambda: passphrase)) as cluster:
+        for hsm in cluster.all():
+            hsm.configure(**switches._asdict())
+
+    files = certificate_files(home)
+    if IS_UNIX and MODULE.exists():
+        with translate_errors(home):
+            write_options(home / C_FILE, properties.library_options)
+            files |= library_files(home, MODULE)
+    return files
 
 
 def _with_possible_kms_keys(plan: Plan) -> Plan:

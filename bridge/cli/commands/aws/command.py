@@ -49,7 +49,7 @@ _log = logging.getLogger(__name__)
 NOT_RUNNING = 3  # systemctl's exit code
 _SILENT_SECONDS = 8  # longer than a container takes to start
 _UNITS: Mapping[str, int] = {"s": 1, "m": 60, "h": 3600, "d": 86400}
-_SHAPE_OPTIONS = ("hsm_type", "mode", "hsms", "twin", "cluster_id", "ca_cert", "ca_key")
+_SHAPE_OPTIONS = ("hsm_type", "mode", "hsms", "twin", "properties", "cluster_id", "ca_cert", "ca_key")
 
 
 def _parse_duration(text: str) -> float:
@@ -123,6 +123,7 @@ def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
 @_shape_option("--mode", "MODE", "NON_FIPS or FIPS")
 @_shape_option("--hsms", "N", "the number of HSMs; 1, or 2 in strict mode", type=click.IntRange(1))
 @_shape_option("--twin", "FILE", "a file or folder that describes production", type=click.Path(), multiple=True)
+@_shape_option("--properties", "FILE", "a file hsmbridge.properties, which the other options override")
 @_shape_option("--cluster-id", "ID", "the cluster's identifier; by default a random one", type=_parse_cluster_id)
 @_shape_option("--ca-cert", "FILE", "a test CA that issues the cluster's certificate; by default a new one")
 @_shape_option("--ca-key", "FILE", "the private key of that CA, without a password")
@@ -167,7 +168,8 @@ def aws(
     sources = [context.get_parameter_source(name) for name in (*shape, "client")]
     if not ready and ParameterSource.COMMANDLINE in sources:
         raise click.UsageError(
-            "--hsm-type, --mode, --hsms, --twin, --cluster-id, --ca-cert, --ca-key and --client require --ready."
+            "--properties, --hsm-type, --mode, --hsms, --twin, --cluster-id, --ca-cert, --ca-key and --client "
+            "require --ready."
         )
 
     if stop:

@@ -28,11 +28,13 @@ from bridge.engine.keys.material import encode
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.users import FIRST_ADMIN, require_name
+from bridge.properties.reading import read_properties
 from bridge.quoting import printable
 from bridge.store.disk.errors import translate_errors
 from bridge.store.disk.layout import LOGIN
 from bridge.text import absolute_path, strip_bom_and_newline
 from bridge.twin.creation import require_room_for_users
+from bridge.twin.keys import PlannedKey
 from bridge.twin.plan import Plan, plan_of
 
 _DEFAULT_SHAPE = Shape(twin=None, hsm_type="hsm2m.medium", mode="non-fips", hsms=1)  # if the record has no shape
@@ -43,6 +45,7 @@ def make_ready(
     twin: Sequence[str] = (),
     *,
     strict: bool = False,
+    properties: str | None = None,
     cluster_id: str | None = None,
     ca_cert: str | None = None,
     ca_key: str | None = None,
@@ -55,6 +58,7 @@ def make_ready(
     Args:
         twin: the files and folders that describe production.
         strict: by default, create as many HSMs as strict mode needs, not one.
+        properties: a file hsmbridge.properties. The paths that it chooses are those of another machine.
         ca_cert, ca_key: the CA that issues the cluster's certificate; see :func:`read_customer_ca`.
         options: those of :func:`plan_of`.
 
@@ -62,7 +66,8 @@ def make_ready(
         HsmError: for invalid input, or ``ACTION_PROHIBITED`` for an existing cluster of another shape. In both cases
             nothing is created.
     """
-    plan = plan_of([absolute_path(strip_bom_and_newline(file)) for file in twin], **options)
+    files = [absolute_path(strip_bom_and_newline(file)) for file in twin]
+    plan = plan_of(files, properties=read_properties(properties), **options)
     require_fitting_files(plan.kms_keys)
     specified = _specified_options(plan, options, has_twin=bool(twin))
 
@@ -70,6 +75,9 @@ def make_ready(
     hsms = plan.hsms or default_hsms
     plan = replace(plan, hsms=hsms)
     shape = Shape(twin=_digest(plan), hsm_type=plan.hsm_type, mode=plan.mode, hsms=hsms)
+    if properties:
+        shape["properties"] = _digest(plan, *_declarations(plan)) or ""
+        specified |= {"properties", "hsm_type", "mode"}
 
     ca = read_customer_ca(ca_cert, ca_key)
     if ca:
@@ -128,7 +136,23 @@ def _has_had_cluster(first: FirstCluster | None, homes: Homes, records: Records)
     return bool(homes.all()) or any(records.scan(CLUSTER))
 
 
-def _digest(plan: Plan) -> str | None:
+def _declarations(plan: Plan) -> list[str]:
+    """Return what the properties say beyond the entries of users and keys, but no password."""
+    switches = json.dumps([plan.properties.jce, plan.properties.pkcs11], sort_keys=True)
+    keys = [
+        json.dumps([each.key.label, each.key.owner, sorted(each.key.shared_with), _names(each)]) for each in plan.keys
+    ]
+    return [switches, *keys]
+
+
+def _names(key: PlannedKey) -> list[str]:
+    if key.identity is None:
+        return []
+    subject, names = key.identity
+    return [subject.rfc4514_string() if subject else "", *(str(name.value) for name in names)]
+
+
+def _digest(plan: Plan, *further: str) -> str | None:
     """Return a short hash of a twin's users and keys that does not depend on their order or layout."""
     parts = [user.name for user in plan.users] + [json.dumps(key.node, sort_keys=True) for key in plan.keys]
     parts += [json.dumps([key.arn, key.spec, key.state, sorted(key.aliases)]) for key in plan.kms_keys]
@@ -136,6 +160,7 @@ def _digest(plan: Plan) -> str | None:
     values = [key.value for key in plan.keys if key.file and key.value]
     values += [key.given.value for key in plan.kms_keys if key.given]
     parts += [hashlib.sha256(encode(value)).hexdigest() for value in values]
+    parts += further
     if not parts:
         return None
 
@@ -170,9 +195,14 @@ def _first_users(plan: Plan) -> tuple[Users, Mapping[str, str]]:
     Raises:
         HsmError: if a name or password is invalid, or the cluster has no room for the users.
     """
-    random = {ADMIN_PASSWORD: secrets.token_hex(12), USER: plan.user or "crypto_user", PASSWORD: secrets.token_hex(12)}
+    defaults = {
+        ADMIN_PASSWORD: secrets.token_hex(12),
+        USER: plan.user or "crypto_user",
+        PASSWORD: secrets.token_hex(12),
+    }
     supplied = first_login()
-    login = random | supplied
+    defaults[PASSWORD] = plan.passwords.get((defaults | supplied)[USER].lower(), defaults[PASSWORD])
+    login = defaults | supplied
     users = Users(encode_password(login[ADMIN_PASSWORD]), login[USER], encode_password(login[PASSWORD]))
 
     require_password(FIRST_ADMIN, users.admin_password)
@@ -181,4 +211,4 @@ def _first_users(plan: Plan) -> tuple[Users, Mapping[str, str]]:
     require_room_for_users(plan, users.name)
 
     # Always save the name, so that the password is never tried for another user.
-    return users, {name: login[name] for name in random if name == USER or name not in supplied}
+    return users, {name: login[name] for name in defaults if name == USER or name not in supplied}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import logging
 import os
@@ -21,7 +22,18 @@ from bridge.cli.commands.aws.model import load_first_cluster
 from bridge.cli.session.cluster_addresses import customer_ca, outside_port
 from bridge.cli.session.login_file import first_login
 from bridge.cli.terminal.files import base64_text, read
+from bridge.client.machine_files import (
+    LIBRARY,
+    SUNPKCS11,
+    Files,
+    certificate_files,
+    files_in_tree,
+    variable_of,
+    variables_of,
+)
+from bridge.client.tree import Tree
 from bridge.engine import HsmError, ReturnCode
+from bridge.locate.rules import RULES
 from bridge.pem import blocks
 from bridge.server.endpoint import CA_DATA
 from bridge.server.hsm_listeners import PORT
@@ -44,6 +56,8 @@ _OVERRIDING = (
     "AWS_USE_DUALSTACK_ENDPOINT",
 )
 """Variables that override the printed ones, or conflict with them."""
+
+_IN_TREE = files_in_tree(Tree(Path(RULES["tree.prefix"])))
 
 _NOT_IN_A_LINE = re.compile("[\\x00-\\x1f\\x7f-\\x9f\\u2028\\u2029]")
 _NOT_FOR_ALL_READERS = re.compile(r"""[\s$`'"\\;&|<>()~]""")
@@ -111,6 +125,11 @@ class Login(NamedTuple):
     authority: Path | None  # the file of its CA; None without a first cluster
     others: Mapping[str, str] = {}  # an earlier login's variables for the services that are left out
 
+    @property
+    def files(self) -> Files:
+        """The keystore file and the CA that the cluster's hsmbridge.properties has asked for."""
+        return certificate_files(self.authority.parents[1]) if self.authority else {}
+
 
 def login_to(info: ServerInfo, records: Records, services: Iterable[str], port: int | None) -> Login:
     """Return the login to a server. ``port`` overrides the first cluster's published port."""
@@ -158,6 +177,19 @@ def _for_sh(login: Login) -> Iterator[str]:
         entry = {"cluster_id": login.cluster, "hsm_ca_file": CUSTOMER_CA, "servers": [server]}
         config = json.dumps({"clusters": [{"type": "hsm1", "cluster": entry}]}, indent=2)
         yield f"cat >\"$HSMBRIDGE_CONFIG\" <<'END'\n{config}\nEND"
+        yield from _files_for_sh(login.files)
+
+
+def _files_for_sh(files: Files) -> Iterator[str]:
+    """Yield lines that write the files beside the configuration. The library exists only where the tree is mounted."""
+    for name, file in files.items():
+        yield f'export {variable_of(name)}="${{HSMBRIDGE_CONFIG%/*}}/{file.name}"'
+        yield f"base64 -d >\"${variable_of(name)}\" <<'END'\n{base64.encodebytes(file.read_bytes()).decode()}END"
+
+    if files:
+        for name in (LIBRARY, SUNPKCS11):
+            path = _IN_TREE[name].as_posix()
+            yield f"[ ! -e {path} ] || {POSIX.export(variable_of(name), path)}"
 
 
 def _for_powershell(login: Login) -> Iterator[str]:
@@ -170,10 +202,16 @@ def _for_powershell(login: Login) -> Iterator[str]:
     for name, value in _variables_with_ca(login).items():
         yield POWERSHELL.export(name, value)
 
+    for name, file in login.files.items():
+        content = base64_text(file.read_bytes())
+        yield f"$env:{variable_of(name)} = [IO.Path]::GetTempFileName()"
+        yield f"[IO.File]::WriteAllBytes($env:{variable_of(name)}, [Convert]::FromBase64String('{content}'))"
+
 
 def _for_env_file(login: Login) -> Iterator[str]:
     """Yield lines without quotes, which Docker, kubectl and GitHub Actions would treat as part of the value."""
-    for name, value in _variables_with_ca(login).items():
+    in_tree = variables_of(_IN_TREE) if login.files else {}
+    for name, value in {**_variables_with_ca(login), **in_tree}.items():
         if _NOT_IN_A_LINE.search(value):
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,

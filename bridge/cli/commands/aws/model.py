@@ -14,6 +14,7 @@ class Shape(TypedDict):
     hsm_type: str
     mode: str
     hsms: int
+    properties: NotRequired[str]  # a short hash of the users, keys and switches of --properties
     ca_cert: NotRequired[str]  # a short hash of the certificate of --ca-cert; missing for a throwaway CA
 
 

@@ -10,7 +10,7 @@ import java.util.Properties;
 import java.util.zip.ZipFile;
 
 /** The table {@code bridge/locate/rules.properties}, which the build packs into the jar. */
-final class Rules {
+public final class Rules {
 
   private static final String PATH = "io/hsmbridge/locate/rules.properties";
   private static final Properties TABLE = new Properties();
@@ -52,12 +52,13 @@ final class Rules {
     return TABLE.getProperty(name);
   }
 
-  static List<String> list(String name) {
+  /** Returns the items of a rule that is a list. */
+  public static List<String> list(String name) {
     return List.of(get(name).split(", "));
   }
 
   /** Returns the items after the type of a configuration key: its members, or its values. */
-  static List<String> items(String key) {
+  public static List<String> items(String key) {
     List<String> rule = list("key." + key);
     return rule.subList(1, rule.size());
   }

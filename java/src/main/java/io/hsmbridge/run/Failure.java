@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Why a test fails.
@@ -21,7 +23,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
   public enum Form {
     /** The file, which applies under every runner. */
     FILE(
-        "add to " + TestProperties.NAME,
+        "add to " + PropertiesFile.NAME,
         "accept.%s = REASON",
         "expect.%s = REASON",
         "configure-jce = %s"),
@@ -54,6 +56,9 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
       return "If " + condition + ", " + where + ":\n  " + line;
     }
   }
+
+  private static final Pattern LIBRARY_SWITCH =
+      Pattern.compile("`configure-pkcs11 (--(?:en|dis)able[\\w-]+)`");
 
   private static final String STRAYED =
       "This test has used the provider of another class, whose HSM is another cluster than this"
@@ -95,14 +100,26 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
    */
   public AssertionError asError(List<Form> forms, Throwable thrown) {
     List<String> paragraphs = new ArrayList<>(List.of(text));
-    Form ofSwitches = forms.get(forms.size() - 1);
-    Switches.namedIn(text)
-        .map(ofSwitches.configure::formatted)
-        .ifPresent(line -> paragraphs.add(ofSwitches.advice("production has this switch", line)));
+    paragraphs.addAll(adviceOnSwitches(forms.get(forms.size() - 1)));
     if (!names.isEmpty()) {
       declarationFor(names.get(0), forms, thrown).ifPresent(paragraphs::add);
     }
     return FailedTests.newError(String.join("\n\n", paragraphs), ShortCause.of(thrown));
+  }
+
+  private List<String> adviceOnSwitches(Form form) {
+    String condition = "production has this switch";
+    List<String> advice = new ArrayList<>();
+    Optional<String> ofJce = Switches.namedIn(text);
+    ofJce.ifPresent(name -> advice.add(form.advice(condition, form.configure.formatted(name))));
+
+    Matcher ofLibrary = LIBRARY_SWITCH.matcher(text);
+    if (ofLibrary.find()) {
+      advice.add(Form.FILE.advice(condition, "configure-pkcs11 = " + ofLibrary.group(1)));
+    } else if (ofJce.isPresent() && form == Form.FILE && PropertiesFile.has("configure-pkcs11")) {
+      advice.add("If the call came through PKCS#11, add it to the line configure-pkcs11 instead.");
+    }
+    return advice;
   }
 
   /**

@@ -7,6 +7,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +90,16 @@ public final class HsmCommand {
       String answer = EXCHANGE.apply(process, request);
       HAS_ANSWERED.set(true);
       return Channel.valuesOf(answer);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  /** Has the command read {@code hsmbridge.properties}. That is no use of an HSM. */
+  static Map<String, String> readProperties(Path file) throws IOException {
+    try {
+      String request = "properties " + Channel.quote(file.toString());
+      return Channel.valuesOf(EXCHANGE.apply(LIVING.getAsInt(), request));
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }

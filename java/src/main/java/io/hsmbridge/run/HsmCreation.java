@@ -18,17 +18,32 @@ final class HsmCreation {
     return create(List.of(options), Switches.NONE);
   }
 
-  /** Creates an HSM with the users and the declarations of the file. Each check includes it. */
-  static Map<String, String> judged(Shape shape, TestProperties file) throws IOException {
-    List<String> options = new ArrayList<>(shape.options());
-    file.users().forEach((name, password) -> options.add("--user=" + name + "=" + password));
-    Map<String, String> answer = create(options, shape.switches());
+  /** Creates the HSM of the file. Only this one gets the paths that the file chooses. */
+  static Map<String, String> ofRun(TestProperties file) throws IOException {
+    return judged(Shape.DEFAULT.options(), file.shape().switches(), file, true);
+  }
+
+  /** Creates an HSM with the users, keys and declarations of the file, in another shape. */
+  static Map<String, String> annotated(Shape shape, TestProperties file) throws IOException {
+    return judged(shape.options(), shape.switches(), file, false);
+  }
+
+  /** Creates an HSM that each check includes. */
+  private static Map<String, String> judged(
+      List<String> overrides, Switches switches, TestProperties file, boolean isOfRun)
+      throws IOException {
+    List<String> options = new ArrayList<>(overrides);
+    options.addAll(file.options());
+    Map<String, String> answer = create(options, switches);
 
     HsmControl control = LocalHsm.controlOf(answer);
     try {
       control.watch();
       control.accept(file.accepted());
       control.expect(file.expected());
+      if (file.wantsFiles()) {
+        answer.putAll(control.files(isOfRun));
+      }
     } catch (IllegalStateException e) {
       control.remove();
       throw e;

@@ -47,6 +47,9 @@ public final class LocalHsm {
   /** The JVM without this HSM while it is current, and with it while it is suspended. */
   private JvmState otherState;
 
+  /** The values that the system properties of its files had before it was current. */
+  private Map<String, String> otherFiles;
+
   /** Wraps the command's answer to the creation of an HSM. A temporary one has no shape. */
   LocalHsm(Kind kind, LoginMode mode, Shape shape, Map<String, String> answer) {
     this.kind = kind;
@@ -165,6 +168,7 @@ public final class LocalHsm {
 
   /** Puts this HSM into the JVM's providers and properties, as it was when it left them. */
   void enterJvm() {
+    otherFiles = MachineFiles.set(answer);
     JvmState ownState = otherState;
     otherState = JvmState.capture();
     if (ownState != null) {
@@ -179,6 +183,7 @@ public final class LocalHsm {
 
   /** Undoes {@link #enterJvm}. */
   void leaveJvm() {
+    MachineFiles.set(otherFiles);
     JvmState ownState = JvmState.capture();
     returnTo(otherState);
     otherState = ownState;

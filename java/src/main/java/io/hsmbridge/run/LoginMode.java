@@ -13,11 +13,12 @@ public enum LoginMode {
 
   /** Returns the mode of this JVM's tests. Nothing else decides it. */
   public static LoginMode ofJvm() {
-    return TestProperties.exists() ? PROGRAM : FIXTURE;
+    return PropertiesFile.exists() ? PROGRAM : FIXTURE;
   }
 
   /**
-   * Returns what applies to all tests: the file, or the defaults.
+   * Returns what applies to all tests: the file, or the defaults. The file needs a process, so ask
+   * only for a test that has an HSM.
    *
    * @throws IllegalStateException if the file cannot be read, or has a mistake
    */

@@ -66,7 +66,7 @@ public final class OpenHsms {
 
   /** Creates the HSM of an annotation. */
   public static LocalHsm openAnnotated(LoginMode mode, Shape shape) throws IOException {
-    return add(Kind.ANNOTATED, mode, shape, HsmCreation.judged(shape, mode.properties()));
+    return add(Kind.ANNOTATED, mode, shape, HsmCreation.annotated(shape, mode.properties()));
   }
 
   private static LocalHsm add(Kind kind, LoginMode mode, Shape shape, Map<String, String> answer) {
@@ -82,29 +82,33 @@ public final class OpenHsms {
    * @throws IllegalStateException if the file has a mistake, or the HSM cannot be created
    */
   public static LocalHsm ofRun() {
-    synchronized (OF_RUN) {
-      return ALL.stream()
-          .filter(hsm -> hsm.kind() == Kind.OF_RUN)
-          .findAny()
-          .orElseGet(OpenHsms::openOfRun);
+    try {
+      TestProperties file = LoginMode.PROGRAM.properties();
+      synchronized (OF_RUN) {
+        return ALL.stream()
+            .filter(hsm -> hsm.kind() == Kind.OF_RUN)
+            .findAny()
+            .orElseGet(() -> openOfRun(file));
+      }
+    } catch (IllegalStateException e) {
+      RUN_ERROR.set(e.getMessage());
+      throw e;
     }
   }
 
-  private static LocalHsm openOfRun() {
-    TestProperties file = LoginMode.PROGRAM.properties();
+  private static LocalHsm openOfRun(TestProperties file) {
     if (OF_RUN.get() == null) {
       OF_RUN.set(createOfRun(file));
+      MachineFiles.set(OF_RUN.get());
     }
     return add(Kind.OF_RUN, LoginMode.PROGRAM, file.shape(), OF_RUN.get());
   }
 
   private static Map<String, String> createOfRun(TestProperties file) {
     try {
-      return HsmCreation.judged(file.shape(), file);
+      return HsmCreation.ofRun(file);
     } catch (IOException | IllegalStateException e) {
-      String message = "Cannot create the HSM of " + file + ": " + e.getMessage();
-      RUN_ERROR.set(message);
-      throw new IllegalStateException(message);
+      throw TestProperties.failure(e.getMessage());
     }
   }
 

@@ -32,12 +32,13 @@ final class ProgramLogsIn extends TestEnvironment {
     if (TestLocator.isBypassed()) {
       return Optional.empty();
     }
+    return Optional.of(variablesOfFile());
+  }
 
-    TestProperties file = LoginMode.PROGRAM.properties();
-    return Optional.of(
-        file.environmentLogin()
-            .map(user -> Map.of("HSM_USER", user, "HSM_PASSWORD", file.users().get(user)))
-            .orElse(Map.of()));
+  /** A program that uses a container may have no command, so that is asked only if necessary. */
+  private static Map<String, String> variablesOfFile() {
+    boolean hasNone = PropertiesFile.canWait() && !PropertiesFile.has("environment-login");
+    return hasNone ? Map.of() : LoginMode.PROGRAM.properties().loginVariables();
   }
 
   @Override
@@ -60,7 +61,10 @@ final class ProgramLogsIn extends TestEnvironment {
     if (problem == Problem.WRONG_PASSWORD) {
       return LACKS_USER;
     }
-    if (LoginMode.PROGRAM.properties().environmentLogin().isPresent()) {
+    if (TestLocator.isBypassed()) {
+      return "";
+    }
+    if (!variablesOfFile().isEmpty()) {
       return problem == Problem.LOGIN_BESIDE_SYSTEM_LOGIN ? HAS_VARIABLES : "";
     }
     return problem == Problem.NO_LOGIN ? LACKS_VARIABLES : "";

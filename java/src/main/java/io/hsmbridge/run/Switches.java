@@ -1,5 +1,6 @@
 package io.hsmbridge.run;
 
+import io.hsmbridge.locate.Rules;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Spellings;
 import java.util.Arrays;
@@ -22,24 +23,26 @@ public record Switches(Map<String, String> options) {
   private static final Map<String, Map.Entry<String, String>> KNOWN = new TreeMap<>();
 
   static {
-    addPair("--enable-clear-key-extraction-in-software", "--disable-");
-    addPair("--enable-ecdh-without-kdf", "--disable-");
-    addPair("--enable-ecdsa-with-weak-hash-function", "--disable-");
-    addPair("--disable-key-availability-check", "--enable-");
-    addPair("--disable-validate-key-at-init", "--enable-");
-    KNOWN.put(RETRY + "off", Map.entry("default_retry_mode", "\"off\""));
-    KNOWN.put(RETRY + "standard", Map.entry("default_retry_mode", "\"standard\""));
+    for (String key : Rules.list("switches.jce")) {
+      add(key);
+    }
   }
 
   public Switches {
     options = Map.copyOf(options);
   }
 
-  /** Adds a switch whose key in the file has its name, and the switch that undoes it. */
-  private static void addPair(String name, String oppositePrefix) {
-    String key = name.substring("--".length()).replace('-', '_');
-    KNOWN.put(name, Map.entry(key, "true"));
-    KNOWN.put(name.replaceFirst("--\\w+-", oppositePrefix), Map.entry(key, "false"));
+  /** Adds a switch for each value of an option. */
+  private static void add(String key) {
+    String name = "--" + key.replace('_', '-');
+    if (Rules.items(key).isEmpty()) {
+      String opposite = name.startsWith("--enable-") ? "--disable-" : "--enable-";
+      KNOWN.put(name, Map.entry(key, "true"));
+      KNOWN.put(name.replaceFirst("--\\w+-", opposite), Map.entry(key, "false"));
+    }
+    for (String choice : Rules.items(key)) {
+      KNOWN.put(name + "=" + choice, Map.entry(key, '"' + choice + '"'));
+    }
   }
 
   /**

@@ -1,88 +1,98 @@
 package io.hsmbridge.run;
 
-import io.hsmbridge.context.JvmWide;
-import io.hsmbridge.text.Quoting;
-import io.hsmbridge.text.Text;
+import io.hsmbridge.software.Software;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URL;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The file {@code hsmbridge.properties} on the class path, which describes production for all tests
- * of a run. docs/testing.md has its keys.
+ * What Java must know of {@code hsmbridge.properties}, as {@link HsmCommand} has read it.
  *
- * @param place where it is, for messages
- * @param users the test password of each crypto user; the first one is the default user
- * @param environmentLogin the user whom production's {@code HSM_USER} names
+ * @param options they name the file in the request for an HSM
+ * @param loginVariables production's {@code HSM_USER} and {@code HSM_PASSWORD}, if it sets them
  * @param accepted the reason for each accepted finding
  * @param expected the same for expected refusals
  * @param failOn {@code may-fail}, {@code fails} or {@code never}
+ * @param wantsFiles whether the application needs the machine's files
  */
 public record TestProperties(
-    String place,
+    List<String> options,
     Shape shape,
-    Map<String, String> users,
-    Optional<String> environmentLogin,
+    Map<String, String> loginVariables,
     Map<String, String> accepted,
     Map<String, String> expected,
-    String failOn) {
+    String failOn,
+    boolean wantsFiles) {
 
-  public static final String NAME = "hsmbridge.properties";
-
-  static final String DEFAULT_LEVEL = "may-fail";
   static final TestProperties DEFAULTS =
-      new TestProperties(
-          "", Shape.DEFAULT, Map.of(), Optional.empty(), Map.of(), Map.of(), DEFAULT_LEVEL);
+      new TestProperties(List.of(), Shape.DEFAULT, Map.of(), Map.of(), Map.of(), "may-fail", false);
 
-  /** A class loader that cannot see the file gets it from one that can. */
-  private static final AtomicReference<URL> FOUND = JvmWide.value("file", AtomicReference::new);
+  /** How a command before the one reader answers the request for it. */
+  private static final String UNKNOWN_REQUEST = "There is no HSM 'properties'";
 
-  private static final ClassLoader OWN_LOADER = TestProperties.class.getClassLoader();
+  private static volatile TestProperties ofFile;
 
-  private static volatile TestProperties parsed;
-
-  static {
-    lookIn(OWN_LOADER);
-    lookIn(ClassLoader.getSystemClassLoader());
-  }
-
-  private static void lookIn(ClassLoader loader) {
-    if (loader != null && FOUND.get() == null) {
-      FOUND.compareAndSet(null, loader.getResource(NAME));
-    }
-  }
-
-  /** Returns whether this JVM has the file. */
-  static boolean exists() {
-    ClassLoader ofThread = Thread.currentThread().getContextClassLoader();
-    if (ofThread != OWN_LOADER) {
-      lookIn(ofThread);
-    }
-    return FOUND.get() != null;
-  }
-
-  /** Returns the file, which must exist. */
+  /** Returns those of the file, which must exist. The first call starts the command. */
   static TestProperties ofFile() {
-    if (parsed == null) {
-      parsed = read(FOUND.get());
+    if (ofFile == null) {
+      ofFile = ask();
     }
-    return parsed;
+    return ofFile;
   }
 
-  private static TestProperties read(URL file) {
-    String place = NAME + " (" + file + ")";
-    try (InputStream stream = file.openStream()) {
-      return new TestPropertiesParser(Text.read(stream)).parse(place);
-    } catch (IOException | IllegalArgumentException e) {
-      throw new IllegalStateException(place + " cannot be used: " + Quoting.reason(e) + ".");
+  private static TestProperties ask() {
+    // Starting the runtime needs a digest. If that makes the JDK create the provider of
+    // java.security, it must happen now, and not in the middle of our request.
+    Software.digest("SHA-256");
+    try {
+      Path file = PropertiesFile.path();
+      return of(file, HsmCommand.readProperties(file));
+    } catch (IOException e) {
+      boolean isOld = String.valueOf(e.getMessage()).startsWith(UNKNOWN_REQUEST);
+      throw failure(isOld ? HsmControl.TOO_OLD : e.getMessage());
     }
+  }
+
+  /** Returns the error of a file whose HSM cannot be had. */
+  static IllegalStateException failure(String cause) {
+    return new IllegalStateException(
+        "Cannot create the HSM of " + PropertiesFile.place() + ": " + cause);
+  }
+
+  private static TestProperties of(Path file, Map<String, String> answer) {
+    Shape shape =
+        new Shape(
+            Shape.DEFAULT.asAws(),
+            answer.get("hsm_type"),
+            answer.get("mode"),
+            answer.get("hsms"),
+            answer.get("twin").lines().map(Path::of).toList(),
+            Switches.parse(answer.get("configure_jce")));
+
+    return new TestProperties(
+        List.of("--properties=" + file),
+        shape,
+        named("variable.", answer),
+        named("accept.", answer),
+        named("expect.", answer),
+        answer.get("fail_on"),
+        Boolean.parseBoolean(answer.get("wants_files")));
+  }
+
+  private static Map<String, String> named(String prefix, Map<String, String> answer) {
+    Map<String, String> found = new HashMap<>();
+    for (Map.Entry<String, String> each : answer.entrySet()) {
+      if (each.getKey().startsWith(prefix)) {
+        found.put(each.getKey().substring(prefix.length()), each.getValue());
+      }
+    }
+    return Map.copyOf(found);
   }
 
   @Override
   public String toString() {
-    return place;
+    return PropertiesFile.NAME;
   }
 }

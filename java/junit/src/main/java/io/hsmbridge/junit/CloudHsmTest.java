@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.Resources;
  * provider {@code CloudHSM} is registered and logged in already.
  *
  * <pre>
- * &#64;CloudHsmTest(clusterMode = "fips", twin = "src/test/production")
+ * &#64;CloudHsmTest(clusterMode = "fips", twin = "production")
  * class SigningTest {
  *   &#64;Test
  *   void signs(Provider provider, TestHsm hsm) throws Exception { … }
@@ -84,7 +84,7 @@ public @interface CloudHsmTest {
   /**
    * The description of a real cluster, whose users and keys the HSM gets.
    *
-   * @return files or folders, relative to the working directory: that is usually the project's
+   * @return files or folders, in the working directory or else among the test resources
    */
   String[] twin() default {};
 

@@ -5,11 +5,11 @@ import static org.junit.platform.commons.support.AnnotationSupport.findRepeatabl
 
 import io.hsmbridge.run.LocalHsm;
 import io.hsmbridge.run.LoginMode;
+import io.hsmbridge.run.PropertiesFile;
 import io.hsmbridge.run.Shape;
 import io.hsmbridge.run.Switches;
 import io.hsmbridge.run.TestProperties;
 import java.lang.reflect.AnnotatedElement;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -59,6 +59,11 @@ record Settings(
 
   /** The same for a test and the classes around it, the outermost first. */
   static Optional<Settings> of(LoginMode mode, Collection<? extends AnnotatedElement> elements) {
+    // Reading the file starts a process, which a test without annotations may never need.
+    if (elements.stream().noneMatch(Settings::isAnnotated)) {
+      return Optional.empty();
+    }
+
     Settings ofRun = ofRun(mode);
     Settings settings = ofRun;
     for (AnnotatedElement element : elements) {
@@ -70,6 +75,12 @@ record Settings(
     boolean applies =
         mode == LoginMode.PROGRAM ? !settings.equals(ofRun) : settings.test.isPresent();
     return applies ? Optional.of(settings) : Optional.empty();
+  }
+
+  private static boolean isAnnotated(AnnotatedElement element) {
+    return findAnnotation(element, CloudHsmTest.class).isPresent()
+        || !findRepeatableAnnotations(element, AcceptFinding.class).isEmpty()
+        || !findRepeatableAnnotations(element, ExpectFinding.class).isEmpty();
   }
 
   private Settings with(CloudHsmTest annotation) {
@@ -96,7 +107,7 @@ record Settings(
         test.hsmType(),
         test.clusterMode(),
         test.hsms() == 0 ? "" : String.valueOf(test.hsms()),
-        Stream.of(test.twin()).map(Path::of).toList(),
+        Stream.of(test.twin()).map(PropertiesFile::resolve).toList(),
         switchesOf(test));
   }
 

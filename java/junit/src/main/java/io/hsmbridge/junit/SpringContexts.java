@@ -65,8 +65,9 @@ final class SpringContexts implements ContextCustomizerFactory {
     public void customizeContext(
         ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
       Class<?> first = configuration.getTestClass();
-      Settings settings = Settings.of(mode, fromOutside(first)).orElse(Settings.ofRun(mode));
-      watch(context, new Interlude(first.getName(), Optional.empty(), () -> settings));
+      Optional<Settings> own = Settings.of(mode, fromOutside(first));
+      Supplier<Settings> settings = () -> own.orElseGet(() -> Settings.ofRun(mode));
+      watch(context, new Interlude(first.getName(), Optional.empty(), settings));
     }
   }
 

@@ -2,12 +2,15 @@ package io.hsmbridge.junit.platform;
 
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.run.LoginMode;
+import io.hsmbridge.run.MachineFiles;
 import io.hsmbridge.run.TestLocator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.platform.launcher.Launcher;
 import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestPlan;
 
 /**
  * Begins and ends a run. JUnit ignores the exceptions of all listeners but this kind, so a run that
@@ -39,7 +42,7 @@ public final class RunSession implements LauncherSessionListener {
     LoginMode mode = LoginMode.ofJvm();
     Launcher launcher = session.getLauncher();
     if (mode == LoginMode.PROGRAM) {
-      checkSetUp(mode);
+      setUp(launcher);
       launcher.registerLauncherDiscoveryListeners(
           new Autodetection(), new MissingEngines(failures::add));
     } else {
@@ -51,15 +54,38 @@ public final class RunSession implements LauncherSessionListener {
     launcher.registerTestExecutionListeners(new TestTracker(mode, failures::add));
   }
 
-  private static void checkSetUp(LoginMode mode) {
+  private void setUp(Launcher launcher) {
     try {
-      mode.properties();
       ProviderJar.requireOurs();
+      if (isInMaven()) {
+        launcher.registerTestExecutionListeners(new FilesAtFirstTest());
+      } else {
+        MachineFiles.provideIfWanted();
+      }
     } catch (IllegalStateException e) {
       throw Console.failure(e.getMessage());
     }
     if (TestLocator.isBypassed()) {
       Console.warn(BYPASSED);
+    }
+  }
+
+  /**
+   * Surefire opens a session in Maven's own JVM too, mostly just to list the tests for its forks.
+   */
+  private static boolean isInMaven() {
+    return String.valueOf(RunSession.class.getClassLoader()).contains("IsolatedClassLoader");
+  }
+
+  /** Provides the machine's files if a session turns out to run tests. */
+  private final class FilesAtFirstTest implements TestExecutionListener {
+    @Override
+    public void testPlanExecutionStarted(TestPlan plan) {
+      try {
+        MachineFiles.provideIfWanted();
+      } catch (IllegalStateException e) {
+        failures.add(e.getMessage());
+      }
     }
   }
 

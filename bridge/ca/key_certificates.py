@@ -1,0 +1,117 @@
+"""The test CA that certifies the key pairs of ``hsmbridge.properties``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from datetime import UTC, datetime
+from typing import NamedTuple, cast
+
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import ec, rsa
+from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
+from cryptography.hazmat.primitives.serialization import Encoding
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+
+from bridge.ca.alternative_names import subject_name, subject_names
+from bridge.ca.certificates import Issuer
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.keys.material import PublicKey
+
+KEYWORDS = {
+    "T": NameOID.TITLE,
+    "SURNAME": NameOID.SURNAME,
+    "GIVENNAME": NameOID.GIVEN_NAME,
+    "INITIALS": NameOID.INITIALS,
+    "GENERATION": NameOID.GENERATION_QUALIFIER,
+    "DNQ": NameOID.DN_QUALIFIER,
+    "SERIALNUMBER": NameOID.SERIAL_NUMBER,
+    "EMAILADDRESS": NameOID.EMAIL_ADDRESS,
+}
+"""Keywords that keytool supports in addition to those of RFC 4514."""
+
+# A test dials a server whose CA's name begins with "hsmbridge", so this one's must not.
+_TITLE = "Test CA of hsmbridge"
+
+_PURPOSES = (
+    ExtendedKeyUsageOID.SERVER_AUTH,
+    ExtendedKeyUsageOID.CLIENT_AUTH,
+    ExtendedKeyUsageOID.CODE_SIGNING,
+    ExtendedKeyUsageOID.EMAIL_PROTECTION,
+)
+_MAX_COMMON_NAME_BYTES = 64  # RFC 5280, appendix A.1
+_NEXT_ATTRIBUTE = re.compile(r",(?=\s*+[\w.]++\s*=)")
+_SPECIAL = re.compile(r'\\?([,+;<>"])')
+
+
+class Identity(NamedTuple):
+    """Whom a certificate names. Without a subject, that is the key's label. The names come after localhost's."""
+
+    subject: x509.Name | None = None
+    names: Sequence[x509.GeneralName] = ()
+
+
+def parse_identity(subject: str, hosts: Sequence[str]) -> Identity:
+    """Parse a subject such as ``CN=a, O=Example, Inc.`` or ``/O=Example/CN=a``, and the names or addresses of hosts.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if a certificate cannot have them.
+    """
+    return Identity(_subject(subject) if subject else None, tuple(map(_host, hosts)))
+
+
+def _subject(text: str) -> x509.Name:
+    if text.startswith("/"):  # as OpenSSL has it, in the other order
+        parts = text.strip("/").split("/")[::-1]
+    else:
+        parts = _NEXT_ATTRIBUTE.split(text)
+
+    attributes = []
+    for part in parts:
+        keyword, _, value = part.partition("=")
+        attributes.append(keyword.strip().upper() + "=" + _SPECIAL.sub(r"\\\1", value.strip()))
+
+    try:
+        return x509.Name.from_rfc4514_string(",".join(attributes), KEYWORDS)
+    except ValueError:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            "A subject has keywords such as CN, OU, O and C, each with a value. "
+            f"CN has up to {_MAX_COMMON_NAME_BYTES} bytes, and C has two letters.",
+        ) from None
+
+
+def _host(text: str) -> x509.GeneralName:
+    host = re.sub("(?i)^(dns|ip):", "", text)  # as keytool and OpenSSL have it
+    if host.startswith("*."):
+        return x509.DNSName(f"*.{subject_name(host[2:]).value}")
+    return subject_name(host)
+
+
+class KeyAuthority:
+    """A new CA, whose private key is never stored. ``certificate`` is in DER."""
+
+    def __init__(self) -> None:
+        self._issuer = Issuer.new(datetime.now(UTC), _TITLE)
+        self.certificate = self._issuer.certificate.public_bytes(Encoding.DER)
+
+    def certify(self, label: str, key: PublicKey, identity: Identity) -> bytes:
+        """Return a certificate in DER, for signatures and for both sides of TLS."""
+        common_name = label.encode()[:_MAX_COMMON_NAME_BYTES].decode(errors="ignore")
+        subject = identity.subject or x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
+        names = x509.SubjectAlternativeName(dict.fromkeys([*subject_names(()), *identity.names]))
+        usage = x509.KeyUsage(
+            digital_signature=True,
+            content_commitment=True,
+            key_encipherment=isinstance(key, rsa.RSAPublicKey),
+            data_encipherment=False,
+            key_agreement=isinstance(key, ec.EllipticCurvePublicKey),
+            key_cert_sign=False,
+            crl_sign=False,
+            encipher_only=False,
+            decipher_only=False,
+        )
+
+        extensions = [x509.ExtendedKeyUsage(_PURPOSES), names]
+        public = cast(CertificatePublicKeyTypes, key)
+        return self._issuer.sign(subject, public, datetime.now(UTC), usage, extensions).public_bytes(Encoding.DER)

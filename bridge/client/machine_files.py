@@ -1,0 +1,86 @@
+"""The files that a production machine has beside its cluster, and that an application's configuration names."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+
+from bridge.client.tree import Tree
+from bridge.locate.config_check import Entry
+from bridge.locate.config_file import ConfigFile
+from bridge.store.disk.layout import C_FILE, CONFIG_FILE
+from bridge.store.disk.private_files import replace_file
+
+Files = Mapping[str, Path]
+"""By the field of :class:`Properties` that chooses a path. Variables and system properties are named after it."""
+
+CERTIFICATE_FILES = {"keystore": "keystore.p12", "truststore": "truststore.p12", "ca": "ca.pem"}
+"""Their names in a home. They hold no key, and work on any machine."""
+
+LIBRARY = "pkcs11_library"
+SUNPKCS11 = "sunpkcs11_config"
+_SUNPKCS11_FILE = "sunpkcs11.cfg"
+
+
+def variable_of(name: str) -> str:
+    """Return the variable that names one of the :data:`Files`."""
+    return f"HSMBRIDGE_{name.upper()}"
+
+
+def variables_of(files: Files) -> dict[str, str]:
+    """Return the variables that name the files."""
+    return {variable_of(name): str(path) for name, path in files.items()}
+
+
+def property_of(name: str) -> str:
+    """Return the system property that names one of the :data:`Files`."""
+    return f"hsmbridge.{name.replace('_', '.')}"
+
+
+def write_options(file: Path, options: Mapping[str, object]) -> None:
+    """Write a client's configuration file that has switches, and no servers.
+
+    Raises:
+        OSError: if it cannot be written.
+    """
+    content = {"clusters": [{"cluster": {"options": dict(options)}}]}
+    replace_file(file, json.dumps(content, indent=2).encode())
+
+
+def read_options(home: Path, component: str) -> Entry:
+    """Return the switches that a home has for a component; by default those of the JCE provider."""
+    has_own = component == "pkcs11" and (home / C_FILE).exists()
+    clusters = ConfigFile(home / (C_FILE if has_own else CONFIG_FILE)).clusters() or [{}]
+    return dict(clusters[0].get("options", {}))
+
+
+def files_in_tree(tree: Tree) -> dict[str, Path]:
+    """Return the places of all files in a client tree. AWS's client has none of them, so none leads to production."""
+    names = {**CERTIFICATE_FILES, LIBRARY: "hsmbridge_pkcs11.so", SUNPKCS11: _SUNPKCS11_FILE}
+    return {name: tree.ca.with_name(file) for name, file in names.items()}
+
+
+def certificate_files(home: Path) -> dict[str, Path]:
+    """Return those of a home; none unless its properties have asked for them."""
+    files = {name: home / file for name, file in CERTIFICATE_FILES.items()}
+    return files if all(file.is_file() for file in files.values()) else {}
+
+
+def library_files(home: Path, library: Path) -> dict[str, Path]:
+    """Write the configuration of SunPKCS11 into a home, and return it with its library.
+
+    Raises:
+        OSError: if the home cannot be written.
+    """
+    replace_file(home / _SUNPKCS11_FILE, sunpkcs11_config(library))
+    return {LIBRARY: library, SUNPKCS11: home / _SUNPKCS11_FILE}
+
+
+def sunpkcs11_config(library: Path) -> bytes:
+    """Return the configuration of the provider ``SunPKCS11-CloudHSM`` (the JDK's "PKCS#11 Reference Guide")."""
+    path = str(library).replace("\\", "\\\\").replace('"', '\\"')
+    # The JDK reads the file as Latin-1. Other letters reach it only through a system property.
+    if max(path) > "\xff":
+        path = f"${{{property_of(LIBRARY)}}}"
+    return f'name = CloudHSM\nlibrary = "{path}"\n'.encode("latin-1")

@@ -1,0 +1,128 @@
+"""Read and check a file."""
+
+from __future__ import annotations
+
+import difflib
+from functools import lru_cache
+from pathlib import Path
+from typing import Any
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.model.profiles import mode_of
+from bridge.properties.lines import Line, Mistake, lines_of, unescaped, unquoted, with_slashes
+from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
+from bridge.quoting import message_line
+from bridge.spellings import nearest, plain
+from bridge.text import absolute_path, file_bytes, strip_bom_and_newline
+
+_MAX_KEY_LENGTH = 64  # of a misspelt key
+
+
+def _stem(key: str) -> str:
+    """Return what all spellings of a key share, up to its first dot and with it."""
+    kind, dot, _ = key.partition(".")
+    return plain(kind) + dot
+
+
+_FIELDS = {_stem(setting.key): name for name, setting in SETTINGS.items()}
+
+
+def read_properties(file: Path | str | None) -> Properties:
+    """Return what a file says; nothing for None. It is parsed once in a process, unless it changes.
+
+    Raises:
+        HsmError: ``ARGUMENTS_BAD`` if it cannot be read, or with the line of its first mistake.
+    """
+    if not file:
+        return NO_PROPERTIES
+
+    path = absolute_path(strip_bom_and_newline(str(file)))
+    try:
+        content = file_bytes(path)
+    except OSError as error:
+        message = f"{path} cannot be read: {error.strerror}. Name the file hsmbridge.properties."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message_line(message)) from None
+    return _parse(path, content)
+
+
+@lru_cache(maxsize=16)
+def _parse(file: Path, content: bytes) -> Properties:
+    values: dict[str, Any] = {"lines": {}}
+    seen: dict[tuple[str, str], Line] = {}
+    for line in lines_of(file, content):
+        field = _field_of(line)
+        setting = SETTINGS[field]
+        try:
+            entry = _entry(line, setting)
+            _add(values, field, entry)
+        except Mistake as mistake:
+            raise line.error(str(mistake), mistake.example or setting.example) from None
+        except HsmError as error:
+            raise line.error(error.message, setting.example) from None
+
+        earlier = seen.setdefault((field, entry.name), line)
+        if earlier is not line:
+            raise line.error(f"Line {earlier.number} has the same key. Keep one of them.")
+
+    properties = Properties(**values)
+    _require_consistent(properties)
+    return properties
+
+
+def _add(values: dict[str, Any], field: str, entry: Entry) -> None:
+    setting = SETTINGS[field]
+    values["lines"].setdefault(field, entry.line)
+    if entry.name:
+        values.setdefault(field, {})[entry.name] = setting.parse(entry)
+    elif setting.is_literal or entry._replace(written=with_slashes(entry.written)).word:
+        values[field] = setting.parse(entry)
+
+
+def _field_of(line: Line) -> str:
+    written, value = line.split()
+    key = unescaped(with_slashes(written))
+    # The second spelling is that of the system properties.
+    field = _FIELDS.get(_stem(key)) or _FIELDS.get(plain(key.replace(".", "")))
+    if field is None:
+        raise _unknown_key(line, key, has_value=bool(value.strip("= \t")))
+    return field
+
+
+def _unknown_key(line: Line, key: str, *, has_value: bool) -> HsmError:
+    stem = _stem(key.removeprefix("hsmbridge."))[:_MAX_KEY_LENGTH]
+    meant = nearest(stem, _FIELDS)
+    setting = SETTINGS[_FIELDS[meant]]
+
+    # Any other text may be a password that has slipped into a line of its own.
+    is_misspelt = has_value and (meant.endswith(stem) or difflib.SequenceMatcher(None, stem, meant).ratio() > 0.5)
+    cause = f'There is no key "{key[:_MAX_KEY_LENGTH]}".' if is_misspelt else "There is no such key."
+    return line.error(f"{cause} The nearest is {setting.key}, and docs/keys.md lists all.", setting.example)
+
+
+def _entry(line: Line, setting: Setting) -> Entry:
+    placeholder = setting.key.partition(".")[2]
+    key, value = line.split(has_free_name=placeholder in ("LABEL", "FILE"))
+    if not placeholder:
+        return Entry(line, "", value)
+
+    if placeholder == "FILE":
+        key = with_slashes(key)
+    name = unquoted(unescaped(key).partition(".")[2].strip())
+    if not name:
+        raise Mistake(f"The key lacks its {placeholder.lower()} after the dot.")
+    return Entry(line, name.lower() if placeholder == "NAME" else name, value)
+
+
+def _require_consistent(properties: Properties) -> None:
+    if properties.environment_login and properties.environment_login not in properties.users:
+        example = f"environment-login = {next(iter(properties.users))}" if properties.users else ""
+        raise properties.lines["environment_login"].error(
+            "environment-login is the name of a user, but no line user.NAME has it. Add one, or correct the name.",
+            example or SETTINGS["users"].example,
+        )
+
+    if properties.hsm_type and properties.mode:
+        try:
+            mode_of(properties.hsm_type, properties.mode)
+        except HsmError as error:
+            raise properties.lines["mode"].error(error.message, SETTINGS["mode"].example) from None

@@ -1,0 +1,331 @@
+"""The table of settings. A new one is a field of :class:`Properties`, and a function that parses its value."""
+
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import StrEnum
+from functools import cached_property, partial
+from pathlib import Path
+from typing import Annotated, NamedTuple
+
+from bridge.ca.key_certificates import KeyAuthority
+from bridge.engine.errors import HsmError
+from bridge.engine.limits import MAX_HSMS, MAX_USER_NAME_LENGTH
+from bridge.engine.model.passwords import require_password
+from bridge.engine.model.profiles import HsmType, Mode
+from bridge.engine.model.users import require_name
+from bridge.locate.rules import rule_list
+from bridge.production.declarations import checked_reasons
+from bridge.production.judge import FailOn
+from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key
+from bridge.properties.lines import Line, Mistake, bare, shown, unescaped, unquoted, with_slashes
+from bridge.properties.switches import Options, parse_switches
+from bridge.quoting import one_of
+from bridge.spellings import member_of
+from bridge.text import absolute_path
+
+
+class Entry(NamedTuple):
+    """A line, split. ``name`` is the part of its key after the first dot, and ``written`` its value with escapes."""
+
+    line: Line
+    name: str
+    written: str
+
+    @property
+    def value(self) -> str:
+        """The whole value."""
+        return unescaped(self.written)
+
+    @property
+    def word(self) -> str:
+        """The value without a comment and quotes."""
+        return bare(self.value)
+
+
+class Setting(NamedTuple):
+    """A key of the file.
+
+    Attributes:
+        key: with ``.NAME``, ``.LABEL`` or ``.FILE`` if there is a line for each of several. Only a NAME ignores case.
+        parse: returns the value of a line, or raises :class:`Mistake` or :class:`HsmError`.
+        example: a line that works.
+        meaning: for the manual's table.
+        is_literal: whether quotes and ``#`` belong to the value.
+    """
+
+    key: str
+    parse: Callable[[Entry], object]
+    example: str
+    meaning: str
+    is_literal: bool = False
+
+    @property
+    def is_early(self) -> bool:
+        """Whether it asks for the machine's files. Java must know that before it starts this reader."""
+        return self.key.partition(".")[0] not in rule_list("properties.late")
+
+
+class NamedPath(NamedTuple):
+    """An absolute path, and the line that names it."""
+
+    line: Line
+    path: Path
+
+
+@dataclass(frozen=True)
+class Import:
+    """A file with keys. ``passwords`` has the line's value, and that without quotes and comment."""
+
+    line: Line
+    path: Path
+    passwords: Sequence[str] = field(repr=False)
+
+
+def _member(members: Iterable[StrEnum], entry: Entry) -> StrEnum:
+    member = member_of(members, entry.word)
+    if member is None:
+        raise Mistake(f"There is no {shown(entry.word)}: choose {one_of(members)}.")
+    return member
+
+
+def _hsms(entry: Entry) -> int:
+    digits = entry.word.lstrip("+0")
+    if digits not in map(str, range(1, MAX_HSMS + 1)):
+        raise Mistake(f"A cluster has 1 to {MAX_HSMS} HSMs, not {shown(entry.word)}.")
+    return int(digits)
+
+
+def _path_text(entry: Entry) -> str:
+    return bare(unescaped(with_slashes(entry.written)))
+
+
+def _first_existing(*paths: Path) -> Path:
+    return next(filter(os.path.exists, paths), paths[0])
+
+
+def _twin(entry: Entry) -> list[NamedPath]:
+    """Look in the working directory first, the only place of version 0.6.0."""
+    names = filter(None, (unquoted(name.strip()) for name in _path_text(entry).split(",")))
+    line = entry.line
+    return [NamedPath(line, _first_existing(Path(name).absolute(), line.file.parent / name)) for name in names]
+
+
+def _import(entry: Entry) -> Import:
+    name = entry.name.removeprefix("classpath:")
+    path = _first_existing(entry.line.file.parent / name, absolute_path(name))
+    if not os.path.isfile(path):
+        raise Mistake(f"The file that it names is neither beside this one, nor in {Path.cwd()}.")
+    return Import(entry.line, path, _either_password(entry))
+
+
+def _either_password(entry: Entry) -> Sequence[str]:
+    """Return both readings of a password; its file shows which one is meant."""
+    return (entry.value, entry.word)
+
+
+def _switches(component: str, entry: Entry) -> Options:
+    return parse_switches(component, entry.word)
+
+
+def _user(entry: Entry) -> str:
+    # No name is shown: if the `=` is missing, the password is a part of it.
+    try:
+        require_name(entry.name)
+    except HsmError:
+        raise Mistake(f"A user name has 1 to {MAX_USER_NAME_LENGTH} letters, digits or underscores.") from None
+    if not entry.value:
+        raise Mistake("The user has no password.")
+
+    require_password(entry.name, entry.value.encode())
+    return entry.value
+
+
+def _reason(entry: Entry) -> str:
+    checked_reasons({entry.name: entry.value})
+    return entry.value
+
+
+def _store_password(entry: Entry) -> str:
+    if not (entry.value.isascii() and entry.value.isprintable()):
+        raise Mistake("The password must have ASCII characters only, or JDK 17 cannot open the file.")
+    return entry.value
+
+
+def _chosen_path(entry: Entry) -> NamedPath:
+    text = _path_text(entry)
+    if "${" in text or "=" in text or text.startswith(("classpath:", "file:")) or not text.isprintable():
+        raise Mistake("This takes a plain path, without placeholders or `=`. It begins in the working directory.")
+    return NamedPath(entry.line, absolute_path(text))
+
+
+def _machine_file(key: str, path: str, what: str) -> Setting:
+    return Setting(key, _chosen_path, f"{key} = {path}", f"a path for {what}")
+
+
+def _password_of(key: str, what: str) -> Setting:
+    meaning = f"the password of {what}; by default any password opens it"
+    return Setting(key, _store_password, f"{key} = changeit", meaning, is_literal=True)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Properties:
+    """What a file says. None, or an empty value, stands for a missing line."""
+
+    lines: Mapping[str, Line] = field(default_factory=dict)
+    """The first line of each setting that the file has, by the name of its field."""
+
+    hsm_type: Annotated[
+        HsmType | None,
+        Setting(
+            "hsm-type",
+            partial(_member, HsmType),
+            "hsm-type = hsm2m.medium",
+            "the type, or hsm1.medium; by default the twin's, or hsm2m.medium",
+        ),
+    ] = None
+    mode: Annotated[
+        Mode | None,
+        Setting(
+            "mode",
+            partial(_member, Mode),
+            "mode = fips",
+            "the mode; by default the twin's, or non-fips; an hsm1.medium is always in FIPS mode",
+        ),
+    ] = None
+    hsms: Annotated[
+        int | None,
+        Setting("hsms", _hsms, "hsms = 3", "the number of HSMs; by default the twin's, or two if strict, or one"),
+    ] = None
+    twin: Annotated[
+        Sequence[NamedPath],
+        Setting("twin", _twin, "twin = production", "the files or folders of a twin, with commas between them"),
+    ] = ()
+    users: Annotated[
+        Mapping[str, str],
+        Setting(
+            "user.NAME",
+            _user,
+            "user.orders = test-password",
+            "a crypto user with a password; the first one is the default user",
+        ),
+    ] = field(default_factory=dict)
+    environment_login: Annotated[
+        str,
+        Setting(
+            "environment-login",
+            lambda entry: entry.word.lower(),
+            "environment-login = orders",
+            "the user in production's `HSM_USER`, who becomes the default user; JUnit ignores the real variables",
+        ),
+    ] = ""
+    keys: Annotated[
+        Mapping[str, KeyLine],
+        Setting(
+            "key.LABEL",
+            lambda entry: parse_key(entry.line, entry.name, entry.value),
+            "key.receipts = ec secp256r1",
+            "a secret key, or a pair with a certificate",
+        ),
+    ] = field(default_factory=dict)
+    imports: Annotated[
+        Mapping[str, Import],
+        Setting("import.FILE", _import, "import.test-keys.p12 = changeit", "a keystore or key file, with its password"),
+    ] = field(default_factory=dict)
+    key_passwords: Annotated[
+        Mapping[str, Sequence[str]],
+        Setting(
+            "key-password.LABEL",
+            _either_password,
+            "key-password.signer = changeit",
+            "the password of an imported key, if it is not that of its file",
+        ),
+    ] = field(default_factory=dict)
+    certificates: Annotated[
+        Mapping[str, CertificateLine],
+        Setting(
+            "certificate.LABEL",
+            lambda entry: parse_certificate(entry.line, entry.name, entry.value),
+            'certificate.receipts = subject="CN=Receipts"',
+            "a new certificate for a pair of the twin, or an imported one; the label `*` means all that lack one",
+        ),
+    ] = field(default_factory=dict)
+    jce: Annotated[
+        Options,
+        Setting(
+            "configure-jce",
+            partial(_switches, "jce"),
+            "configure-jce = --enable-ecdh-without-kdf",
+            "the switches that production gives `configure-jce`",
+        ),
+    ] = field(default_factory=dict)
+    pkcs11: Annotated[
+        Options | None,
+        Setting(
+            "configure-pkcs11",
+            partial(_switches, "pkcs11"),
+            "configure-pkcs11 = --enable-certificate-storage",
+            "those of `configure-pkcs11`; without this line, the library has those of `configure-jce`",
+        ),
+    ] = None
+    keystore_password: Annotated[str, _password_of("keystore-password", "the keystore file")] = ""
+    truststore_password: Annotated[str, _password_of("truststore-password", "the trust store")] = ""
+    keystore: Annotated[NamedPath | None, _machine_file("keystore", "target/keys.p12", "the keystore file")] = None
+    truststore: Annotated[NamedPath | None, _machine_file("truststore", "target/trust.p12", "the trust store")] = None
+    ca: Annotated[NamedPath | None, _machine_file("ca", "target/ca.pem", "the CA in PEM")] = None
+    pkcs11_library: Annotated[
+        NamedPath | None, _machine_file("pkcs11-library", "target/libcloudhsm_pkcs11.so", "the PKCS#11 library")
+    ] = None
+    sunpkcs11_config: Annotated[
+        NamedPath | None, _machine_file("sunpkcs11-config", "target/pkcs11.cfg", "the configuration of SunPKCS11")
+    ] = None
+    accepted: Annotated[
+        Mapping[str, str],
+        Setting("accept.NAME", _reason, "accept.ecdsa-p1363 = Only the demo uses it", "an accepted finding, and why"),
+    ] = field(default_factory=dict)
+    expected: Annotated[
+        Mapping[str, str],
+        Setting("expect.NAME", _reason, "expect.hkdf = The library probes for it", "an expected refusal, and why"),
+    ] = field(default_factory=dict)
+    fail_on: Annotated[
+        FailOn,
+        Setting(
+            "fail-on",
+            partial(_member, FailOn),
+            "fail-on = fails",
+            "only certain harm fails a test; the default is `may-fail`, and `never` lets all pass",
+        ),
+    ] = FailOn.MAY_FAIL
+
+    @property
+    def default_user(self) -> str | None:
+        """The user of the environment, or else the first one."""
+        return self.environment_login or next(iter(self.users), None)
+
+    @property
+    def logins(self) -> dict[str, str]:
+        """The users with their passwords, the default user first."""
+        return {name: self.users[name] for name in [self.default_user, *self.users] if name}
+
+    @property
+    def wants_files(self) -> bool:
+        """Whether the application needs the machine's files, and so an HSM before it starts."""
+        return any(SETTINGS[name].is_early for name in self.lines)
+
+    @property
+    def library_options(self) -> Options:
+        """The options of the PKCS#11 library."""
+        return self.jce if self.pkcs11 is None else self.pkcs11
+
+    @cached_property
+    def authority(self) -> KeyAuthority:
+        """The test CA, which all clusters of this file in one process share."""
+        return KeyAuthority()
+
+
+NO_PROPERTIES = Properties()
+
+SETTINGS: Mapping[str, Setting] = {
+    name: hint.__metadata__[0] for name, hint in Properties.__annotations__.items() if hasattr(hint, "__metadata__")
+}
+"""By the name of the field."""

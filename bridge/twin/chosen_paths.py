@@ -1,0 +1,146 @@
+"""Put the machine's files at the paths that a team has chosen.
+
+A mark lies beside each. Its lock keeps other processes from the path, and its content tells our file from the team's.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import time
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+from bridge.client.machine_files import CERTIFICATE_FILES, LIBRARY, SUNPKCS11, Files, property_of, variable_of
+from bridge.engine import HsmError, ReturnCode
+from bridge.properties.settings import SETTINGS, NamedPath, Properties
+from bridge.store.disk.private_files import write_new
+from bridge.system.files import is_removed, open_file, remove_open_file
+from bridge.system.locks import try_lock
+from bridge.text import MAX_FILE_BYTES, file_bytes
+
+_HANDOVER_SECONDS = 3  # the process of the last JVM ends a moment after it
+_PAUSE_SECONDS = 0.05
+_MARK_BYTES = 64
+
+_NO_LIBRARY = (
+    "This hsmbridge has no PKCS#11 library: Windows has none, and an installed command needs a C compiler for it. "
+    "Remove the line, or use hsmbridge's container."
+)
+
+
+def chosen_paths(properties: Properties) -> dict[str, NamedPath]:
+    """Return the paths that a file chooses, by the names of :data:`Files`."""
+    paths = {name: getattr(properties, name) for name in (*CERTIFICATE_FILES, LIBRARY, SUNPKCS11)}
+    return {name: path for name, path in paths.items() if path}
+
+
+def shared_path_error(name: str, chosen: NamedPath) -> HsmError:
+    """Return the refusal of a path that processes with different HSMs would share."""
+    return chosen.line.error(
+        f"Tests that run in parallel cannot share {chosen.path}, because each process has its own HSM. "
+        f"Write `{SETTINGS[name].key} =` without a path, and name ${{{property_of(name)}}} in your configuration "
+        f"({variable_of(name)} under pytest). Or run the tests in one process at a time.",
+        code=ReturnCode.ACTION_PROHIBITED,
+    )
+
+
+class ChosenPaths:
+    """The chosen paths of a file, reserved for this process until :meth:`close`."""
+
+    def __init__(self, properties: Properties) -> None:
+        """Reserve the paths, and remove the files that an earlier process has left there.
+
+        Raises:
+            HsmError: with the line of a path that is in use, has a file of the team, or cannot be written.
+        """
+        self._chosen = chosen_paths(properties)
+        self._marks: dict[str, int] = {}
+        self._removals = ExitStack()
+        try:
+            for name, chosen in self._chosen.items():
+                self._reserve(name, chosen)
+        except BaseException:
+            self.close()
+            raise
+
+    def _reserve(self, name: str, chosen: NamedPath) -> None:
+        if any(self._chosen[other].path == chosen.path for other in self._marks):
+            raise chosen.line.error("Another line has the same path. Each file needs its own.", SETTINGS[name].example)
+        if chosen.path.is_dir():
+            raise chosen.line.error(f"{chosen.path} is a folder. Add the name of a file.", SETTINGS[name].example)
+
+        mark = chosen.path.with_name(f".{chosen.path.name}.hsmbridge")
+        try:
+            chosen.path.parent.mkdir(parents=True, exist_ok=True)
+            descriptor = _lock(mark)
+            if descriptor is None:
+                raise shared_path_error(name, chosen)
+            self._marks[name] = descriptor
+            self._removals.callback(remove_open_file, mark)
+
+            if os.path.lexists(chosen.path) and os.read(descriptor, _MARK_BYTES) != _fingerprint(chosen.path):
+                cause = (
+                    f"{chosen.path} exists, and is not as hsmbridge has written it. Choose another path, or delete it."
+                )
+                raise chosen.line.error(cause, f"{SETTINGS[name].key} = target/hsmbridge/{chosen.path.name}")
+            chosen.path.unlink(missing_ok=True)
+        except OSError as error:
+            raise _unwritable(name, chosen, error) from None
+
+    def place(self, files: Files) -> Files:
+        """Put files at their chosen paths, and return all files with those paths.
+
+        Raises:
+            HsmError: with the line of a file that this system lacks, or that cannot be written.
+        """
+        for name, chosen in self._chosen.items():
+            if name not in files:
+                raise chosen.line.error(_NO_LIBRARY, code=ReturnCode.FUNCTION_NOT_SUPPORTED)
+            try:
+                if name == LIBRARY:
+                    chosen.path.symlink_to(files[name])  # it finds its configuration from its real path
+                else:
+                    write_new(chosen.path, files[name].read_bytes())
+                self._removals.callback(chosen.path.unlink, missing_ok=True)
+
+                os.lseek(self._marks[name], 0, os.SEEK_SET)
+                os.write(self._marks[name], _fingerprint(chosen.path))
+            except OSError as error:
+                raise _unwritable(name, chosen, error) from None
+        return {**files, **{name: chosen.path for name, chosen in self._chosen.items()}}
+
+    def keep(self) -> None:
+        """Let the files stay after :meth:`close`, until another process reserves their paths."""
+        self._removals.pop_all()
+
+    def close(self) -> None:
+        """Remove the files, and give up their paths."""
+        with suppress(OSError):  # the next process names a file that is in its way
+            self._removals.close()
+        while self._marks:
+            os.close(self._marks.popitem()[1])
+
+
+def _lock(mark: Path) -> int | None:
+    """Return the locked descriptor of a mark; None if another process keeps it."""
+    end = time.monotonic() + _HANDOVER_SECONDS
+    while True:
+        descriptor = open_file(mark, os.O_RDWR | os.O_CREAT)
+        if try_lock(descriptor) and not is_removed(descriptor, mark):
+            return descriptor
+
+        os.close(descriptor)
+        if time.monotonic() > end:
+            return None
+        time.sleep(_PAUSE_SECONDS)
+
+
+def _fingerprint(path: Path) -> bytes:
+    content = os.fsencode(path.readlink()) if path.is_symlink() else file_bytes(path, MAX_FILE_BYTES)
+    return hashlib.sha256(content).hexdigest().encode()
+
+
+def _unwritable(name: str, chosen: NamedPath, error: OSError) -> HsmError:
+    cause = f"{chosen.path} cannot be written ({error.strerror}). Choose another path."
+    return chosen.line.error(cause, SETTINGS[name].example, ReturnCode.FUNCTION_FAILED)

@@ -1,0 +1,135 @@
+"""Read the files that the lines ``import.FILE`` name."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from bridge.engine import Attribute, HsmError, KeyType, ReturnCode
+from bridge.engine.keys.attributes import Attributes
+from bridge.engine.keys.import_checks import import_value
+from bridge.engine.keys.material import describe, encode
+from bridge.importing.certificates import Certificate
+from bridge.importing.entries import Source, SourceKey, is_placeholder
+from bridge.properties.key_lines import key_line
+from bridge.properties.lines import Line, escaped
+from bridge.properties.settings import Import, Properties
+from bridge.twin.differences import Differences
+from bridge.twin.key_files import GivenKey, keys_in, read_key_file
+
+KindCheck = Callable[[Attributes], None]
+"""Raises :class:`HsmError` for a type or size that the cluster does not hold."""
+
+
+class Imported(NamedTuple):
+    """The keys with the lines of their files, and by alias the certificates that belong to no key."""
+
+    keys: Mapping[GivenKey, Line]
+    trusted: Mapping[str, Certificate]
+
+
+def passwords_of(properties: Properties) -> list[str]:
+    """Return all passwords of imported files and keys."""
+    groups = [*(each.passwords for each in properties.imports.values()), *properties.key_passwords.values()]
+    return [password for group in groups for password in group]
+
+
+def replacement_for(key_type: object) -> str:
+    """Return the type and size for the same job that every cluster holds."""
+    if key_type in (KeyType.EC, KeyType.EC_EDWARDS, KeyType.ML_DSA):
+        return "ec secp256r1"
+    return "rsa 2048"
+
+
+def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
+    """Return what the files hold. Each key has its alias as its only name.
+
+    Raises:
+        HsmError: with the line of a file that does not open, that has the alias of another file's key, or that has a
+            key which the cluster does not hold and no line replaces.
+    """
+    key_passwords = [password for group in properties.key_passwords.values() for password in group]
+    declared = {label.lower() for label in properties.keys}
+    sources = {}
+    for each in properties.imports.values():
+        sources[each.path] = _without_replaced(each, _read(each, key_passwords), declared, require_kind)
+
+    lines = {each.path: each.line for each in properties.imports.values()}
+    by_alias: dict[str, GivenKey] = {}
+    for key in keys_in(sources, Differences()):
+        alias = key.names[0] or key.file.stem
+        earlier = by_alias.setdefault(alias, replace(key, names=(alias,)))
+        if encode(earlier.value) != encode(key.value):
+            raise lines[key.file].error(
+                f"{earlier.file.name} has another key with the alias {alias!r}. "
+                "Import only one of the files, or rename one key with `keytool -changealias`."
+            )
+
+    trusted = {alias: found for source in sources.values() for alias, found in source.trusted.items()}
+    return Imported({key: lines[key.file] for key in by_alias.values()}, trusted)
+
+
+def _read(file: Import, key_passwords: Sequence[str]) -> Source:
+    from bridge.importing.reading import LockedKey  # it is slow to load
+
+    try:
+        return read_key_file(file.path, file.passwords, key_passwords)
+    except LockedKey as error:
+        cause = f"The key {error.alias!r} has another password than its file, and no line has it."
+        raise file.line.error(cause, f"key-password.{escaped(error.alias)} = ITS_PASSWORD", error.code) from None
+    except HsmError as error:
+        if error.code is not ReturnCode.PIN_INCORRECT:
+            raise file.line.error(error.message.removesuffix(" Nothing was changed."), code=error.code) from None
+        key, _ = file.line.split(has_free_name=True)
+        cause = f"Wrong password for {file.path}, or the file is damaged. Write a backslash in a password twice."
+        raise file.line.error(cause, f"{key} = ITS_PASSWORD", error.code) from None
+
+
+class _Refusal(NamedTuple):
+    label: str
+    reason: str
+    replacement: str
+
+
+def _without_replaced(file: Import, source: Source, declared: set[str], require_kind: KindCheck) -> Source:
+    """Leave out the keys that the cluster does not hold; a line must replace each of them."""
+    kept = []
+    unreplaced = []
+    for entry in source.keys:
+        refusal = _refusal(entry, require_kind)
+        if refusal is None:
+            kept.append(entry)
+        elif refusal.label.lower() not in declared:
+            unreplaced.append(refusal)
+
+    if unreplaced:
+        sentences = (
+            f"Production cannot hold the key {label!r} of {file.path.name}. {reason} "
+            f"To replace it, add the line `{key_line(label, replacement)}`."
+            for label, reason, replacement in unreplaced
+        )
+        raise file.line.error(" ".join(sentences))
+    return replace(source, keys=kept)
+
+
+def _refusal(entry: SourceKey, require_kind: KindCheck) -> _Refusal | None:
+    if is_placeholder(entry):
+        reason = "This is a CloudHSM keystore file, whose keys only stand in for those of an HSM."
+        return _Refusal(bytes.fromhex(entry.alias).decode(), reason, replacement_for(None))
+
+    facts: Attributes = {}
+    reason = entry.refusal
+    if not reason:
+        try:
+            facts = describe(import_value(entry.template), entry.key_type)
+            require_kind(facts)
+            return None
+        except HsmError as error:
+            reason = error.message
+            if error.code is ReturnCode.CURVE_NOT_SUPPORTED:
+                facts = {Attribute.KEY_TYPE: KeyType.EC}
+
+    if entry.form is Attribute.VALUE:
+        return _Refusal(entry.alias, reason, "aes 256")
+    return _Refusal(entry.alias, reason, replacement_for(facts.get(Attribute.KEY_TYPE)))

@@ -1,0 +1,3 @@
+module com.example.invoices {
+  exports com.example.invoices;
+}

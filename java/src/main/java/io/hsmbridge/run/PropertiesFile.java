@@ -1,0 +1,157 @@
+package io.hsmbridge.run;
+
+import io.hsmbridge.context.JvmWide;
+import io.hsmbridge.locate.Rules;
+import io.hsmbridge.text.Quoting;
+import io.hsmbridge.text.Spellings;
+import io.hsmbridge.text.Text;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Finds {@code hsmbridge.properties} on the class path. {@code bridge/properties} reads it; Java
+ * looks only at the names of its keys, to start no process for tests that need none.
+ */
+public final class PropertiesFile {
+
+  public static final String NAME = "hsmbridge.properties";
+
+  /** A class loader that cannot see the file gets it from one that can. */
+  private static final AtomicReference<URL> FOUND = JvmWide.value("file", AtomicReference::new);
+
+  private static final AtomicReference<Path> COPY = JvmWide.value("copy", AtomicReference::new);
+  private static final ClassLoader OWN_LOADER = PropertiesFile.class.getClassLoader();
+
+  private static volatile Set<String> keys;
+
+  static {
+    lookIn(OWN_LOADER);
+    lookIn(ClassLoader.getSystemClassLoader());
+  }
+
+  private PropertiesFile() {}
+
+  private static void lookIn(ClassLoader loader) {
+    if (loader != null && FOUND.get() == null) {
+      FOUND.compareAndSet(null, loader.getResource(NAME));
+    }
+  }
+
+  /** Returns whether this JVM has the file. The other methods need it, but {@link #resolve}. */
+  static boolean exists() {
+    ClassLoader ofThread = Thread.currentThread().getContextClassLoader();
+    if (ofThread != OWN_LOADER) {
+      lookIn(ofThread);
+    }
+    return FOUND.get() != null;
+  }
+
+  /** Returns the name for messages, with the jar if the command reads a copy. */
+  static String place() {
+    return COPY.get() == null ? NAME : NAME + " (" + FOUND.get() + ")";
+  }
+
+  /**
+   * Returns the path at which the command can read it; that of a private copy if it is in a jar.
+   */
+  static synchronized Path path() throws IOException {
+    Optional<Path> own = pathOf(FOUND.get());
+    if (own.isEmpty() && COPY.get() == null) {
+      Path folder = Files.createTempDirectory("hsmbridge");
+      folder.toFile().deleteOnExit();
+      Path copy = Files.write(folder.resolve(NAME), content());
+      copy.toFile().deleteOnExit();
+      COPY.set(copy.toAbsolutePath());
+    }
+    return own.orElseGet(COPY::get);
+  }
+
+  /** Finds the path of an annotation in the working directory, or else among the resources. */
+  public static Path resolve(String name) {
+    Path path = Path.of(name);
+    ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    if (Files.exists(path) || loader == null) {
+      return path;
+    }
+    return Optional.ofNullable(loader.getResource(name))
+        .flatMap(PropertiesFile::pathOf)
+        .orElse(path);
+  }
+
+  private static Optional<Path> pathOf(URL resource) {
+    if (!resource.getProtocol().equals("file")) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Path.of(resource.toURI()));
+    } catch (URISyntaxException | IllegalArgumentException e) {
+      // Some class loaders do not escape blanks.
+      return Optional.of(new File(resource.getPath())).filter(File::exists).map(File::toPath);
+    }
+  }
+
+  /** Returns whether a line may have a key, such as {@code mode}. */
+  static boolean has(String key) {
+    return keys().contains(Spellings.plain(key));
+  }
+
+  /** Returns whether all keys can wait for a test that needs an HSM. A misspelt one cannot. */
+  static boolean canWait() {
+    Set<String> others = new HashSet<>(keys());
+    for (String key : Rules.list("properties.late")) {
+      others.remove(Spellings.plain(key));
+    }
+    return others.isEmpty();
+  }
+
+  private static Set<String> keys() {
+    try {
+      if (keys == null) {
+        keys = keysIn(content());
+      }
+      return keys;
+    } catch (IOException e) {
+      throw new IllegalStateException(FOUND.get() + " cannot be read: " + Quoting.reason(e) + ".");
+    }
+  }
+
+  /** Returns the keys in their plain spelling, each up to its first dot. */
+  static Set<String> keysIn(byte[] content) throws IOException {
+    // A Windows path may look like a wrong escape, and copied lines have no-break spaces.
+    String text = decode(content).replace("\\u", "/u").replace('\u00a0', ' ');
+    Properties lines = new Properties();
+    lines.load(new StringReader(text));
+
+    Set<String> found = new HashSet<>();
+    for (String key : lines.stringPropertyNames()) {
+      found.add(Spellings.plain(key.split("\\.", 2)[0]));
+    }
+    return found;
+  }
+
+  private static String decode(byte[] content) {
+    try {
+      return Text.decode(content);
+    } catch (IOException e) {
+      return new String(content, StandardCharsets.ISO_8859_1);
+    }
+  }
+
+  private static byte[] content() throws IOException {
+    try (InputStream stream = FOUND.get().openStream()) {
+      return Text.read(stream);
+    }
+  }
+}

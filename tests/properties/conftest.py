@@ -1,0 +1,17 @@
+from pathlib import Path
+
+import pytest
+
+
+@pytest.fixture
+def save(tmp_path, monkeypatch):
+    """Saves hsmbridge.properties among the resources of a project, which is the working directory."""
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "resources").mkdir()
+
+    def save_file(text: str, encoding: str = "utf-8") -> Path:
+        file = tmp_path / "resources" / "hsmbridge.properties"
+        file.write_bytes(text.encode(encoding))
+        return file
+
+    return save_file

@@ -1,0 +1,115 @@
+"""``hsmbridge init`` and the container take the file of the tests."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from bridge.cli.commands.aws.first_cluster import make_ready
+from bridge.cli.session.login_file import read_login
+from bridge.engine import HsmError
+from bridge.jvm import find_jdk
+from support.cli.command import answer, clean_environment, process, run
+from support.ports import free_port
+
+pytestmark = pytest.mark.programs
+
+FILE = """
+mode = fips
+user.orders = test-password
+user.batch = other-password
+key.receipts = rsa 2048
+key.data = aes 256 owner=batch
+keystore-password = changeit
+ca = target/ca.pem
+configure-jce = --enable-ecdh-without-kdf
+configure-pkcs11 = --enable-certificate-storage
+"""
+ADMIN = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password"}
+
+
+def typed(home, script):
+    path = f"{Path(sys.executable).parent}:{find_jdk()}/bin:{os.environ['PATH']}"
+    environment = clean_environment(home, {"PATH": path, "TMPDIR": str(home.parent)})
+    ran = subprocess.run(["sh", "-ec", script], env=environment, input="", capture_output=True, text=True)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    return ran.stdout
+
+
+def test_each_user_of_init_has_the_files_password_and_options_override(save, tmp_path):
+    home = tmp_path / "home"
+
+    made = run(home, ADMIN | {"HSM_USER": "alice"}, "init", "--properties", save(FILE), "--mode", "non-fips")
+
+    assert f"Created an HSM in {home}" in made.stdout
+    assert "export HSM_USER=orders" in made.stdout
+    listed = answer(run(home, {"HSM_USER": "batch", "HSM_PASSWORD": "other-password"}, "key", "list"))
+    assert {each["attributes"]["label"] for each in listed["matched_keys"]} == {"data", "receipts:Public"}
+
+
+def test_jarsigner_signs_with_the_files_of_init(save, tmp_path):
+    home = tmp_path / "home"
+    run(home, ADMIN, "init", "--properties", save(FILE), "--keep-login")
+
+    printed = typed(
+        home,
+        """. home/env.sh; trap 'hsmbridge serve --stop' EXIT
+        jar cf app.jar resources
+        jarsigner -addprovider SunPKCS11 -providerArg "$HSMBRIDGE_SUNPKCS11_CONFIG" -keystore NONE -storetype PKCS11 \
+            -storepass orders:test-password app.jar receipts
+        jarsigner -verify -certs -verbose -keystore "$HSMBRIDGE_TRUSTSTORE" -storepass anything app.jar""",
+    )
+
+    assert "jar verified." in printed
+    assert "[trusted certificate]" in printed
+    assert "allow code signing" not in printed
+    assert Path("target/ca.pem").read_bytes() == Path(read_login(home / "env.sh")["HSMBRIDGE_CA"]).read_bytes()
+
+
+@pytest.mark.parametrize("line", ["key.a = rsa 1024", "keystore = resources/hsmbridge.properties"])
+def test_init_creates_nothing_from_a_file_with_a_mistake(save, tmp_path, line):
+    made = run(tmp_path / "home", ADMIN, "init", "--properties", save(FILE + line))
+
+    assert "hsmbridge.properties, line 11: " in made.stderr
+    assert not (tmp_path / "home").exists()
+
+
+def test_the_container_hands_the_files_out_with_its_login_and_its_tree(save, tmp_path):
+    home = tmp_path / "home"
+    ports = ("--listen", f"127.0.0.1:{free_port()}", "--hsm-ports", str(free_port()))
+    started = process(
+        home, {"HSMBRIDGE_PROPERTIES": str(save(FILE))}, "aws", "--ready", *ports, "--client", tmp_path / "tree"
+    )
+    assert started.returncode == 0, started.stderr
+
+    printed = typed(
+        home,
+        """trap 'hsmbridge aws --stop' EXIT; login=$(hsmbridge aws login); eval "$login"
+        hsmbridge aws login --format env
+        cmp "$HSMBRIDGE_KEYSTORE" tree/etc/keystore.p12
+        keytool -J-cp -J"$(hsmbridge jar)" -addprovider CloudHSM -storetype CloudHSM -list \
+            -keystore "$HSMBRIDGE_KEYSTORE" -storepass changeit -alias receipts -v""",
+    )
+
+    def options(component):
+        return json.loads(Path(f"tree/etc/cloudhsm-{component}.cfg").read_text())["clusters"][0]["cluster"]["options"]
+
+    assert "Certificate chain length: 2" in printed
+    assert "\nHSM_USER=orders\nHSM_PASSWORD=test-password\n" in printed
+    assert "\nHSMBRIDGE_SUNPKCS11_CONFIG=/opt/cloudhsm/etc/sunpkcs11.cfg\n" in printed
+    assert '"/opt/cloudhsm/etc/hsmbridge_pkcs11.so"' in Path("tree/etc/sunpkcs11.cfg").read_text()
+    assert Path("tree/etc/hsmbridge_pkcs11.so").samefile("tree/lib/libcloudhsm_pkcs11.so")
+    assert options("pkcs11")["enable_certificate_storage"]
+    assert [options(each).get("enable_ecdh_without_kdf") for each in ("jce", "pkcs11")] == [True, None]
+
+
+def test_a_volume_starts_again_with_the_same_keys_and_refuses_others(save, tmp_path):
+    home = tmp_path / "home"
+    make_ready(home, properties=str(save(FILE)))
+    make_ready(home, properties=str(save(f"# A comment\n{FILE}")))
+
+    with pytest.raises(HsmError, match="was created with --properties of content"):
+        make_ready(home, properties=str(save(FILE.replace(" owner=batch", ""))))

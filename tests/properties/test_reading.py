@@ -1,0 +1,259 @@
+"""The file is read as people type and save it, and a mistake gets its line, its cause and a line that works."""
+
+from dataclasses import fields, is_dataclass
+from pathlib import Path
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from jpype import JClass
+
+from bridge.engine import HsmError
+from bridge.jvm.host import ensure_jvm
+from bridge.properties.lines import Line, lines_of, unescaped
+from bridge.properties.reading import read_properties
+from bridge.properties.settings import SETTINGS
+from bridge.twin.plan import plan_of
+from properties.manual import table
+from support.paths import ROOT
+
+FILE = """mode = fips
+# Production
+hsms = 3
+twin = src/test/production, keys.json
+configure-jce = --enable-ecdh-without-kdf --default-retry-mode off
+user.orders = Grüße #1 = zwei
+user.batch = test-password
+environment-login = batch
+accept.hkdf = Only in tests
+expect.ecdsa-p1363 = A probe
+fail-on = fails
+key.Schlüssel = ec secp256r1 subject="CN=Müller"
+keystore = target/keys.p12
+"""
+
+
+def meaning(value):
+    """Return what a file says, without its lines."""
+    if isinstance(value, Line):
+        return None
+    if is_dataclass(value):
+        return [meaning(getattr(value, each.name)) for each in fields(value)]
+    if isinstance(value, dict):
+        return {name: meaning(each) for name, each in value.items()}
+    if isinstance(value, list | tuple):
+        return list(map(meaning, value))
+    return value
+
+
+def refusal(file):
+    with pytest.raises(HsmError) as caught:
+        plan_of(properties=read_properties(file))
+    return caught.value.message
+
+
+def test_the_keys_of_version_0_6_mean_what_they_meant(save):
+    file = read_properties(save(FILE))
+
+    assert (file.hsm_type, file.mode, file.hsms, file.fail_on) == (None, "fips", 3, "fails")
+    assert [each.path for each in file.twin] == [Path.cwd() / "src/test/production", Path.cwd() / "keys.json"]
+    assert file.jce == {"enable_ecdh_without_kdf": True, "default_retry_mode": "off"}
+    assert list(file.logins.items()) == [("batch", "test-password"), ("orders", "Grüße #1 = zwei")]
+    assert (file.accepted, file.expected) == ({"hkdf": "Only in tests"}, {"ecdsa-p1363": "A probe"})
+
+
+def test_an_empty_value_names_nothing(save):
+    file = read_properties(save("mode =\nhsms = # later\nfail-on\ntwin = ''"))
+
+    assert (file.mode, file.hsms, file.fail_on, file.twin) == (None, None, "may-fail", ())
+
+
+@pytest.mark.parametrize(
+    ("text", "wants"),
+    [("", False), (FILE.partition("key.")[0], False), ("keystore =", True), ("key.a = aes 128", True)],
+)
+def test_only_the_new_keys_ask_for_files(save, text, wants):
+    assert read_properties(save(text)).wants_files == wants
+
+
+def test_a_twin_is_found_in_the_working_directory_and_then_beside_the_file(save):
+    for folder in ("both", "resources/both", "resources/beside"):
+        Path(folder).mkdir()
+
+    twin = read_properties(save("twin = both, beside")).twin
+
+    assert [each.path for each in twin] == [Path.cwd() / "both", Path.cwd() / "resources/beside"]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "latin-1"])
+def test_each_encoding_with_the_line_ends_of_windows(save, encoding):
+    saved = read_properties(save(FILE.replace("\n", " \t\r\n"), encoding))
+
+    assert meaning(saved) == meaning(read_properties(save(FILE)))
+
+
+@pytest.mark.parametrize(
+    ("usual", "other"),
+    [
+        ("mode = fips", "Mode: FIPS"),
+        ("mode = fips", 'mode="fips"'),
+        ("mode = fips", "mode = fips # as in production"),
+        ("mode = fips", "mode\xa0=\xa0fips"),
+        ("mode = non-fips", "mode = NON_FIPS"),
+        ("hsm-type = hsm1.medium", "hsmType = hsm1.medium"),
+        ("fail-on = may-fail", "fail_on = MAY_FAIL"),
+        ("twin = src/test/users", r"twin = src\test\users"),
+        ("twin = src/test/new", r"twin = src\\test\\new"),
+        ("twin = src/zäh", r"twin = src/z\u00e4h"),
+        ("user.app = password", "USER.App = password"),
+        ("user.app = password😀", r"user.app = password\ud83d\ude00"),
+        ("configure-jce = --enable-ecdh-without-kdf", "configure-jce = --enable-ecdh-without-kdf,"),
+        ("configure-pkcs11 = --aes-key-wrap-mapping=no-pad", "configurePkcs11 --aes-key-wrap-mapping no-pad"),
+        ("key.a = ec secp256r1", "KEY.a: EC P-256 # receipts"),
+        ("key.a = ec secp256r1", 'key.a="prime256v1"'),
+        ("key.a = ec ed25519", "key.a = Ed25519"),
+        ("key.a = rsa 2048", "key.a = RSA_2048"),
+        ("key.a = rsa 2048", "key.a = rsa, 2048 bits"),
+        ("key.a = ml-dsa 65", "key.a = ML-DSA-65"),
+        ("key.a = des3", "key.a = DESede 168"),
+        ("key.a = aes 256 sign=false wrap=false", "key.a=AES-256, CKA_SIGN = False, \\\n  wrap='no'"),
+        ("key.a = aes 256 sign=false", 'key.a = "aes 256 sign=false" # data'),
+        ("key.a = aes 256 shared=b,c id=0x01", "key.a = aes 256 shared=B, c, id=01"),
+        (r"key.my\ app\:a=aes 256", "key.my app:a = aes 256"),
+        ('key.a = p256 subject="CN=a b,O=c"', "key.a = p256 subject=\u201ccn = a b, o=c\u201d"),
+        ("key.a = p256 subject=CN=a,O=c", "key.a = p256 subject=/O=c/CN=a"),
+        ("key.a = p256 names=a.test,10.0.0.1", "key.a = p256 names=DNS:A.test, IP:10.0.0.1"),
+        ("certificate.* =", "certificate.* = true"),
+        ("keystore = target/new.p12", r'keyStore = "target\new.p12" # for Jetty'),
+        ("pkcs11-library = a.so", "pkcs11.library = a.so"),
+        ("keystore-password = changeit", "key-store-password=changeit"),
+        ("import.test/new keys.p12 = a", r"import.test\new keys.p12 = a"),
+    ],
+)
+def test_other_spellings(save, usual, other):
+    Path("test").mkdir()
+    Path("test/new keys.p12").touch()
+
+    assert meaning(read_properties(save(other))) == meaning(read_properties(save(usual)))
+
+
+@given(st.lists(st.sampled_from([*"abt=: \t#!\n\r", "\\\\", "\\t", "\\=", "\\ a", "a\\\n", "\\u00e4", "\r\n"])))
+def test_lines_are_split_as_the_jdk_does(pieces):
+    ensure_jvm()
+    text = "".join(pieces)
+    theirs = JClass("java.util.Properties")()
+    theirs.load(JClass("java.io.StringReader")(text))
+
+    ours = {tuple(map(unescaped, line.split())) for line in lines_of(Path(), text.encode())}
+
+    expected = {(str(key).strip(), str(theirs[key]).strip()) for key in theirs}
+    assert expected <= ours
+    assert dict(ours).keys() == dict(expected).keys()
+
+
+@pytest.mark.parametrize(
+    ("key", "nearest"),
+    [
+        ("hsm", "hsms"),
+        ("type", "hsm-type"),
+        ("clusterMode", "mode"),
+        ("hsmbridge.twin", "twin"),
+        ("users.alice", "user.NAME"),
+        ("user", "user.NAME"),
+        ("accepted.search-for-each-operation", "accept.NAME"),
+        ("login", "environment-login"),
+        ("configure", "configure-jce"),
+        ("keys.receipts", "key.LABEL"),
+        ("import", "import.FILE"),
+        ("keystroe", "keystore"),
+    ],
+)
+def test_an_unknown_key_names_the_nearest(save, key, nearest):
+    assert f'line 1: There is no key "{key}". The nearest is {nearest},' in refusal(save(f"{key} = a secret"))
+
+
+@pytest.mark.parametrize(
+    ("line", "cause"),
+    [
+        ("environment-login = true", "no line user.NAME has it"),
+        ("fail-on = always", "There is no 'always': choose may-fail, fails or never"),
+        ("hsms = 99", "A cluster has 1 to 28 HSMs"),
+        ("configure-jce = --enable-ecdh", "The nearest is --enable-ecdh-without-kdf"),
+        ("configure-jce = -a 10.0.0.1", "Leave out addresses"),
+        ("configure-jce = --enable-certificate-storage", "It belongs to configure-pkcs11"),
+        ("key. = aes 256", "lacks its label"),
+        ("key.a =", "begins with its type"),
+        ("key.a = dsa 1024", "begins with its type"),
+        ("key.a = aes 32", "128, 192 or 256 bits"),
+        ("key.a = ec brainpoolP256r1", "secp256r1"),
+        ("key.a = rsa 1024", "FIPS mode, which has no RSA keys below 2048 bits"),
+        ("key.a = ed25519", "FIPS mode"),
+        ("key.a = aes 256 extractible=false", "The nearest is extractable"),
+        ("key.a = aes 256 extractable", "with a value"),
+        ("key.a = aes 256 sign=perhaps", "true or false"),
+        ("key.a = aes 256 token=false", "token is true"),
+        ("key.a = aes 256 subject=CN=a", "has no 'subject'"),
+        ("key.a = aes 256 id=one", "hexadecimal"),
+        ("key.a = aes 256 shared=nobody", "no crypto user 'nobody'"),
+        ("key.a = p256 subject=CN=My Shop", "needs quotes"),
+        ("key.a = p256 subject=C=Germany", "C has two letters"),
+        ("key.a = p256 names=a.test:443", "without a port"),
+        ("certificate.a =", "No private key has the label 'a'"),
+        ("keystore = target/${fork}.p12", "without placeholders"),
+        ("keystore-password = Grüße", "ASCII"),
+        (r"user.orders = pass\unknown", "four hexadecimal digits"),
+    ],
+)
+def test_a_mistake_gets_its_line_its_cause_and_a_line_that_works(save, line, cause):
+    before = "mode = \\\n  fips\n\nuser.app = test-password\n"
+
+    message, _, example = refusal(save(before + line)).partition(" This line works: ")
+
+    assert "hsmbridge.properties, line 5: " in message
+    assert cause in message
+    assert example
+    assert plan_of(properties=read_properties(save(before + example))).mode == "fips"
+
+
+def test_a_key_that_stands_twice_names_both_lines(save):
+    assert "line 2: Line 1 has the same key" in refusal(save("mode = fips\nMode = non-fips"))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "user.app = s3cr3t",
+        "user.app = s3cr3t:s3cr3t",
+        "user.app-s3cr3t",
+        "user.apps3cr3t",
+        "keystore-password =\n  s3cr3t==",
+        "keystore-password = s3cr3tä",
+        "environment-login = app:s3cr3t",
+        "import = keys.p12 s3cr3t",
+        "import.keys.p12s3cr3t",
+        "mode = fips\\\nuser.app = s3cr3t",
+        "twin = src\\test\\\nuser.app = s3cr3t",
+        "key.a = aes 256 \\\nuser.app = s3cr3t",
+        "configure-pkcs11 = --pin=app:s3cr3t",
+    ],
+)
+def test_no_error_has_a_password(save, text):
+    assert "s3cr3t" not in refusal(save(text))
+
+
+def test_no_object_shows_a_password(save):
+    plan = plan_of(properties=read_properties(save("user.app = test-password")))
+
+    assert "test-password" not in repr(plan) + repr(plan.properties.lines)
+
+
+def test_all_examples_of_the_table_are_read(save):
+    Path("test-keys.p12").touch()
+
+    file = read_properties(save("\n".join(each.example for each in SETTINGS.values())))
+
+    assert file.lines.keys() == SETTINGS.keys()
+
+
+def test_the_manual_has_the_table():
+    assert table() in (ROOT / "docs/keys.md").read_text()
