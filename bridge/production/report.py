@@ -69,7 +69,7 @@ def report_of(observations: Mapping[Observation, int], rate: int | None = None) 
 
 
 def _needed_type(used: set[str]) -> str:
-    if any(map(needs_hsm2m, used)):
+    if "certificates" in used or any(map(needs_hsm2m, used)):
         return HsmType.HSM2M_MEDIUM.value
     return "any"
 

@@ -25,6 +25,9 @@ def seen(name, detail="", place="", **counts):
         (seen("fips-ed25519", FORBIDDEN, REFUSED=2, FELL_BACK=2), "passes", "handled"),
         (seen("fips-ed25519", FORBIDDEN, REFUSED=2, FELL_BACK=1), "fails", "handled refused"),
         (seen("certificates", REFUSED=1), "may-fail", "may-be-refused"),
+        (seen("certificate-rate", "read", DONE=9), "passes", "notes"),
+        (seen("certificate-rate", "read without retries", DONE=1), "may-fail", "limits"),
+        (seen("certificate-rate", "write", DONE=1), "may-fail", "limits"),
         (seen("rate", REFUSED=1, FELL_BACK=1), "may-fail", "limits"),
         (seen("ecdsa-p1363", REFUSED=1, WITHDRAWN=1), "passes", "handled"),
         (seen("ecdh-plain-key", REFUSED=2, FELL_BACK=1, WITHDRAWN=1), "fails", "handled refused"),
@@ -72,3 +75,7 @@ def test_a_handled_refusal_demands_no_other_cluster():
 
 def test_a_pass_without_a_key_says_so():
     assert "  The run has only set up a cluster, and used no key." in lines(report_of({Observation(SET_UP): 1}))
+
+
+def test_certificates_need_the_newer_type():
+    assert report_of(seen("certificates", DONE=1))["hsm-type"] == "hsm2m.medium"

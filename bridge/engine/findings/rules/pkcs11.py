@@ -269,7 +269,7 @@ RULES = (
         use=f"reads more than {limits.CERTIFICATE_RATES['read']} certificates a second on an HSM, "
         "or writes more than one",
         at_aws="since 5.18, the library waits and tries again, then FUNCTION_FAILED; a retried read is only a note",
-        remedy="Read each once, and cache it",
+        remedy="Read each once, and cache it; SunPKCS11 reads all at each `load`",
         source=guide("pkcs11-certificate-storage-limits"),
         code=ReturnCode.FUNCTION_FAILED,
     ),
@@ -290,7 +290,7 @@ RULES = (
         evidence=Evidence.DOCUMENTED,
         use="calls `C_SetAttributeValue` on a key",
         at_aws="FUNCTION_NOT_SUPPORTED",
-        remedy="Use `cloudhsm-cli key set-attribute`",
+        remedy="Use `cloudhsm-cli key set-attribute`. For SunPKCS11's `setKeyEntry`, create the key beforehand",
         source=guide("pkcs11-apis"),
         fact="pkcs11/set_attribute_value.c",
     ),

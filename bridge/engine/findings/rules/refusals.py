@@ -33,7 +33,7 @@ RULES = (
     _refusal(
         name="key-usage",
         use="uses a key for something that its attributes do not allow",
-        remedy="Create the key with that attribute, such as `SIGN` or `DERIVE`",
+        remedy="Create the key with that attribute, such as `SIGN` or `DERIVE`; for SunPKCS11, in `attributes(…)`",
         page="cloudhsm_cli-key-attributes",
     ),
     _refusal(

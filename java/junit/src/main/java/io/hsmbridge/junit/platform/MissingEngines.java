@@ -35,10 +35,20 @@ final class MissingEngines implements LauncherDiscoveryListener {
   private static final String SUREFIRE = "org.apache.maven.surefire.";
   private static final String SUREFIRE_TESTNG = SUREFIRE + "testng.TestNGProvider";
 
+  /** A project with only JUnit 4 does not know the version that hsmbridge has brought. */
+  private static String jupiterVersion() {
+    return ReflectionSupport.tryToLoadClass("org.junit.jupiter.api.Test")
+        .toOptional()
+        .map(type -> type.getPackage().getImplementationVersion())
+        .map(" (%s)"::formatted)
+        .orElse("");
+  }
+
   private enum Engine {
     VINTAGE(
         "JUnit 4",
-        "org.junit.vintage:junit-vintage-engine, in the version of your junit-jupiter",
+        "org.junit.vintage:junit-vintage-engine, in the version of your junit-jupiter"
+            + jupiterVersion(),
         "org.junit.vintage.engine.VintageTestEngine",
         List.of("org.junit.Test", RUN_WITH, "junit.framework.TestCase"),
         List.of(SUREFIRE + "junit4.JUnit4Provider", SUREFIRE + "junitcore.JUnitCoreProvider")),
