@@ -10,13 +10,15 @@ from typing import NamedTuple, cast
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.asymmetric.types import CertificatePublicKeyTypes
+from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from bridge.ca.alternative_names import subject_name, subject_names
-from bridge.ca.certificates import Issuer
+from bridge.ca.certificates import Issuer, new_key
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.material import PublicKey
+from bridge.quoting import one_of
 
 KEYWORDS = {
     "T": NameOID.TITLE,
@@ -40,7 +42,13 @@ _PURPOSES = (
     ExtendedKeyUsageOID.EMAIL_PROTECTION,
 )
 _MAX_COMMON_NAME_BYTES = 64  # RFC 5280, appendix A.1
-_NEXT_ATTRIBUTE = re.compile(r",(?=\s*+[\w.]++\s*=)")
+_ALL_KEYWORDS = {
+    **KEYWORDS,
+    "E": NameOID.EMAIL_ADDRESS,
+    "S": NameOID.STATE_OR_PROVINCE_NAME,
+    "ORGANIZATIONIDENTIFIER": NameOID.ORGANIZATION_IDENTIFIER,
+}
+_NEXT_ATTRIBUTE = re.compile(r"[,;](?=\s*+[\w.]++\s*=)")
 _SPECIAL = re.compile(r'\\?([,+;<>"])')
 
 
@@ -69,15 +77,19 @@ def _subject(text: str) -> x509.Name:
     attributes = []
     for part in parts:
         keyword, _, value = part.partition("=")
-        attributes.append(keyword.strip().upper() + "=" + _SPECIAL.sub(r"\\\1", value.strip()))
+        attributes.append(keyword.strip().upper() + "=" + _SPECIAL.sub(r"\\\1", value.strip().strip('"')))
 
     try:
-        return x509.Name.from_rfc4514_string(",".join(attributes), KEYWORDS)
+        name = x509.Name.from_rfc4514_string(",".join(attributes), _ALL_KEYWORDS)
+        # The library checks the characters of each attribute only when it signs.
+        x509.CertificateSigningRequestBuilder().subject_name(name).sign(new_key(), SHA256())
+        return name
     except ValueError:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            "A subject has keywords such as CN, OU, O and C, each with a value. "
-            f"CN has up to {_MAX_COMMON_NAME_BYTES} bytes, and C has two letters.",
+            f"A subject has the keywords CN, OU, O, L, ST, C, STREET, DC, UID, {one_of(_ALL_KEYWORDS)}. "
+            f"CN has up to {_MAX_COMMON_NAME_BYTES} bytes, C has two letters, DC and EMAILADDRESS are in ASCII, "
+            "and SERIALNUMBER has only letters, digits and simple punctuation.",
         ) from None
 
 

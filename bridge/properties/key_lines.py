@@ -88,13 +88,15 @@ _OF_CERTIFICATES = {"subject": '"CN=orders, O=Example"', "names": "orders.exampl
 _OF_KEYS = {**dict.fromkeys(FLAGS, "true"), "id": "0x01", "owner": "orders", "shared": "batch,audit"}
 _OF_PAIRS = {**_OF_KEYS, **_OF_CERTIFICATES, "public-label": "orders-public"}
 
+_OPTION = rf"(?:cka_)?(?:{'|'.join(_OF_PAIRS).replace('-', '[-_]?')})\s*="
 _WORD = re.compile(
-    r"""(?P<comment>\#.*)
-    | (?P<name>[^\s,=]++) \s*+ = \s*+ (?P<value> "[^"]*" | '[^']*' | (?: ,\s++(?![^\s=]++\s*=|\#) | \S )*+ )
+    rf"""(?P<comment>\#.*)
+    | (?P<name>[^\s,=]++) \s*+ = \s*+
+      (?P<value> "[^"]*" | '[^']*' | (?={_OPTION}) | (?: [^\s,] | ,\s*+(?!{_OPTION}|\#) )*+ )
     | [^\s,]+""",
-    re.VERBOSE | re.DOTALL,
+    re.VERBOSE | re.DOTALL | re.IGNORECASE,
 )
-"""A word, or an option. A value that is a list may have blanks after its commas."""
+"""A word, or an option. A value goes on after a comma, unless another option follows."""
 
 _STRAIGHT_QUOTES = str.maketrans("\u201c\u201d\u201e", '"""')
 
@@ -215,7 +217,22 @@ def _type_and_size(label: str, words: Sequence[str]) -> tuple[str, str]:
             cause = f"After {name} comes {kind.rule}, and then options of the form NAME=VALUE."
             raise Mistake(cause, key_line(label, f"{name} {kind.usual}"))
 
-    raise Mistake(f"A key begins with its type: {one_of(_TYPES)}.", key_line(label, "rsa 2048"))
+    raise _without_type(label)
+
+
+def _without_type(label: str) -> Mistake:
+    """Return the mistake of a line that may not be meant as a key at all."""
+    cause = f"A key begins with its type: {one_of(_TYPES)}."
+    stem, _, last = label.rpartition(".")
+    if last.lower() == "password":
+        return Mistake(
+            f"{cause} Passwords have the keys keystore-password and key-password.LABEL.", "keystore-password = changeit"
+        )
+    if stem and (option := member_of(_OF_PAIRS, last)):
+        return Mistake(
+            f"{cause} Its options stand in the same line.", key_line(stem, f"rsa 2048 {option}={_OF_PAIRS[option]}")
+        )
+    return Mistake(cause, key_line(label, "rsa 2048"))
 
 
 def _options(given: Sequence[tuple[str, str]], known: Mapping[str, str], example: str) -> dict[str, str]:

@@ -20,9 +20,10 @@ _FREE_KEY = re.compile(r"((?:\\.|:(?=\S)|[^\\=:])*+)(?<=[ \t])=(.*)", re.DOTALL)
 
 _ESCAPE = re.compile(r"\\(u[0-9a-fA-F]{4}|.)", re.DOTALL)
 _CONTROLS = {"t": "\t", "n": "\n", "r": "\r", "f": "\f"}
-_SEPARATOR = re.compile(r"\\++(?!u[0-9a-fA-F]{4}|[ :=](?![ \t]*#))")
+_SEPARATOR = re.compile(r"(?<!\\)\\++(?!u[0-9a-fA-F]{4}|[ :=](?![ \t]*#))")
 """The backslashes of a Windows path, but not those of an escaped character."""
 
+_MAYBE_SECRET = re.compile(r"(?is)(=|:(?![/\\])|user\.|import\.|password).*")
 _MAX_SHOWN = 200
 
 
@@ -123,7 +124,7 @@ def unquoted(value: str) -> str:
 
 def up_to_value(text: str) -> str:
     """Return what a message may show of a value. A backslash may have joined the next line to it, with a password."""
-    return re.split(r"=|:(?![/\\])", text, maxsplit=1)[0].strip()
+    return _MAYBE_SECRET.sub("", text).strip()
 
 
 def shown(value: str) -> str:

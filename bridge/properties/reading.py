@@ -9,7 +9,7 @@ from typing import Any
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.model.profiles import mode_of
-from bridge.properties.lines import Line, Mistake, lines_of, unescaped, unquoted, with_slashes
+from bridge.properties.lines import Line, Mistake, bare, lines_of, unescaped, unquoted, with_slashes
 from bridge.properties.settings import NO_PROPERTIES, SETTINGS, Entry, Properties, Setting
 from bridge.quoting import message_line
 from bridge.spellings import nearest, plain
@@ -74,8 +74,12 @@ def _add(values: dict[str, Any], field: str, entry: Entry) -> None:
     values["lines"].setdefault(field, entry.line)
     if entry.name:
         values.setdefault(field, {})[entry.name] = setting.parse(entry)
-    elif setting.is_literal or entry._replace(written=with_slashes(entry.written)).word:
+    elif setting.is_literal or not _is_blank(entry):
         values[field] = setting.parse(entry)
+
+
+def _is_blank(entry: Entry) -> bool:
+    return not bare(entry.written)
 
 
 def _field_of(line: Line) -> str:

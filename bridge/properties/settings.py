@@ -1,6 +1,7 @@
 """The table of settings. A new one is a field of :class:`Properties`, and a function that parses its value."""
 
 import os
+import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -22,7 +23,7 @@ from bridge.properties.lines import Line, Mistake, bare, shown, unescaped, unquo
 from bridge.properties.switches import Options, parse_switches
 from bridge.quoting import one_of
 from bridge.spellings import member_of
-from bridge.text import absolute_path
+from bridge.text import TRUE_WORDS, absolute_path
 
 
 class Entry(NamedTuple):
@@ -41,6 +42,11 @@ class Entry(NamedTuple):
     def word(self) -> str:
         """The value without a comment and quotes."""
         return bare(self.value)
+
+    @property
+    def path(self) -> str:
+        """The same for a path, whose backslashes are separators."""
+        return bare(unescaped(with_slashes(self.written)))
 
 
 class Setting(NamedTuple):
@@ -96,26 +102,22 @@ def _hsms(entry: Entry) -> int:
     return int(digits)
 
 
-def _path_text(entry: Entry) -> str:
-    return bare(unescaped(with_slashes(entry.written)))
-
-
 def _first_existing(*paths: Path) -> Path:
     return next(filter(os.path.exists, paths), paths[0])
 
 
 def _twin(entry: Entry) -> list[NamedPath]:
     """Look in the working directory first, the only place of version 0.6.0."""
-    names = filter(None, (unquoted(name.strip()) for name in _path_text(entry).split(",")))
+    names = filter(None, (unquoted(name.strip()) for name in entry.path.split(",")))
     line = entry.line
     return [NamedPath(line, _first_existing(Path(name).absolute(), line.file.parent / name)) for name in names]
 
 
 def _import(entry: Entry) -> Import:
-    name = entry.name.removeprefix("classpath:")
+    name = re.sub("^classpath:/?", "", entry.name)
     path = _first_existing(entry.line.file.parent / name, absolute_path(name))
     if not os.path.isfile(path):
-        raise Mistake(f"The file that it names is neither beside this one, nor in {Path.cwd()}.")
+        raise Mistake(f"The file that it names is neither beside this one, nor in {Path.cwd()}. Jars are not searched.")
     return Import(entry.line, path, _either_password(entry))
 
 
@@ -152,11 +154,12 @@ def _store_password(entry: Entry) -> str:
     return entry.value
 
 
-def _chosen_path(entry: Entry) -> NamedPath:
-    text = _path_text(entry)
-    if "${" in text or "=" in text or text.startswith(("classpath:", "file:")) or not text.isprintable():
-        raise Mistake("This takes a plain path, without placeholders or `=`. It begins in the working directory.")
-    return NamedPath(entry.line, absolute_path(text))
+def _chosen_path(entry: Entry) -> NamedPath | None:
+    if entry.path.lower() in TRUE_WORDS:
+        return None
+    if re.search(r"(?i)[$=]|%\w+%|^(classpath|file):|/$|^(false|no|off)$", entry.path) or not entry.path.isprintable():
+        raise Mistake("This takes the path of a file, without placeholders or `=`. It begins in the working directory.")
+    return NamedPath(entry.line, absolute_path(entry.path))
 
 
 def _machine_file(key: str, path: str, what: str) -> Setting:
@@ -247,7 +250,7 @@ class Properties:
             "certificate.LABEL",
             lambda entry: parse_certificate(entry.line, entry.name, entry.value),
             'certificate.receipts = subject="CN=Receipts"',
-            "a new certificate for a pair of the twin, or an imported one; the label `*` means all that lack one",
+            "a new certificate for a pair of the twin, or an imported one; the label `*` means all that bring none",
         ),
     ] = field(default_factory=dict)
     jce: Annotated[

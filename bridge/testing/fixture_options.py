@@ -8,7 +8,6 @@ from typing import Annotated, TypedDict
 class Shape(TypedDict, total=False):
     """The options with their help; :class:`TemporaryHsm` applies them."""
 
-    properties: Annotated[str | Path, "a file hsmbridge.properties, which the other options override"]
     hsm_type: Annotated[str, "hsm2m.medium or hsm1.medium"]
     mode: Annotated[str, "fips or non-fips"]
     hsms: Annotated[int | str, "how many HSMs a cluster has"]
@@ -16,6 +15,7 @@ class Shape(TypedDict, total=False):
         str | Path | Sequence[str | Path], "a file or folder that describes a real cluster; may be repeated"
     ]
     as_aws: Annotated[bool | str, "true: refuse what AWS refuses; limits: apply its limits too"]
+    properties: Annotated[str | Path, "a file hsmbridge.properties, which the other options override"]
 
 
 HELP = {name: hint.__metadata__[0] for name, hint in Shape.__annotations__.items()}

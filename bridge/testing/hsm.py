@@ -11,6 +11,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Unpack
 
+from bridge.client.machine_files import LIBRARY, Files
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
 from bridge.engine import Role, Session
@@ -29,7 +30,6 @@ from bridge.testing.temporary_folder import TemporaryFolder
 from bridge.typing_override import override
 
 if TYPE_CHECKING:
-    from bridge.client.machine_files import Files
     from bridge.testing.network_access import Endpoint
 
 
@@ -113,7 +113,11 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     @cached_property
     def files(self) -> Files:
         """The machine's files, if the properties ask for them. The first read puts them at their chosen paths."""
-        return self._client.files(self.properties, at_chosen_paths=True)
+        files = dict(self._client.files(self.properties, at_chosen_paths=True))
+        if LIBRARY in files:
+            # A process that has loaded a library keeps it for that path, and the next test has another HSM.
+            files[LIBRARY] = self._client.library
+        return files
 
     @cached_property
     def _client(self) -> ClientFiles:

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from bridge.engine.findings.observations import Observation
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.checks import Source, Trial
-    from bridge.testing.hsm import JudgedHsm, TemporaryHsm
+    from bridge.testing.hsm import TemporaryHsm
     from bridge.testing.pytest_findings import Policy
     from bridge.testing.run_report import RunReport
 
@@ -397,24 +397,32 @@ def _add_tests(config: pytest.Config, part: RunReport) -> None:
     part.tests_run.update(test + options for test in config.stash.get(_RAN, []))
 
 
-def _new_hsm(request: pytest.FixtureRequest) -> JudgedHsm:
-    """Create a test's HSM. A mistake in its file gets no traceback, in which pytest would show the passwords."""
+@contextmanager
+def _without_traceback(shape: Any) -> Iterator[None]:
+    """Fail a test for a mistake in its hsmbridge.properties. In a traceback, pytest would show the passwords."""
     from bridge.engine.errors import HsmError
-    from bridge.properties.reading import read_properties
-    from bridge.testing.hsm import JudgedHsm
-    from bridge.twin.chosen_paths import chosen_paths, shared_path_error
-
-    shape = _shape(request)
-    if "properties" not in shape:
-        return JudgedHsm(**shape)
 
     try:
-        chosen = chosen_paths(read_properties(shape["properties"]))
-        if chosen and getattr(request.config, "workerinput", {}).get("workercount", 1) > 1:
-            raise shared_path_error(*chosen.popitem())
-        return JudgedHsm(**shape)
-    except HsmError as error:
-        raise pytest.fail.Exception(error.message, pytrace=False) from None
+        yield
+    except (HsmError, RuntimeError) as error:
+        if "properties" not in shape:
+            raise
+        raise pytest.fail.Exception(str(error), pytrace=False) from None
+
+
+def _machine_variables(config: pytest.Config, hsm: TemporaryHsm) -> dict[str, str]:
+    """Make the machine's files, and return their variables.
+
+    Raises:
+        HsmError: for a chosen path that cannot be used, or that the workers of pytest-xdist would share.
+    """
+    from bridge.client.machine_files import variables_of
+    from bridge.twin.chosen_paths import chosen_paths, shared_path_error
+
+    chosen = chosen_paths(hsm.properties)
+    if chosen and getattr(config, "workerinput", {}).get("workercount", 1) > 1:
+        raise shared_path_error(*chosen.popitem())
+    return variables_of(hsm.files)
 
 
 @pytest.fixture
@@ -425,10 +433,13 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     HSMBRIDGE_HOME and the variables of both logins are set, so that programs that it starts use the same HSM.
     With hsmbridge.properties, it has that file's users and keys, and further variables name the machine's files.
     """
-    from bridge.client.machine_files import variables_of
     from bridge.store.home.accepted_findings import set_accepted
+    from bridge.testing.hsm import JudgedHsm
 
-    hsm = _new_hsm(request)
+    shape = _shape(request)
+    with _without_traceback(shape):
+        hsm = JudgedHsm(**shape)
+
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
 
@@ -438,7 +449,9 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         environment.setenv("HSM_USER", hsm.user)
         environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
-        for name, path in variables_of(hsm.files).items():
+        with _without_traceback(shape):
+            variables = _machine_variables(request.config, hsm)
+        for name, path in variables.items():
             environment.setenv(name, path)
 
         policy = _policy(request)
@@ -471,7 +484,8 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
     _aws_process.shape = shape
     _aws_process.uses = []
     if shape or before:
-        _aws_process.reset()
+        with _without_traceback(shape):
+            _aws_process.reset()
 
     with pytest.MonkeyPatch.context() as environment:
         for name in [name for name in os.environ if name.startswith("AWS_")]:

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from bridge.client.machine_files import CERTIFICATE_FILES, LIBRARY, SUNPKCS11, Files, property_of, variable_of
 from bridge.engine import HsmError, ReturnCode
+from bridge.properties.lines import escaped
 from bridge.properties.settings import SETTINGS, NamedPath, Properties
 from bridge.store.disk.private_files import write_new
 from bridge.system.files import is_removed, open_file, remove_open_file
@@ -40,7 +41,8 @@ def shared_path_error(name: str, chosen: NamedPath) -> HsmError:
     return chosen.line.error(
         f"Tests that run in parallel cannot share {chosen.path}, because each process has its own HSM. "
         f"Write `{SETTINGS[name].key} =` without a path, and name ${{{property_of(name)}}} in your configuration "
-        f"({variable_of(name)} under pytest). Or run the tests in one process at a time.",
+        f"({variable_of(name)} under pytest). Or run the tests in one process at a time, "
+        "as you must if java.security names the file.",
         code=ReturnCode.ACTION_PROHIBITED,
     )
 
@@ -49,7 +51,7 @@ class ChosenPaths:
     """The chosen paths of a file, reserved for this process until :meth:`close`."""
 
     def __init__(self, properties: Properties) -> None:
-        """Reserve the paths, and remove the files that an earlier process has left there.
+        """Reserve the paths. Each may have a file that an earlier process has left there.
 
         Raises:
             HsmError: with the line of a path that is in use, has a file of the team, or cannot be written.
@@ -57,6 +59,7 @@ class ChosenPaths:
         self._chosen = chosen_paths(properties)
         self._marks: dict[str, int] = {}
         self._removals = ExitStack()
+        self._ends = ExitStack()
         try:
             for name, chosen in self._chosen.items():
                 self._reserve(name, chosen)
@@ -77,14 +80,10 @@ class ChosenPaths:
             if descriptor is None:
                 raise shared_path_error(name, chosen)
             self._marks[name] = descriptor
-            self._removals.callback(remove_open_file, mark)
+            self._ends.callback(_release, descriptor, mark, chosen.path)
 
-            if os.path.lexists(chosen.path) and os.read(descriptor, _MARK_BYTES) != _fingerprint(chosen.path):
-                cause = (
-                    f"{chosen.path} exists, and is not as hsmbridge has written it. Choose another path, or delete it."
-                )
-                raise chosen.line.error(cause, f"{SETTINGS[name].key} = target/hsmbridge/{chosen.path.name}")
-            chosen.path.unlink(missing_ok=True)
+            if os.path.lexists(chosen.path) and not _is_ours(descriptor, chosen.path):
+                raise _foreign_file_error(name, chosen)
         except OSError as error:
             raise _unwritable(name, chosen, error) from None
 
@@ -98,6 +97,7 @@ class ChosenPaths:
             if name not in files:
                 raise chosen.line.error(_NO_LIBRARY, code=ReturnCode.FUNCTION_NOT_SUPPORTED)
             try:
+                chosen.path.unlink(missing_ok=True)
                 if name == LIBRARY:
                     chosen.path.symlink_to(files[name])  # it finds its configuration from its real path
                 else:
@@ -116,10 +116,23 @@ class ChosenPaths:
 
     def close(self) -> None:
         """Remove the files, and give up their paths."""
-        with suppress(OSError):  # the next process names a file that is in its way
+        with suppress(OSError), self._ends:  # the next process names a file that is in its way
             self._removals.close()
-        while self._marks:
-            os.close(self._marks.popitem()[1])
+
+
+def _release(descriptor: int, mark: Path, path: Path) -> None:
+    """Unlock a mark. It stays as long as its file does."""
+    try:
+        if not _is_ours(descriptor, path):
+            remove_open_file(mark)
+    finally:
+        os.close(descriptor)
+
+
+def _is_ours(mark: int, path: Path) -> bool:
+    os.lseek(mark, 0, os.SEEK_SET)
+    written = os.read(mark, _MARK_BYTES)
+    return bool(written) and os.path.lexists(path) and written == _fingerprint(path)
 
 
 def _lock(mark: Path) -> int | None:
@@ -139,6 +152,14 @@ def _lock(mark: Path) -> int | None:
 def _fingerprint(path: Path) -> bytes:
     content = os.fsencode(path.readlink()) if path.is_symlink() else file_bytes(path, MAX_FILE_BYTES)
     return hashlib.sha256(content).hexdigest().encode()
+
+
+def _foreign_file_error(name: str, chosen: NamedPath) -> HsmError:
+    cause = f"This line has a file written, but {chosen.path} exists, and is not as hsmbridge has written it."
+    if name in CERTIFICATE_FILES:
+        cause += f" To use its keys and certificates, add `import.{escaped(chosen.path.as_posix())} = ITS_PASSWORD`."
+    example = f"{SETTINGS[name].key} = target/hsmbridge/{chosen.path.name}"
+    return chosen.line.error(f"{cause} Choose another path here.", example)
 
 
 def _unwritable(name: str, chosen: NamedPath, error: OSError) -> HsmError:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial
@@ -64,7 +65,9 @@ def with_declared(
 
     of_twin, own = _with_imported(of_twin, own, imported)
     keys = [*of_twin, *map(_with_default_certificate, own)]
-    return _with_requested_certificates(keys, properties)
+    keys = _with_requested_certificates(keys, properties)
+    _require_distinct_ids(keys, properties)
+    return keys
 
 
 def _declared(label: str, line: KeyLine, default_user: str | None, require_kind: KindCheck) -> list[PlannedKey]:
@@ -138,8 +141,9 @@ def _with_default_certificate(planned: PlannedKey) -> PlannedKey:
 
 
 def _lacks_certificate(planned: PlannedKey) -> bool:
-    # Without a label, a keystore has no alias for it.
-    return planned.key.object_class is PRIVATE and bool(planned.key.label) and not planned.is_certified
+    """Return whether a private key has no certificate, or only the default one. Without a label, it needs none."""
+    has_own = planned.chain or planned.identity not in (None, Identity())
+    return planned.key.object_class is PRIVATE and bool(planned.key.label) and not has_own
 
 
 def _with_requested_certificates(keys: Sequence[PlannedKey], properties: Properties) -> list[PlannedKey]:
@@ -159,7 +163,9 @@ def _with_requested_certificates(keys: Sequence[PlannedKey], properties: Propert
         if request and request.key_id is not None:
             each = each.with_id(request.key_id)
         if request and each.key.object_class is PRIVATE:
-            each = replace(each, identity=request.identity)
+            own = each.identity or Identity()
+            subject, names = request.identity
+            each = replace(each, identity=Identity(subject or own.subject, (*own.names, *names)))
         certified.append(each)
     return certified
 
@@ -174,3 +180,17 @@ def _require_pairs(keys: Sequence[PlannedKey], properties: Properties) -> None:
             if labels:
                 example = f"certificate.{escaped(nearest(label, sorted(labels)))} ="
             raise request.line.error(f"No private key has the label {label!r}.", example)
+
+
+def _require_distinct_ids(keys: Sequence[PlannedKey], properties: Properties) -> None:
+    """Refuse a line that gives a pair the ID of another. A twin may have such pairs, if production has."""
+    private = [each.key for each in keys if each.key.object_class is PRIVATE and each.key.attributes[Attribute.ID]]
+    counts = Counter(key.attributes[Attribute.ID] for key in private)
+    lines = {label: each.line for label, each in properties.keys.items()}
+    lines |= {label: each.line for label, each in properties.certificates.items() if each.key_id}
+
+    for key in reversed(private):
+        if counts[key.attributes[Attribute.ID]] > 1 and key.label in lines:
+            raise lines[key.label].error(
+                "Another pair has this ID, so PKCS#11 programs would mix them up. Leave out id."
+            )

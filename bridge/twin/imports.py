@@ -11,7 +11,7 @@ from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.import_checks import import_value
 from bridge.engine.keys.material import describe, encode
 from bridge.importing.certificates import Certificate
-from bridge.importing.entries import Source, SourceKey, is_placeholder
+from bridge.importing.entries import Source, SourceKey, is_placeholder, unique_names
 from bridge.properties.key_lines import key_line
 from bridge.properties.lines import Line, escaped
 from bridge.properties.settings import Import, Properties
@@ -66,7 +66,9 @@ def read_imports(properties: Properties, require_kind: KindCheck) -> Imported:
                 "Import only one of the files, or rename one key with `keytool -changealias`."
             )
 
-    trusted = {alias: found for source in sources.values() for alias, found in source.trusted.items()}
+    entries = dict.fromkeys(entry for source in sources.values() for entry in source.trusted.items())
+    aliases = unique_names((alias for alias, _ in entries), others=by_alias)
+    trusted = {alias: found for alias, (_, found) in zip(aliases, entries, strict=True)}
     return Imported({key: lines[key.file] for key in by_alias.values()}, trusted)
 
 

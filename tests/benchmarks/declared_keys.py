@@ -11,13 +11,15 @@ import subprocess
 import sys
 import tempfile
 import time
+from itertools import permutations
+from operator import truediv
 from pathlib import Path
 
 from bridge.jvm import jar_path
 from support.jvm.runtime import JAVA, class_path
 from support.short_lived import compile_java
 
-TURNS = 21
+ROUNDS = 5  # of all six orders
 LIMIT = 1.15
 
 LOGIN = "mode = fips\nuser.orders = test-password\nenvironment-login = orders\n"
@@ -43,14 +45,15 @@ def main() -> None:
             keys = "".join(f"key.{label} = {kind}\n" for label in "abc" if kind)
             Path(folder, name, "hsmbridge.properties").write_text(LOGIN + keys)
 
-        for _ in range(TURNS):
-            for name in KINDS:
+        for order in list(permutations(KINDS)) * ROUNDS:
+            for name in order:
                 times[name].append(seconds(classes, Path(folder, name)))
 
-    medians = {name: statistics.median(each) for name, each in times.items()}
-    for name, median in medians.items():
-        print(f"{name:17} {median:.2f} s: {median / medians['no keys']:.2f} times as long; the limit is {LIMIT}")
-    sys.exit(1 if max(medians.values()) > LIMIT * medians["no keys"] else 0)
+    # Neighbours in time are compared, because the machine's speed drifts.
+    ratios = {name: statistics.median(map(truediv, each, times["no keys"])) for name, each in times.items()}
+    for name, ratio in ratios.items():
+        print(f"{name:17} {statistics.median(times[name]):.2f} s: {ratio:.2f} times as long; the limit is {LIMIT}")
+    sys.exit(1 if max(ratios.values()) > LIMIT else 0)
 
 
 if __name__ == "__main__":

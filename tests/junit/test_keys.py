@@ -10,6 +10,7 @@ from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
 
 from bridge.properties.reading import read_properties
 from bridge.twin.chosen_paths import ChosenPaths
+from support.docs.pages import block
 from support.needs import needs
 from support.short_lived import compile_java
 
@@ -29,11 +30,20 @@ keystore-password = changeit
 STORAGE = "configure-pkcs11 = --enable-certificate-storage\n"
 PATHS = "keystore = chosen/keys.p12\npkcs11-library = chosen/library.so\n"
 
-PASSING = {"OnJce": 3, "OnSunPkcs11": 1, "Serving": 6, "OnAnotherCluster": 1, "AtChosenPaths": 1}
+PASSING = {
+    "OnJce": 3,
+    "OnSunPkcs11": 1,
+    "Serving": 6,
+    "OnAnotherCluster": 1,
+    "AtChosenPaths": 1,
+    "WithTheManualsAttributes": 2,
+}
 
 
 @pytest.fixture(scope="module")
 def run(junit):
+    attributes = block("sunpkcs11-attributes").text
+    (junit.project / "manual.cfg").write_text("name = A\nlibrary = ${hsmbridge.pkcs11.library}\n" + attributes)
     names = (*PASSING, "ReadingForEachSignature")
     return junit.run(*(f"WithKeys${name}" for name in names), file=KEYS + STORAGE + PATHS)
 

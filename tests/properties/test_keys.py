@@ -131,6 +131,20 @@ def test_a_twins_pairs_get_certificates_and_keep_productions_ids(save):
     assert "`certificate.LABEL = id=0x01` for each: 'c'." in hsm.twin_summary
 
 
+def test_a_certificates_line_adds_to_a_declared_pair(save):
+    file = save("key.a = p256 subject=CN=z\nkey.b = p256\ncertificate.a = names=a.test\ncertificate.* = names=b.test")
+
+    with TemporaryHsm(properties=file) as hsm:
+        found = certificates_of(hsm)
+
+    assert x509.load_der_x509_certificate(found["a"].value).subject.rfc4514_string() == "CN=z"
+    assert [f"{label}.test".encode() in found[label].value for label in "ab"] == [True, True]
+
+
+def test_two_pairs_cannot_have_one_id(save):
+    assert "line 2: Another pair has this ID" in refusal(save("key.a = p256 id=01\nkey.b = p256 id=01"))
+
+
 def test_a_line_cannot_have_the_label_of_a_twins_key(save):
     list_pairs(a=None)
 
@@ -223,3 +237,9 @@ class TestImport:
         message = refusal(save(f"import.named.p12 = {PASSWORD}\nimport.server.key ="))
 
         assert "line 2: named.p12 has another key with the alias 'server'" in message
+
+    def test_two_trusted_certificates_with_one_alias_both_stay(self, save):
+        shutil.copy("resources/ec.pem", "ca.crt")
+
+        with TemporaryHsm(properties=save("import.ca.pem =\nimport.ca.crt =")) as hsm:
+            assert (hsm.home / "ca.pem").read_text().count("BEGIN CERTIFICATE") == 3

@@ -16,6 +16,7 @@ mode = fips
 user.orders = s3cr3t-password
 key.receipts = ec secp256r1
 keystore = target/keys.p12
+pkcs11-library = target/library.so
 configure-jce = --enable-ecdh-without-kdf
 expect.ecdsa-p1363 = A probe
 """
@@ -64,7 +65,11 @@ def test_each_test_gets_the_keys_and_is_judged_as_under_junit(machine, tmp_path)
 
 @pytest.mark.parametrize(
     ("line", "option", "message"),
-    [("key.old = rsa 1024", "--showlocals", "line 8: This HSM is in FIPS"), ("", "-n2", "line 5: Tests that run in")],
+    [
+        ("key.old = rsa 1024", "--showlocals", "line 9: This HSM is in FIPS"),
+        ("ca = test_it.py", "--showlocals", "line 9: This line has"),
+        ("", "-n2", "line 6: Tests that run in"),
+    ],
 )
 def test_a_line_that_cannot_be_followed_is_named_without_a_password(machine, tmp_path, line, option, message):
     (tmp_path / "hsmbridge.properties").write_text(FILE + line)

@@ -13,6 +13,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Provider;
@@ -125,6 +127,28 @@ class WithKeys {
       assertEquals(2, keys.getCertificateChain("receipts").length);
       assertSigns(keys, "receipts");
       assertSigns(keys, "invoices");
+    }
+  }
+
+  static class WithTheManualsAttributes {
+    @ParameterizedTest
+    @CsvSource({"RSA, 2048, SHA256withRSA, invoices", "EC, 256, SHA256withECDSA, receipts"})
+    void generatesAndVerifies(String type, int bits, String algorithm, String alias) throws Exception {
+      KeyStore keys = token("manual.cfg");
+      KeyPairGenerator generator = KeyPairGenerator.getInstance(type, keys.getProvider());
+      generator.initialize(bits);
+      KeyPair declared = new KeyPair(keys.getCertificate(alias).getPublicKey(), (PrivateKey) keys.getKey(alias, null));
+
+      for (KeyPair pair : List.of(generator.generateKeyPair(), declared)) {
+        Signature signature = Signature.getInstance(algorithm, keys.getProvider());
+        signature.initSign(pair.getPrivate());
+        signature.update(alias.getBytes());
+        byte[] signed = signature.sign();
+
+        signature.initVerify(pair.getPublic());
+        signature.update(alias.getBytes());
+        assertTrue(signature.verify(signed));
+      }
     }
   }
 

@@ -142,7 +142,8 @@ def _declarations(plan: Plan) -> list[str]:
     keys = [
         json.dumps([each.key.label, each.key.owner, sorted(each.key.shared_with), _names(each)]) for each in plan.keys
     ]
-    return [switches, *keys]
+    trusted = [hashlib.sha256(each.der).hexdigest() for each in plan.trusted.values()]
+    return [switches, str(plan.properties.wants_files), *keys, *trusted]
 
 
 def _names(key: PlannedKey) -> list[str]:

@@ -69,13 +69,18 @@ public final class PropertiesFile {
   static synchronized Path path() throws IOException {
     Optional<Path> own = pathOf(FOUND.get());
     if (own.isEmpty() && COPY.get() == null) {
-      Path folder = Files.createTempDirectory("hsmbridge");
+      Path folder = Files.createTempDirectory(temporaryFolder(), "hsmbridge");
       folder.toFile().deleteOnExit();
       Path copy = Files.write(folder.resolve(NAME), content());
       copy.toFile().deleteOnExit();
       COPY.set(copy.toAbsolutePath());
     }
     return own.orElseGet(COPY::get);
+  }
+
+  private static Path temporaryFolder() {
+    Path usual = Path.of(System.getProperty("java.io.tmpdir"));
+    return Files.isWritable(usual) ? usual : Path.of(System.getenv().getOrDefault("TMPDIR", "."));
   }
 
   /** Finds the path of an annotation in the working directory, or else among the resources. */
