@@ -155,7 +155,7 @@ def _fingerprint(path: Path) -> bytes:
 
 
 def _foreign_file_error(name: str, chosen: NamedPath) -> HsmError:
-    cause = f"This line has a file written, but {chosen.path} exists, and is not as hsmbridge has written it."
+    cause = f"hsmbridge writes a file to this path, but {chosen.path} exists, and is not its own."
     if name in CERTIFICATE_FILES:
         cause += f" To use its keys and certificates, add `import.{escaped(chosen.path.as_posix())} = ITS_PASSWORD`."
     example = f"{SETTINGS[name].key} = target/hsmbridge/{chosen.path.name}"

@@ -38,7 +38,7 @@ def test_a_file_of_the_team_stays(place, has_mark):
     place(b"old", keep=has_mark)
     PATH.write_bytes(b"the team's keys")
 
-    with pytest.raises(HsmError, match=r"line 1: .* is not as hsmbridge has written it"):
+    with pytest.raises(HsmError, match=r"line 1: .* is not its own"):
         place(b"new")
 
     assert PATH.read_bytes() == b"the team's keys"

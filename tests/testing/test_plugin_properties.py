@@ -67,7 +67,7 @@ def test_each_test_gets_the_keys_and_is_judged_as_under_junit(machine, tmp_path)
     ("line", "option", "message"),
     [
         ("key.old = rsa 1024", "--showlocals", "line 9: This HSM is in FIPS"),
-        ("ca = test_it.py", "--showlocals", "line 9: This line has"),
+        ("ca = test_it.py", "--showlocals", "line 9: hsmbridge writes"),
         ("", "-n2", "line 6: Tests that run in"),
     ],
 )

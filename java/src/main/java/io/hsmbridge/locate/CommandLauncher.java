@@ -36,8 +36,8 @@ public final class CommandLauncher {
 
   private CommandLauncher() {}
 
-  /** Starts the command with pipes for all three streams. It must end with this JVM. */
-  public static Process startForTests(String... arguments) throws IOException {
+  /** Starts a command for tests, with pipes for all three streams. It must end with this JVM. */
+  public static Process startWithPipes(String... arguments) throws IOException {
     ProcessBuilder builder = builder(Home.find(), arguments);
     for (String name : KEY_FILE_PASSWORDS) {
       if (System.getenv(name) != null) {
