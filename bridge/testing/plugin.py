@@ -9,13 +9,24 @@ import sys
 import time
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager, suppress
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from bridge.locate.runs import named_run
 from bridge.testing.fixture_options import HELP
+from bridge.testing.pytest_settings import (
+    INI_TYPES,
+    OPTIONS,
+    POLICY,
+    class_path,
+    configured,
+    machine_variables,
+    policy_of,
+    properties_file,
+    shape_of,
+    without_traceback,
+)
 from bridge.text import absolute_path, setting
 
 if TYPE_CHECKING:
@@ -31,17 +42,6 @@ if TYPE_CHECKING:
 # These would direct a test to the developer's own HSM.
 _UNSET = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
 
-_OPTIONS = {
-    **HELP,
-    "classpath": "a folder, a jar or FOLDER/* with your classes, for cloudhsm_provider; may be repeated",
-    "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
-    "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
-    "fail_on": "may-fail: each finding fails its test; fails: only what AWS refuses; never, the default",
-    "accept": "NAME=REASON: a finding that fails no test, and that the strict mode lets pass; may be repeated",
-    "expect": "NAME=REASON: a refusal that fails no test, and still happens; may be repeated",
-}
-_INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expect": "linelist"}
-_POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not shape the HSM
 _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 
 _TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
@@ -60,8 +60,8 @@ _PART: pytest.StashKey[RunReport] = pytest.StashKey()  # this process's part of 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the command-line options and ini settings."""
-    for name, text in _OPTIONS.items():
-        kind: Any = _INI_TYPES.get(name, "string")
+    for name, text in OPTIONS.items():
+        kind: Any = INI_TYPES.get(name, "string")
         parser.addini(f"cloudhsm_{name}", text, kind)
         option = f"--cloudhsm-{name.replace('_', '-')}"
         parser.getgroup("cloudhsm").addoption(option, action="append", metavar="VALUE", help=text)
@@ -89,13 +89,13 @@ def pytest_configure(config: pytest.Config) -> None:
     Raises:
         pytest.UsageError: for a wrong level, a wrong accepted finding, or a mistake in hsmbridge.properties.
     """
-    config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *_POLICY])}): options of the test's HSM")
-    if any(_setting(config, name) for name in (*_POLICY, "properties")):
+    config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *POLICY])}): options of the test's HSM")
+    if any(configured(config, name) for name in (*POLICY, "properties")):
         from bridge.engine.errors import HsmError
         from bridge.testing.pytest_findings import Policy
 
         try:
-            Policy(config, _properties_file(config))
+            Policy(config, properties_file(config))
         except HsmError as error:
             raise pytest.UsageError(f"hsmbridge: {error.message}") from None
 
@@ -103,7 +103,7 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_sessionstart(session: pytest.Session) -> None:
     """Find the file of the run, before a test changes the variables or the current folder."""
     session.config.stash[_BEGAN] = time.time()
-    file = _setting(session.config, "report") or setting("HSMBRIDGE_REPORT")
+    file = configured(session.config, "report") or setting("HSMBRIDGE_REPORT")
     session.config.stash[_FILE] = file
     if file:
         with suppress(OSError):  # it is reported at the end, when the file is written
@@ -115,7 +115,7 @@ def _part(config: pytest.Config) -> RunReport:
     from bridge.testing.run_report import PYTEST, RunReport
 
     if _PART not in config.stash:
-        rate = str(_setting(config, "rate") or "")
+        rate = str(configured(config, "rate") or "")
         config.stash[_PART] = RunReport(config.stash.get(_FILE, ""), rate, PYTEST, _own_files(config))
     return config.stash[_PART]
 
@@ -125,70 +125,6 @@ def _own_files(config: pytest.Config) -> list[str]:
     # Not `getattr`, which makes lazy modules load.
     files = [str(inspect.getattr_static(module, "__file__", "")) for module in list(sys.modules.values())]
     return [file for file in files if file.startswith(f"{config.rootpath}{os.sep}") and "site-packages" not in file]
-
-
-def _setting(config: pytest.Config, name: str) -> Any:
-    values = config.getoption(f"cloudhsm_{name}")
-    if not values:
-        return config.getini(f"cloudhsm_{name}")
-    if _INI_TYPES.get(name) == "paths":
-        return values
-    return values[-1]
-
-
-def _properties_file(config: pytest.Config) -> Path | None:
-    """Return the file hsmbridge.properties of all tests. A path in the ini file begins at that file."""
-    if named := config.getoption("cloudhsm_properties"):
-        return config.invocation_params.dir / os.path.expanduser(str(named[-1]))
-    if named := config.getini("cloudhsm_properties"):
-        folder = config.inipath.parent if config.inipath else config.invocation_params.dir
-        return folder / os.path.expanduser(str(named))
-    return None
-
-
-def _class_path(config: pytest.Config) -> list[str]:
-    """Return the project's jars and folders. A missing one fails the test, because the JVM would ignore it."""
-    entries = [str(config.invocation_params.dir / path) for path in _setting(config, "classpath")]
-    for entry in entries:
-        if not os.path.exists(entry.removesuffix("*")):
-            pytest.fail(
-                f"cloudhsm_classpath names {entry}, which does not exist. "
-                "Build your Java code first, and name each folder or jar separately.",
-                pytrace=False,
-            )
-    return entries
-
-
-def _shape(request: pytest.FixtureRequest) -> Any:
-    """Return the options of a test's HSM. The nearest marker has the highest priority, and the ini file the lowest."""
-    shape = {name: _setting(request.config, name) for name in HELP}
-    shape["properties"] = _properties_file(request.config)
-    for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
-        if marker.args:
-            pytest.fail('The marker cloudhsm takes named arguments, such as mode="fips".', pytrace=False)
-        shape |= marker.kwargs
-
-    if shape["properties"] and shape["as_aws"] in (None, ""):
-        shape["as_aws"] = True  # as under JUnit
-    return {name: value for name, value in shape.items() if name not in _POLICY and value not in (None, "", [])}
-
-
-def _policy(request: pytest.FixtureRequest) -> Policy:
-    """Return what fails a test, and what it declares."""
-    from bridge.engine.errors import HsmError
-    from bridge.engine.findings.strict_mode import strictness_from_env, strictness_of
-    from bridge.testing.checks import require_passable
-    from bridge.testing.pytest_findings import Policy
-
-    try:
-        policy = Policy(request.config, _shape(request).get("properties"))
-        for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
-            policy.apply_marker(marker.kwargs)
-        strictness = strictness_of(str(_shape(request).get("as_aws", "")))
-        require_passable(policy.declarations.accepted, strictness.or_stricter(strictness_from_env()))
-    except HsmError as error:
-        raise pytest.fail.Exception(error.message, pytrace=False) from None
-    return policy
 
 
 @contextmanager
@@ -389,40 +325,12 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
 def _add_tests(config: pytest.Config, part: RunReport) -> None:
     """Add the observations of all tests to the report, and say which tests have run."""
     # A test on another cluster is another test: a pass in NON_FIPS mode says nothing about FIPS mode.
-    options = "".join(f" {name}={value}" for name in HELP if (value := _setting(config, name)))
+    options = "".join(f" {name}={value}" for name in HELP if (value := configured(config, name)))
 
     for test, observations in config.stash.get(_OBSERVED, []):
         part.add_of_test(test + options, observations)
     part.began = config.stash[_BEGAN]
     part.tests_run.update(test + options for test in config.stash.get(_RAN, []))
-
-
-@contextmanager
-def _without_traceback(shape: Any) -> Iterator[None]:
-    """Fail a test for a mistake in its hsmbridge.properties. In a traceback, pytest would show the passwords."""
-    from bridge.engine.errors import HsmError
-
-    try:
-        yield
-    except (HsmError, RuntimeError) as error:
-        if "properties" not in shape:
-            raise
-        raise pytest.fail.Exception(str(error), pytrace=False) from None
-
-
-def _machine_variables(config: pytest.Config, hsm: TemporaryHsm) -> dict[str, str]:
-    """Make the machine's files, and return their variables.
-
-    Raises:
-        HsmError: for a chosen path that cannot be used, or that the workers of pytest-xdist would share.
-    """
-    from bridge.client.machine_files import variables_of
-    from bridge.twin.chosen_paths import chosen_paths, shared_path_error
-
-    chosen = chosen_paths(hsm.properties)
-    if chosen and getattr(config, "workerinput", {}).get("workercount", 1) > 1:
-        raise shared_path_error(*chosen.popitem())
-    return variables_of(hsm.files)
 
 
 @pytest.fixture
@@ -436,8 +344,8 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.hsm import JudgedHsm
 
-    shape = _shape(request)
-    with _without_traceback(shape):
+    shape = shape_of(request)
+    with without_traceback(shape):
         hsm = JudgedHsm(**shape)
 
     with hsm, pytest.MonkeyPatch.context() as environment:
@@ -449,12 +357,12 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         environment.setenv("HSM_USER", hsm.user)
         environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
-        with _without_traceback(shape):
-            variables = _machine_variables(request.config, hsm)
+        with without_traceback(shape):
+            variables = machine_variables(request.config, hsm)
         for name, path in variables.items():
             environment.setenv(name, path)
 
-        policy = _policy(request)
+        policy = policy_of(request)
         set_accepted(hsm.home, policy.declarations.accepted)
         with _judged(request, policy, hsm.observations):
             yield hsm
@@ -477,14 +385,14 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
     def observations() -> Counter[Observation]:
         return observations_from_json(_aws_process.uses) + observations_in(_aws_process.home)
 
-    policy = _policy(request)
+    policy = policy_of(request)
     _aws_process.let_pass(policy.declarations.accepted)
-    shape = _shape(request)
+    shape = shape_of(request)
     before = _aws_process.shape
     _aws_process.shape = shape
     _aws_process.uses = []
     if shape or before:
-        with _without_traceback(shape):
+        with without_traceback(shape):
             _aws_process.reset()
 
     with pytest.MonkeyPatch.context() as environment:
@@ -519,7 +427,7 @@ def cloudhsm_provider(pytestconfig: pytest.Config, cloudhsm: TemporaryHsm) -> It
         # A JVM keeps the variables that it started with, and the next test has another login.
         for name in ("HSM_USER", "HSM_PASSWORD"):
             environment.delenv(name, raising=False)
-        provider = start(cloudhsm.home, cloudhsm.user, cloudhsm.password, classpath=_class_path(pytestconfig))
+        provider = start(cloudhsm.home, cloudhsm.user, cloudhsm.password, classpath=class_path(pytestconfig))
 
     # The JVM has the variables of the first test, so Java gets the system properties.
     system = JClass("java.lang.System")
