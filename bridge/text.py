@@ -26,6 +26,7 @@ _MARKS = (
 )
 
 TRUE_WORDS = ("true", "1", "yes", "on")
+FALSE_WORDS = ("false", "0", "no", "off")
 
 _MIB = 1024 * 1024
 MAX_TEXT_BYTES = 4 * _MIB

@@ -95,9 +95,13 @@ def _subject(text: str) -> x509.Name:
 
 def _host(text: str) -> x509.GeneralName:
     host = re.sub("(?i)^(dns|ip):", "", text)  # as keytool and OpenSSL have it
-    if host.startswith("*."):
-        return x509.DNSName(f"*.{subject_name(host[2:]).value}")
-    return subject_name(host)
+    try:
+        name = subject_name(host.removeprefix("*."))
+    except HsmError:
+        # The text is not shown, because a password may have slipped into it.
+        message = "Each of the names is the name or the address of a host, without a port."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message) from None
+    return x509.DNSName(host.lower()) if host.startswith("*.") else name
 
 
 class KeyAuthority:

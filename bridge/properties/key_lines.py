@@ -13,14 +13,21 @@ from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import RULES, Origin
 from bridge.engine.keys.curves import CURVES, ED25519
 from bridge.engine.keys.parameter_sets import PARAMETER_SETS
-from bridge.engine.limits import LEGACY_RSA_BITS, MAX_GENERIC_SECRET_BYTES, MAX_RSA_BITS, MIN_RSA_BITS, RSA_BITS_STEP
+from bridge.engine.limits import (
+    LEGACY_RSA_BITS,
+    MAX_GENERIC_SECRET_BYTES,
+    MAX_RSA_BITS,
+    MAX_USER_NAME_LENGTH,
+    MIN_RSA_BITS,
+    RSA_BITS_STEP,
+)
 from bridge.engine.model.templates import check_label
 from bridge.engine.model.users import require_name
 from bridge.engine.notations import FIELDS
 from bridge.properties.lines import Line, Mistake, bare, escaped, shown
 from bridge.quoting import one_of
 from bridge.spellings import member_of, nearest, plain
-from bridge.text import TRUE_WORDS, hex_bytes
+from bridge.text import FALSE_WORDS, TRUE_WORDS, hex_bytes
 
 
 class _Type(NamedTuple):
@@ -72,7 +79,7 @@ _TYPES = {
     ),
 }
 
-FLAGS = [
+_FLAGS = [
     name
     for name, field in FIELDS.items()
     if RULES[field.attribute].kind is bool
@@ -81,11 +88,10 @@ FLAGS = [
 """The attributes that a line can set to true or false."""
 
 _ALWAYS_TRUE = ("token", "private")
-_FALSE_WORDS = ("false", "0", "no", "off")
 
 # The options, each with a value for examples.
 _OF_CERTIFICATES = {"subject": '"CN=orders, O=Example"', "names": "orders.example.com,10.0.0.7", "id": "0x01"}
-_OF_KEYS = {**dict.fromkeys(FLAGS, "true"), "id": "0x01", "owner": "orders", "shared": "batch,audit"}
+_OF_KEYS = {**dict.fromkeys(_FLAGS, "true"), "id": "0x01", "owner": "orders", "shared": "batch,audit"}
 _OF_PAIRS = {**_OF_KEYS, **_OF_CERTIFICATES, "public-label": "orders-public"}
 
 _OPTION = rf"(?:cka_)?(?:{'|'.join(_OF_PAIRS).replace('-', '[-_]?')})\s*="
@@ -134,12 +140,24 @@ def key_line(label: str, kind: str) -> str:
     return f"key.{escaped(label)} = {kind}"
 
 
+def user_name(text: str, example: str = "") -> str:
+    """Return a user's name in lower case.
+
+    Raises:
+        Mistake: if it is none. The text is not shown, because a password may have slipped into it.
+    """
+    try:
+        return require_name(text)
+    except HsmError:
+        raise Mistake(f"A user name has 1 to {MAX_USER_NAME_LENGTH} letters, digits or underscores.", example) from None
+
+
 def parse_key(line: Line, label: str, value: str) -> KeyLine:
     """Parse the value of ``key.LABEL``.
 
     Raises:
         Mistake: with a line for the same label.
-        HsmError: for a label or a user's name that no HSM takes.
+        HsmError: for a label that no HSM takes.
     """
     check_label(label)
     words, given = _split(value)
@@ -150,12 +168,12 @@ def parse_key(line: Line, label: str, value: str) -> KeyLine:
     options = _options(given, _OF_KEYS if is_secret else _OF_PAIRS, example)
 
     attributes = {"label": label, "key-type": name, kind.field: kind.sizes[size]}
-    attributes |= {flag: _flag(flag, options[flag], example) for flag in FLAGS if flag in options}
+    attributes |= {flag: _flag(flag, options[flag], example) for flag in _FLAGS if flag in options}
     if "id" in options:
         attributes["id"] = f"0x{_key_id(options['id'], example).hex()}"
 
-    owner = require_name(options["owner"]) if "owner" in options else ""
-    shared = tuple(map(require_name, _items(options.get("shared", ""))))
+    owner = user_name(options["owner"], example) if "owner" in options else ""
+    shared = tuple(user_name(user, example) for user in _items(options.get("shared", "")))
     public_label = options.get("public-label", "")
     check_label(public_label)
     return KeyLine(line, attributes, owner, shared, _identity(options, example), public_label)
@@ -243,6 +261,9 @@ def _options(given: Sequence[tuple[str, str]], known: Mapping[str, str], example
             raise _unknown_option(written, known, example, follows_subject="subject" in options)
         if not value or name in options:
             raise Mistake(f"Give {name} once, and with a value.", f"{example} {name}={known[name]}")
+        if "=" in value and name != "subject":
+            cause = f"The value of {name} has a `=`. Check the name of the next option, and put a blank before it."
+            raise Mistake(cause, f"{example} {name}={known[name]}")
         options[name] = value
     return options
 
@@ -263,7 +284,7 @@ def _flag(name: str, value: str, example: str) -> bool:
         return True
     if name in _ALWAYS_TRUE:
         raise Mistake(f"{name} is true for all keys that exist before a program starts.", example)
-    if value.lower() not in _FALSE_WORDS:
+    if value.lower() not in FALSE_WORDS:
         raise Mistake(f"{name} is true or false.", f"{example} {name}=false")
     return False
 

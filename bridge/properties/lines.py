@@ -124,7 +124,7 @@ def unquoted(value: str) -> str:
 
 def up_to_value(text: str) -> str:
     """Return what a message may show of a value. A backslash may have joined the next line to it, with a password."""
-    return _MAYBE_SECRET.sub("", text).strip()
+    return _MAYBE_SECRET.sub("…", text).strip()
 
 
 def shown(value: str) -> str:

@@ -10,15 +10,13 @@ from pathlib import Path
 from typing import Annotated, NamedTuple
 
 from bridge.ca.key_certificates import KeyAuthority
-from bridge.engine.errors import HsmError
-from bridge.engine.limits import MAX_HSMS, MAX_USER_NAME_LENGTH
+from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.profiles import HsmType, Mode
-from bridge.engine.model.users import require_name
 from bridge.locate.rules import rule_list
 from bridge.production.declarations import checked_reasons
 from bridge.production.judge import FailOn
-from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key
+from bridge.properties.key_lines import CertificateLine, KeyLine, parse_certificate, parse_key, user_name
 from bridge.properties.lines import Line, Mistake, bare, shown, unescaped, unquoted, with_slashes
 from bridge.properties.switches import Options, parse_switches
 from bridge.quoting import one_of
@@ -131,11 +129,7 @@ def _switches(component: str, entry: Entry) -> Options:
 
 
 def _user(entry: Entry) -> str:
-    # No name is shown: if the `=` is missing, the password is a part of it.
-    try:
-        require_name(entry.name)
-    except HsmError:
-        raise Mistake(f"A user name has 1 to {MAX_USER_NAME_LENGTH} letters, digits or underscores.") from None
+    user_name(entry.name)
     if not entry.value:
         raise Mistake("The user has no password.")
 

@@ -142,7 +142,8 @@ def plan_of(
 def _twin_of(properties: Properties) -> list[Path]:
     for line, path in properties.twin:
         if not os.path.exists(path):
-            cause = f"{up_to_value(str(path))} cannot be read: it is neither there, nor beside this file."
+            name = up_to_value(str(path).removeprefix(f"{Path.cwd()}{os.sep}"))
+            cause = f"{name} cannot be read: it is neither in {Path.cwd()}, nor beside this file."
             raise line.error(cause, SETTINGS["twin"].example)
     return [each.path for each in properties.twin]
 

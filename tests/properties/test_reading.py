@@ -207,6 +207,7 @@ def test_an_unknown_key_names_the_nearest(save, key, nearest):
         ("key.a.extractable = false", "in the same line"),
         ("key.store.password = changeit", "keystore-password"),
         ("keystore = $HOME/keys.p12", "without placeholders"),
+        ("key.a = p256 public-label=b, extractible=false", "Check the name of the next option"),
         ("certificate.a =", "No private key has the label 'a'"),
         ("keystore = target/${fork}.p12", "without placeholders"),
         ("keystore-password = Grüße", "ASCII"),
@@ -244,6 +245,9 @@ def test_a_key_that_stands_twice_names_both_lines(save):
         "twin = src\\test\\\nuser.app = s3cr3t",
         "key.a = aes 256 \\\nuser.app = s3cr3t",
         "mode = fips \\\nuser.app s3cr3t",
+        "key.a = aes 256 owner=a\\\nuser.app=s3cr3t",
+        "key.a = aes 256 shared=a,\\\nuser.app:s3cr3t",
+        "key.a = p256 names=a,\\\nuser.app:s3cr3t",
         "configure-pkcs11 = --pin=app:s3cr3t",
     ],
 )

@@ -8,7 +8,7 @@ from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS
-from bridge.text import TRUE_WORDS, setting, strip_bom_and_newline
+from bridge.text import FALSE_WORDS, TRUE_WORDS, setting, strip_bom_and_newline
 
 VARIABLE = "HSMBRIDGE_AS_AWS"
 
@@ -41,7 +41,7 @@ class Strictness(StrEnum):
 
 
 _SPELLINGS = {
-    **dict.fromkeys(("", "false", "0", "no", "off"), Strictness.OFF),
+    **dict.fromkeys(("", *FALSE_WORDS), Strictness.OFF),
     **dict.fromkeys(TRUE_WORDS, Strictness.ON),
     "limits": Strictness.LIMITS,
 }
