@@ -74,12 +74,8 @@ def _add(values: dict[str, Any], field: str, entry: Entry) -> None:
     values["lines"].setdefault(field, entry.line)
     if entry.name:
         values.setdefault(field, {})[entry.name] = setting.parse(entry)
-    elif setting.is_literal or not _is_blank(entry):
+    elif setting.parses_blank or bare(entry.written):
         values[field] = setting.parse(entry)
-
-
-def _is_blank(entry: Entry) -> bool:
-    return not bare(entry.written)
 
 
 def _field_of(line: Line) -> str:

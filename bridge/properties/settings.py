@@ -55,14 +55,14 @@ class Setting(NamedTuple):
         parse: returns the value of a line, or raises :class:`Mistake` or :class:`HsmError`.
         example: a line that works.
         meaning: for the manual's table.
-        is_literal: whether quotes and ``#`` belong to the value.
+        parses_blank: whether a value counts even if it is empty, or looks like a comment.
     """
 
     key: str
     parse: Callable[[Entry], object]
     example: str
     meaning: str
-    is_literal: bool = False
+    parses_blank: bool = False
 
     @property
     def is_early(self) -> bool:
@@ -162,7 +162,7 @@ def _machine_file(key: str, path: str, what: str) -> Setting:
 
 def _password_of(key: str, what: str) -> Setting:
     meaning = f"the password of {what}; by default any password opens it"
-    return Setting(key, _store_password, f"{key} = changeit", meaning, is_literal=True)
+    return Setting(key, _store_password, f"{key} = changeit", meaning, parses_blank=True)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -263,6 +263,7 @@ class Properties:
             partial(_switches, "pkcs11"),
             "configure-pkcs11 = --enable-certificate-storage",
             "those of `configure-pkcs11`; without this line, the library has those of `configure-jce`",
+            parses_blank=True,
         ),
     ] = None
     keystore_password: Annotated[str, _password_of("keystore-password", "the keystore file")] = ""

@@ -76,6 +76,11 @@ def test_only_the_new_keys_ask_for_files(save, text, wants):
     assert read_properties(save(text)).wants_files == wants
 
 
+@pytest.mark.parametrize(("line", "options"), [("", {"enable_ecdh_without_kdf": True}), ("configure-pkcs11 =", {})])
+def test_the_library_has_the_providers_switches_only_without_a_line_of_its_own(save, line, options):
+    assert read_properties(save(f"configure-jce = --enable-ecdh-without-kdf\n{line}")).library_options == options
+
+
 def test_a_twin_is_found_in_the_working_directory_and_then_beside_the_file(save):
     for folder in ("both", "resources/both", "resources/beside"):
         Path(folder).mkdir()
