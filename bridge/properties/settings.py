@@ -311,6 +311,11 @@ class Properties:
         return any(SETTINGS[name].is_early for name in self.lines)
 
     @property
+    def names_pkcs11(self) -> bool:
+        """Whether a line is about the PKCS#11 library."""
+        return any("pkcs11" in name for name in self.lines)
+
+    @property
     def library_options(self) -> Options:
         """The options of the PKCS#11 library."""
         return self.jce if self.pkcs11 is None else self.pkcs11

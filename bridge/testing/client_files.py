@@ -35,7 +35,7 @@ class ClientFiles:
         folder = self._outside.enter_context(folder_for_programs(self._home))
         return install_library(folder, self._home, self._open_endpoint)
 
-    def files(self, properties: Properties, *, at_chosen_paths: bool) -> Files:
+    def files(self, properties: Properties, *, at_chosen_paths: bool, with_library: bool = True) -> Files:
         """Return the machine's files; none unless the properties ask for them, and no library if there is none.
 
         Raises:
@@ -48,7 +48,7 @@ class ClientFiles:
         from bridge.pkcs11.build import TREE_MODULE
 
         files = certificate_files(self._home)
-        if IS_UNIX and TREE_MODULE.exists():
+        if with_library and IS_UNIX and TREE_MODULE.exists():
             files |= library_files(self._home, self.library)
 
         if at_chosen_paths:

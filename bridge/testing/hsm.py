@@ -113,7 +113,9 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     @cached_property
     def files(self) -> Files:
         """The machine's files, if the properties ask for them. The first read puts them at their chosen paths."""
-        files = dict(self._client.files(self.properties, at_chosen_paths=True))
+        # Here the library needs a daemon in a further process, which would slow every test down.
+        with_library = self.properties.names_pkcs11
+        files = dict(self._client.files(self.properties, at_chosen_paths=True, with_library=with_library))
         if LIBRARY in files:
             # A process that has loaded a library keeps it for that path, and the next test has another HSM.
             files[LIBRARY] = self._client.library

@@ -11,6 +11,7 @@ from cryptography import x509
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.material import size_name
+from bridge.server.home_lock import is_served
 from bridge.testing.hsm import TemporaryHsm
 from support.cli.importer import der, public_key
 from support.cli.stock import KEY_PASSWORD, PASSWORD, shell
@@ -139,6 +140,12 @@ def test_a_certificates_line_adds_to_a_declared_pair(save):
 
     assert x509.load_der_x509_certificate(found["a"].value).subject.rfc4514_string() == "CN=z"
     assert [f"{label}.test".encode() in found[label].value for label in "ab"] == [True, True]
+
+
+def test_keys_alone_start_no_daemon_for_a_library(save):
+    with TemporaryHsm(properties=save("key.a = p256")) as hsm:
+        assert hsm.files.keys() == {"keystore", "truststore", "ca"}
+        assert not is_served(hsm.home)
 
 
 def test_two_pairs_cannot_have_one_id(save):
