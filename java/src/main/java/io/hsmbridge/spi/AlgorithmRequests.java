@@ -4,6 +4,8 @@ import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Work;
 import io.hsmbridge.software.Software;
+import java.security.NoSuchAlgorithmException;
+import java.security.Provider;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -37,16 +39,42 @@ final class AlgorithmRequests {
     return Integer.toUnsignedLong((type + kind).hashCode());
   }
 
-  /** Records a refusal if the program asks this provider for what only other providers have. */
-  static void lacks(Connection connection, String type, String algorithm) {
+  /**
+   * Handles a program's request to this provider for an algorithm that it lacks. It records a
+   * refusal if other providers have the algorithm.
+   *
+   * <p>If {@code getInstance} would now throw {@link NoSuchAlgorithmException}, this method does so
+   * in its place, with the JDK's words and the nearest name. {@code Cipher} would keep a service's
+   * own message out of its exception's.
+   */
+  static void lacks(Provider provider, Connection connection, String type, String algorithm) {
     // Cipher also asks for parts of a transformation, such as AES/GCM and AES//NoPadding.
-    boolean isPart = type.equals("Cipher") && algorithm.matches("[^/]*//?[^/]*");
-    if (WORK_OF_AN_HSM.contains(type)
-        && !isPart
-        && ServiceRequest.hasProgramNamedProvider()
-        && Software.has(type, algorithm)) {
+    boolean isCipher = type.equals("Cipher");
+    boolean isPart = isCipher && algorithm.matches("[^/]*//.*|[^/]*/[^/]*");
+    if (!WORK_OF_AN_HSM.contains(type) || isPart || !ServiceRequest.hasProgramNamedProvider()) {
+      return;
+    }
+    if (Software.has(type, algorithm)) {
       refuse(connection, type, algorithm);
     }
+
+    // A provider that wraps this one expects null, and a wrong padding has another exception.
+    if (ServiceRequest.isDirect() || isCipher && CipherServices.lacksOnlyPadding(algorithm)) {
+      return;
+    }
+    String words =
+        isCipher
+            ? "No such algorithm: " + algorithm
+            : "no such algorithm: " + algorithm + " for provider " + provider.getName();
+    Exception cause = isCipher ? CipherServices.missingMode(algorithm).orElse(null) : null;
+    String advice = NearestAlgorithm.advice(type, algorithm);
+    throwUndeclared(new NoSuchAlgorithmException(words + ". " + advice, cause));
+  }
+
+  /** {@code getService} declares no exception, but each {@code getInstance} above it does. */
+  @SuppressWarnings("unchecked")
+  private static <E extends Exception> void throwUndeclared(Exception exception) throws E {
+    throw (E) exception;
   }
 
   /** Records that the program needs an algorithm that the HSM lacks. */

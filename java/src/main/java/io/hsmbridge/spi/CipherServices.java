@@ -20,7 +20,9 @@ import static io.hsmbridge.engine.Mechanisms.RSA_X_509;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Hash;
+import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import javax.crypto.spec.PSource;
 
@@ -160,6 +162,39 @@ final class CipherServices {
         .map(name -> name.substring(prefix.length()).split("/")[0])
         .distinct()
         .toList();
+  }
+
+  /** Returns whether {@code Cipher} will find a transformation's short name, and its mode. */
+  static boolean lacksOnlyPadding(String transformation) {
+    return algorithmOf(transformation).isPresent() && missingMode(transformation).isEmpty();
+  }
+
+  /**
+   * Returns the refusal of a transformation whose short name the HSM has, but not with its mode.
+   */
+  static Optional<NoSuchAlgorithmException> missingMode(String transformation) {
+    return algorithmOf(transformation)
+        .flatMap(algorithm -> missingMode(algorithm, transformation.split("/", -1)[1]));
+  }
+
+  /** Returns the refusal of a mode that an algorithm such as {@code AES} lacks. */
+  static Optional<NoSuchAlgorithmException> missingMode(String algorithm, String mode) {
+    if (!partsAfter(algorithm + "/" + mode).isEmpty()) {
+      return Optional.empty();
+    }
+    String modes = String.join(", ", partsAfter(algorithm));
+    String why = algorithm + " has no mode " + mode + " in the HSM. Use one of: " + modes + ".";
+    return Optional.of(new NoSuchAlgorithmException(why));
+  }
+
+  /** Returns AWS's word for the short name that a transformation begins with, if the HSM has it. */
+  private static Optional<String> algorithmOf(String transformation) {
+    String shortName = transformation.substring(0, Math.max(0, transformation.indexOf('/')));
+    return ROWS.stream()
+        .map(ServiceRow::algorithm)
+        .filter(cipher -> cipher.aliases().stream().anyMatch(shortName::equalsIgnoreCase))
+        .map(cipher -> cipher.name().split("/")[0])
+        .findFirst();
   }
 
   private static Algorithm block(

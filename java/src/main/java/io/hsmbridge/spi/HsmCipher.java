@@ -32,8 +32,8 @@ import java.security.interfaces.RSAKey;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.InvalidParameterSpecException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import javax.crypto.Cipher;
 import javax.crypto.IllegalBlockSizeException;
 import javax.crypto.NoSuchPaddingException;
@@ -394,22 +394,17 @@ abstract class HsmCipher extends DataCipher {
   protected final void engineSetMode(String name) throws NoSuchAlgorithmException {
     String algorithm = transformation.name().split("/")[0];
     withoutPadding = algorithm + "/" + name;
-    if (CipherServices.partsAfter(withoutPadding).isEmpty()) {
-      List<String> modes = CipherServices.partsAfter(algorithm);
-      throw new NoSuchAlgorithmException(
-          algorithm
-              + " has no mode "
-              + name
-              + " in the HSM. Use one of: "
-              + String.join(", ", modes)
-              + ".");
+    Optional<NoSuchAlgorithmException> refusal = CipherServices.missingMode(algorithm, name);
+    if (refusal.isPresent()) {
+      throw refusal.get();
     }
   }
 
   @Override
   protected final void engineSetPadding(String name) throws NoSuchPaddingException {
+    String nearest = NearestAlgorithm.advice("Cipher", withoutPadding + "/" + name);
     throw new NoSuchPaddingException(
-        "The padding " + name + " is not supported. " + availablePaddings());
+        "The padding " + name + " is not supported. " + availablePaddings() + " " + nearest);
   }
 
   private String availablePaddings() {

@@ -62,12 +62,16 @@ public final class Services {
    * FallbackService}.
    */
   public static Provider.Service withName(
-      Connection connection, Provider.Service service, String type, String name) {
+      Provider provider,
+      Connection connection,
+      Provider.Service service,
+      String type,
+      String name) {
     if (!connection.isUsable()) {
       return null;
     }
     if (service == null) {
-      AlgorithmRequests.lacks(connection, type, name);
+      AlgorithmRequests.lacks(provider, connection, type, name);
       return FallbackService.of(connection, type, name);
     }
     if (service instanceof ProviderService own) {

@@ -179,7 +179,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
 
   @Override
   public Service getService(String type, String algorithm) {
-    return Services.withName(connection, super.getService(type, algorithm), type, algorithm);
+    return Services.withName(this, connection, super.getService(type, algorithm), type, algorithm);
   }
 
   /**
