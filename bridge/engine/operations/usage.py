@@ -20,6 +20,12 @@ _Function = TypeVar("_Function", bound=Function)
 _MAY_SIGN = frozenset({Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.DERIVE})
 """Uses whose results could be turned into a signature."""
 
+_ATTRIBUTE_OPTIONS = {
+    ObjectClass.PRIVATE_KEY: "--private-attributes",
+    ObjectClass.PUBLIC_KEY: "--public-attributes",
+    ObjectClass.SECRET_KEY: "--attributes",
+}
+
 _NOT_IN_FIPS = {
     KeyType.DES3: "fips-triple-des",
     KeyType.RSA: "fips-pkcs1-encryption",
@@ -119,14 +125,33 @@ def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType
         )
 
     if usage not in obj.allowed:
+        remedy = f"Use a key that has {usage.name}=true."
         if usage in obj.attributes:
             reason = f"its attribute {usage.name} is false"
+            remedy += _how_to_allow(obj, usage)
         else:
             reason = f"a {class_name(obj.object_class)} has no attribute {usage.name}"
         raise HsmError(
             ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
-            f"{obj} may not be used for {mechanism}: {reason}. Use a key that has {usage.name}=true.",
+            f"{obj} may not be used for {mechanism}: {reason}. {remedy}",
         )
+
+
+def _how_to_allow(obj: HsmObject, usage: Attribute) -> str:
+    """Return sentences on how a key gets the attribute for a use."""
+    if usage is Attribute.DERIVE and obj.object_class is ObjectClass.PUBLIC_KEY:
+        return ""
+
+    name = usage.name.lower()
+    advice = (
+        f" Make one with `{_ATTRIBUTE_OPTIONS[obj.object_class]} {name}=true` on the command line, "
+        f"or set `KeyAttribute.{usage.name}` in Java or `CKA_{usage.name}` in PKCS#11."
+    )
+    # A command does not see the session keys of a program.
+    if Attribute.TOKEN in obj.allowed and Attribute.MODIFIABLE in obj.allowed:
+        command = f"hsmbridge key set-attribute --filter key-reference=0x{obj.handle:016x} --name {name} --value true"
+        advice += f" Its owner can also change this key: `{command}`."
+    return advice
 
 
 def _require_no_signature(obj: HsmObject, mechanism: MechanismType) -> None:
