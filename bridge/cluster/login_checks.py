@@ -15,6 +15,9 @@ from bridge.store.disk.layout import CERTIFICATE, CLUSTERS, CUSTOMER_CA, IDENTIT
 from bridge.store.disk.sqlite import DATABASE
 from bridge.system.shells import SHELL
 
+WHICH_HSM = " This is the HSM in "
+"""Begins what :func:`login_error` adds to a message."""
+
 
 class NotActivated(HsmError):
     """No login is possible yet, because the admin has no password."""
@@ -35,7 +38,7 @@ def login_error(error: HsmError, home: Path, hsms: Sequence[Hsm], is_owner: bool
     hint = ""
     if is_owner and SHELL.script(home / LOGIN).is_file():
         hint = f"; `{SHELL.read_script(home / LOGIN)}` sets the login that was kept there"
-    return HsmError(error.code, f"{error.message} This is the HSM in {home}{hint}.")
+    return HsmError(error.code, f"{error.message}{WHICH_HSM}{home}{hint}.")
 
 
 def require_initialized(home: Path) -> None:

@@ -22,6 +22,7 @@ from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
+from bridge.jvm.default_login import DefaultLogin
 from bridge.locate.runs import run_variables
 
 _Parameters = ParamSpec("_Parameters")
@@ -111,10 +112,11 @@ _MAX_THREADS = 512
 class JPypeHost:
     """Gives Java access to the engine. The Javadoc of the interface describes the methods."""
 
-    def __init__(self, clusters: Clusters, rules: Mapping[str, bool]) -> None:
+    def __init__(self, clusters: Clusters, rules: Mapping[str, bool], login: DefaultLogin | None = None) -> None:
         """Serve these HSMs, with rules for all sessions that no program can lift."""
         self._clusters = clusters
         self._rules = rules
+        self._login = login
         self._sessions = Sessions()
         self._numbers = itertools.count(1)
         self._thread = threading.local()
@@ -149,6 +151,8 @@ class JPypeHost:
         # A copy, because Java overwrites the frame.
         body = bytes(memoryview(request)[LENGTH_BYTES : request.limit()])
         number, method, arguments = decode_request(body)
+        if self._login:
+            self._login.before(method, served)
 
         answer, failed = execute(number, method, served, arguments)
         if method == "close" and not failed:

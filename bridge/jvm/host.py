@@ -13,6 +13,7 @@ import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError, ReturnCode
+from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.java_options import expand_class_path
 from bridge.jvm.jdk import find_jdk, library, native_encoding, readable_locale, release
 from bridge.jvm.signals import disable_jvm_in_forks, handle_signals, refuse_lost_jvm
@@ -244,6 +245,7 @@ def register(
     system_login: bool = True,
     replaceable: bool = False,
     home: Path | None = None,
+    default_login: DefaultLogin | None = None,
 ) -> Any:
     """Register the provider in the running JVM, for this process's HSMs or for a daemon.
 
@@ -269,7 +271,7 @@ def register(
     jpype.JClass("io.hsmbridge.locate.Locator").hostHome = str(home or default_home())
     try:
         if isinstance(hsms, Clusters):
-            jpype.JClass("io.hsmbridge.hosted.InProcess").install(JPypeHost(hsms, rules))
+            jpype.JClass("io.hsmbridge.hosted.InProcess").install(JPypeHost(hsms, rules, default_login))
         else:
             jpype.JClass("io.hsmbridge.locate.HostDaemon").install(jpype.JClass("java.util.HashMap")(rules), *hsms)
         return hosted.register(first, system_login, replaceable)

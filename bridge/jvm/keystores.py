@@ -114,6 +114,21 @@ def _certificate(der: bytes) -> Any:
         raise ValueError(_reason(error)) from None
 
 
+def read_certificates(content: bytes) -> list[bytes]:
+    """Return the certificates of a file in PEM, DER or PKCS#7; none if Java cannot read it. The JVM must run."""
+    factory = jpype.JClass("java.security.cert.CertificateFactory").getInstance("X.509")
+    try:
+        found = factory.generateCertificates(jpype.JClass("java.io.ByteArrayInputStream")(content))
+    except jpype.JClass("java.security.cert.CertificateException"):
+        return []
+    return [bytes(each.getEncoded()) for each in found]
+
+
+def public_key_in(certificate: bytes) -> bytes:
+    """Return the public key of a certificate that Java has read, as the HSM encodes it."""
+    return bytes(jpype.JClass("io.hsmbridge.spi.KeyStoreView").publicKeyOf(_certificate(certificate)))
+
+
 def entry_key(store: Any, alias: str, password: str) -> Any:
     """Return the ``java.security.Key`` of an entry, or None if the password does not open it."""
     try:

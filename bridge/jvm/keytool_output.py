@@ -14,38 +14,17 @@ from pathlib import Path
 import jpype
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.jvm.tool_call import OLD_COMMANDS, WRITING_COMMANDS, expand_conf
 from bridge.store.disk.private_files import draft_of, is_device, replace_file
 from bridge.system.files import open_file
 
 _KEYSTORE_OPTIONS = ("-keystore", "-destkeystore")
-_KEYSTORE_COMMANDS = (
-    "-genkeypair",
-    "-genkey",
-    "-genseckey",
-    "-importcert",
-    "-import",
-    "-importpass",
-    "-importpassword",
-    "-importkeystore",
-    "-changealias",
-    "-delete",
-    "-storepasswd",
-    "-keypasswd",
-    "-keyclone",
-    "-selfcert",
-)
 _OUTPUTS = {
-    **dict.fromkeys(_KEYSTORE_COMMANDS, _KEYSTORE_OPTIONS),
-    **dict.fromkeys(("-certreq", "-exportcert", "-export", "-gencrl"), ("-file",)),
+    **dict.fromkeys(WRITING_COMMANDS, _KEYSTORE_OPTIONS),
+    **dict.fromkeys(("-certreq", "-exportcert", "-gencrl"), ("-file",)),
     "-gencert": ("-outfile",),
 }
 """The options that name the file that a command writes."""
-_ALIASES = {
-    "-genkey": "-genkeypair",
-    "-import": "-importcert",
-    "-importpassword": "-importpass",
-    "-export": "-exportcert",
-}
 _SYSTEM_KEYSTORES = {"-cacerts", "pkcs11", "windows-my", "windows-root", "keychainstore"}
 """Words that select a keystore without a file option."""
 
@@ -62,7 +41,7 @@ class KeytoolOutput:
         self.arguments = list(arguments)
         self._target: Path | None = None
 
-        lower = [argument.lower() for argument in arguments]
+        lower = [OLD_COMMANDS.get(word, word) for word in map(str.lower, arguments)]
         command = next((at for at, word in enumerate(lower) if word in _OUTPUTS), None)
         if command is None:
             return
@@ -70,7 +49,7 @@ class KeytoolOutput:
         options = _OUTPUTS[lower[command]]
         at = max((at for at, word in enumerate(lower[:-1], 1) if word in options), default=None)
         if at is None:
-            implied = _implied_file(_expand_conf(arguments, lower, lower[command]), options)
+            implied = _implied_file(expand_conf("keytool", lower[command], arguments), options)
             if implied is None:
                 return
             self.arguments[command + 1 : command + 1] = [options[0], implied]
@@ -127,21 +106,6 @@ def _implied_file(words: Sequence[str], options: Sequence[str]) -> str | None:
         return None
     user_home = jpype.JClass("java.lang.System").getProperty("user.home")
     return f"{user_home}/.keystore"
-
-
-def _expand_conf(arguments: Sequence[str], lower: Sequence[str], command: str) -> list[str]:
-    """Prepend the command's arguments from a ``-conf`` file."""
-    if "-conf" not in lower[:-1]:
-        return list(arguments)
-
-    file = arguments[lower.index("-conf") + 1]
-    name = _ALIASES.get(command, command)
-    other = next((other for other, first in _ALIASES.items() if first == name), None)
-    try:
-        expand = jpype.JClass("sun.security.tools.KeyStoreUtil").expandArgs
-        return [str(word) for word in expand("keytool", file, name, other, list(arguments))]
-    except jpype.JException:
-        return list(arguments)  # keytool reports the error
 
 
 def _can_replace(name: str) -> bool:

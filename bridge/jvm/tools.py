@@ -18,43 +18,56 @@ from typing import NamedTuple, NoReturn
 import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
-from bridge.engine import HsmError, ReturnCode
+from bridge.engine import HsmError
+from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.host import Address, jar_path, register, start_jvm
 from bridge.jvm.java_options import Command, Mode, parse, parse_jvm_options
 from bridge.jvm.jdk import NoJdk, find_jdk, program, release
 from bridge.jvm.keytool_output import KeytoolOutput
 from bridge.jvm.launcher import call_main, load_main, show
 from bridge.jvm.signals import jpype_shutdown_hook
+from bridge.jvm.tool_advice import advise
+from bridge.jvm.tool_call import HELP, ToolCall, read_call
+from bridge.jvm.tool_passwords import supply_passwords
+from bridge.jvm.tool_remedies import Remedies
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
+from bridge.store.disk.layout import KEYSTORE_PASSWORD
 from bridge.system.processes import become
-from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
+from bridge.text import decode_text, file_bytes
 
 _MODULE = "com.amazonaws.cloudhsm.jce"
 _COLLECTOR_OPTION = re.compile(r"-XX:(\+Use\w+GC\b|Flags=|VMOptionsFile=)")
-_HELP = {"-help", "--help", "-h", "-?"}
 _GENERATE_COMMANDS = {"-genkeypair", "-genkey", "-genseckey"}
-_CERTIFICATE_COMMANDS = {"-certreq", "-exportcert", "-export", "-selfcert"}
-_NO_KEYSTORE_OPTIONS = _HELP | {"-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-cacerts"}
+_NO_KEYSTORE_OPTIONS = HELP | {"-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-cacerts"}
 _STORE_TYPES = ("-storetype", "-srcstoretype", "-deststoretype")
-
-_TOOL_ADVICE = "io.hsmbridge.launcher.ToolAdvice"
-_STORE_TYPE_ADVICE = "With -storetype CloudHSM jarsigner finds the keys of the HSM."
-_CERTIFICATE_ADVICE = (
-    "`hsmbridge keys` lists the keys of the HSM. One without a certificate gets it with `hsmbridge certificate "
-    "self-signed --label ALIAS --keystore FILE`."
-)
 
 Login = Callable[[], tuple[str, str] | None]
 """Prompts for a crypto user and password; returns None if there is nothing to ask."""
 
 
+class Defaults(NamedTuple):
+    """What the command ``hsmbridge`` adds to a call.
+
+    Attributes:
+        login: for a program that gives none.
+        password_origin: where ``HSMBRIDGE_KEYSTORE_PASSWORD`` has its value from, for messages.
+        program: ``hsmbridge`` with the options that have selected the HSM, for remedies.
+    """
+
+    login: DefaultLogin | None = None
+    password_origin: str = KEYSTORE_PASSWORD
+    program: str = "hsmbridge"
+
+
+_NO_DEFAULTS = Defaults()
+
+
 class _Job(NamedTuple):
-    """A parsed command line. ``prepare`` runs in the JVM first, and returns whether the HSM is the first provider."""
+    """A command line, as far as it can be read before the JVM starts."""
 
     command: Command
     logs_in: bool
-    prepare: Callable[[], bool] = lambda: False
     rules: Mapping[str, bool] = {}
 
 
@@ -65,6 +78,7 @@ def run(
     login: Login = lambda: None,
     home: Path | None = None,
     daemon: Callable[[Mapping[str, bool]], Address] | None = None,
+    defaults: Defaults = _NO_DEFAULTS,
 ) -> NoReturn:
     """Run ``keytool``, ``jarsigner`` or ``java``, and end this process with its exit code.
 
@@ -90,7 +104,7 @@ def run(
             hsms = _open_clusters(home or default_hsm().home, passphrase)
 
         # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
-        credentials = login() if job.logs_in else None
+        credentials = login() if job.logs_in and not defaults.login else None
         _start(command)
     except (HsmError, NoJdk) as error:
         _fail(f"hsmbridge: {error}")
@@ -98,8 +112,11 @@ def run(
     try:
         if credentials:
             _set_credentials(*credentials)
-        is_first = job.prepare()
-        register(hsms, job.rules, first=is_first, replaceable=tool == "java")
+        is_first = False
+        if tool != "java":
+            is_first = _prepare_tool(read_call(tool, command.arguments), command, defaults)
+        default_login = None if _has_login_property() else defaults.login
+        register(hsms, job.rules, first=is_first, replaceable=tool == "java", default_login=default_login)
 
         # The keys of a large home stay in memory; checking them for garbage would pause the program.
         gc.freeze()
@@ -125,6 +142,30 @@ def _set_credentials(user: str, password: str) -> None:
     system.setProperty("HSM_PASSWORD", password)
 
 
+def _has_login_property() -> bool:
+    system = jpype.JClass("java.lang.System")
+    return any(system.getProperty(name) is not None for name in ("HSM_USER", "HSM_PASSWORD"))
+
+
+def _prepare_tool(call: ToolCall, command: Command, defaults: Defaults) -> bool:
+    """Add passwords and advice to a command, and return whether the HSM must be the first provider."""
+    passwords = supply_passwords(call, defaults.password_origin)
+    command.arguments[:0] = passwords.arguments
+    for note in passwords.notes:
+        _warn(note)
+    advise(call, Remedies(defaults.program, call.keystore.file), passwords.if_unopened)
+
+    generates = call.command in _GENERATE_COMMANDS
+    if call.keystore.is_cloudhsm:
+        return generates
+
+    if generates:
+        _warn("This key is made in software, outside the HSM: -storetype CloudHSM makes it inside.")
+    elif call.tool == "keytool" and call.keystores and call.options.keys().isdisjoint(_STORE_TYPES):
+        _warn("Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM.")
+    return False
+
+
 def _call_tool(tool: str, command: Command) -> int:
     """Call the main method, and return the default exit code."""
     if tool == "java":
@@ -144,50 +185,29 @@ def _open_clusters(home: Path, passphrase: Passphrase) -> Clusters:
 def _parse_keytool(arguments: Sequence[str]) -> _Job | None:
     jvm_options, own = _split_jvm_options(arguments)
     words = {argument.lower() for argument in own}
-    if not own or own[0] in _HELP:
+    if not own or own[0] in HELP:
         return None
 
-    generating = bool(_GENERATE_COMMANDS & words)
     rules = {}
-    if generating:
+    if _GENERATE_COMMANDS & words:
         extractable = "-Dhsmbridge.keytool.extractable=true" in jvm_options
         # If the HSM refuses, keytool makes a key in software and imports it, which must not succeed.
         rules = {"extractable": extractable, "imports": False, "unique_labels": True}
         _refuse_unwritable(own)
     with_keystore = not _NO_KEYSTORE_OPTIONS & words
 
-    def prepare() -> bool:
-        uses_hsm = _store_type(own) == "cloudhsm"
-        if uses_hsm and _CERTIFICATE_COMMANDS & words:
-            jpype.JClass(_TOOL_ADVICE).adviseKeytool(_CERTIFICATE_ADVICE)
-        if not with_keystore or uses_hsm:
-            return generating and uses_hsm
-        if generating:
-            _warn("This key is made in software, outside the HSM: -storetype CloudHSM makes it inside.")
-        elif not _named_types(own):
-            _warn("Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM.")
-        return False
-
     command = _tool_command("java.base/sun.security.tools.keytool.Main", jvm_options, own)
-    return _Job(command, with_keystore and "cloudhsm" in _named_types(own), prepare, rules)
+    return _Job(command, with_keystore and "cloudhsm" in _named_types(own), rules)
 
 
 def _parse_jarsigner(arguments: Sequence[str]) -> _Job | None:
     jvm_options, own = _split_jvm_options(arguments)
-    if not own or own[0] in _HELP:
+    if not own or own[0] in HELP:
         return None
     signs = "-verify" not in {argument.lower() for argument in own}
 
-    def prepare() -> bool:
-        if signs and _store_type(own) == "cloudhsm":
-            jpype.JClass(_TOOL_ADVICE).adviseJarsigner(_CERTIFICATE_ADVICE)
-        elif signs:
-            _refuse_stand_in(own)
-            jpype.JClass(_TOOL_ADVICE).adviseJarsigner(_STORE_TYPE_ADVICE)
-        return False
-
     command = _tool_command("jdk.jartool/sun.security.tools.jarsigner.Main", jvm_options, own)
-    return _Job(command, signs and "cloudhsm" in _named_types(own), prepare)
+    return _Job(command, signs and "cloudhsm" in _named_types(own))
 
 
 def _parse_java(arguments: Sequence[str]) -> _Job | None:
@@ -299,22 +319,14 @@ def _split_jvm_options(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
     return jvm_options, own
 
 
-def _store_type(arguments: Sequence[str]) -> str:
-    """Return the type of the keystore that a tool will open: the last one named, or else the JVM's default."""
-    types = _named_types(arguments, "-storetype")
-    if types:
-        return types[-1]
-    return str(jpype.JClass("java.security.KeyStore").getDefaultType()).lower()
-
-
-def _named_types(arguments: Sequence[str], *options: str) -> list[str]:
-    """Return the keystore types, in lower case, that some options name; by default all such options."""
+def _named_types(arguments: Sequence[str]) -> list[str]:
+    """Return the keystore types, in lower case, that the arguments and their ``-conf`` file name."""
     words = []
     for file in _values(arguments, "-conf"):
         words += _conf_words(Path(file))
     words += arguments
 
-    return [value.lower() for option in options or _STORE_TYPES for value in _values(words, option)]
+    return [value.lower() for option in _STORE_TYPES for value in _values(words, option)]
 
 
 def _warn(text: str) -> None:
@@ -355,25 +367,6 @@ def _refuse_unwritable(arguments: Sequence[str]) -> None:
         reason = "Permission denied"
     print(f"keytool error: java.io.FileNotFoundException: {name} ({reason})")
     raise SystemExit(1)
-
-
-def _refuse_stand_in(arguments: Sequence[str]) -> None:
-    """Refuse to sign with a stand-in for an HSM key: the signature would be wrong."""
-    mark = str(jpype.JClass("io.hsmbridge.spi.KeyStoreFile").MARK).encode() % rb"(\w+)"
-    name = _keystore_name(arguments)
-    if name is None or not os.path.isfile(name):
-        return
-    try:
-        content = file_bytes(Path(name), MAX_FILE_BYTES)
-    except OSError:
-        return
-
-    for entry in re.findall(mark, content):
-        alias = entry.decode()
-        if alias in map(str.lower, arguments):
-            raise HsmError(
-                ReturnCode.ARGUMENTS_BAD, f"The entry {alias} only stands in for a key of the HSM. {_STORE_TYPE_ADVICE}"
-            )
 
 
 def _fail(message: str) -> NoReturn:

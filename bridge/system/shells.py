@@ -46,6 +46,10 @@ class Shell:
         # Only single quotes mean the same in every POSIX shell: dash has no $'…'.
         return self.assignment(name, shlex.quote(value))
 
+    def export_default(self, name: str, value: str) -> str:
+        """Return a script's line that sets a variable unless it has a value."""
+        return f'[ -n "${{{name}-}}" ] || {self.export(name, value)}'
+
     def unset_variables(self, *names: str) -> str:
         """Return the line that removes variables."""
         return f"unset {' '.join(names)}"
@@ -94,6 +98,10 @@ class PowerShell(Shell):
     def export(self, name: str, value: str) -> str:
         """Return the line in ASCII, which every code page reads alike."""
         return self.assignment(name, _in_ascii(value))
+
+    def export_default(self, name: str, value: str) -> str:
+        """Return the line in ASCII."""
+        return f"if (-not $env:{name}) {{ {self.export(name, value)} }}"
 
     def unset_variables(self, *names: str) -> str:
         """Return assignments of ``$null``, which do not fail for a variable that is not set."""

@@ -48,6 +48,7 @@ def test_the_java_lines_create_a_key_with_their_attributes(java):
         (newcomer.folder / "Main.java").write_text(PROGRAM.replace("LINES", block("readme-attributes").text))
         newcomer.types(
             FIRST_STEPS[0],
+            GO_ON,
             'javac -cp "$(hsmbridge jar)" Main.java',
             f'{java} -cp "$(hsmbridge jar):." Main',
             "hsmbridge report --check",
@@ -75,7 +76,12 @@ def test_the_junit_test_fails_with_its_finding(tmp_path_factory):
 @pytest.mark.smoke
 def test_keytool_and_jarsigner_need_only_a_new_hsm():
     with reader() as newcomer:
-        newcomer.types(FIRST_STEPS[0], Step(block("readme-signing"), block("readme-report")))
+        # tests/tools/test_from_wheel.py types the first command too, and answers its questions.
+        signing = block("readme-signing").text.removeprefix("hsmbridge init\n")
+        report = Step(block("readme-check"), block("readme-report"))
+        output = newcomer.types(FIRST_STEPS[0], "jar --create --file app.jar README.md", signing, report)
+
+    assert "jar signed." in output
 
 
 def test_all_pages_name_this_version():

@@ -6,8 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from bridge.cli.session.login_file import write_login
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
+from support.cli.command import ADMIN, ALICE
 from support.jdk_choice import jdks
 from support.jvm.authority import Authority, new_authority
 from support.jvm.runner import SOURCES
@@ -34,3 +36,10 @@ def authority(tmp_path_factory: pytest.TempPathFactory) -> Authority:
 @pytest.fixture(scope="session")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return compile_java_once(SOURCES, tmp_path_factory)
+
+
+@pytest.fixture
+def kept(tools: Tools, home: Path) -> Tools:
+    """The tools in a terminal without variables, for a home that keeps alice's login."""
+    write_login(home / "env.sh", ALICE | ADMIN, {"HSMBRIDGE_KEYSTORE_PASSWORD": STOREPASS})
+    return tools.changed(HSM_USER=None, HSM_PASSWORD=None)

@@ -49,4 +49,4 @@ def test_passwords_that_differ_create_no_keystore(tools):
 def test_missing_certificate_gets_the_stock_error_and_a_remedy(tools):
     hosted, stock = run_both(tools, ["-exportcert", "-alias", "nobody", "-storepass", STOREPASS], [], 1)
     assert hosted.startswith(stock)
-    assert "hsmbridge certificate self-signed" in hosted.removeprefix(stock)
+    assert "hsmbridge certificate self-signed --label nobody --keystore keys.p12" in hosted.removeprefix(stock)

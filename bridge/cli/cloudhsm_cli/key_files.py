@@ -147,5 +147,6 @@ def _write_key_file(session: Session, key: KeyInfo, encoding: str, path: Path) -
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"Key {reference(key.handle)} is not a public key, as pem requires: "
             "use reference-pem for private keys of RSA and EC, "
-            "and cloudhsm-reference-pem for those of Ed25519 and ML-DSA.",
+            "and cloudhsm-reference-pem for those of Ed25519 and ML-DSA. "
+            "Such a file only names the key, and is no backup: a key leaves the HSM with `key wrap`, if extractable.",
         )

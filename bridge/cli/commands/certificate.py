@@ -67,13 +67,11 @@ def certificate() -> None:
 def request(label: str, subject: str | None, hosts: tuple[str, ...], out: Path | None) -> None:
     """Make a certificate request (PKCS#10, PEM) for a CA.
 
-    keytool imports the CA's reply only into a keystore file that already has a certificate for the key. The second
-    command below creates one.
+    The second command below adds the CA's reply to a keystore file; with --replace, it renews a certificate.
 
     Example:
       hsmbridge certificate request --label signer --subject "CN=signer, O=Example, C=DE" --out signer.csr
-      hsmbridge certificate self-signed --label signer --keystore keys.p12
-      hsmbridge keytool -importcert -alias signer -file signer.pem -keystore keys.p12 -storetype CloudHSM
+      hsmbridge import reply.pem --keystore keys.p12
     """
     builder = x509.CertificateSigningRequestBuilder().subject_name(_parse_subject(subject, label))
     if hosts:

@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from bridge.cli.commands.jdk_tools import FIRST_KEY
+from bridge.cli.commands.jdk_tools import FIRST_KEY, FIRST_SIGNATURE
 from bridge.cli.session.explanation import warn_if_hsm_changes
 from bridge.cli.session.new_home import NEW_HOME, NewHome, make_home, new_home_options
 from bridge.cli.session.selection import ENDPOINT, HOME, has_home_option, home_option, strict_options
@@ -23,10 +23,6 @@ from bridge.quoting import printable
 from bridge.store import default_home
 from bridge.system.shells import SHELL
 from bridge.twin.summary import summary
-
-_KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - the name of a variable
-_PASSWORD_OPTIONS = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env {_KEYSTORE_PASSWORD}"
-"""Appended to :data:`FIRST_KEY` if that variable is set; otherwise keytool prompts."""
 
 _HELP = f"""Create an HSM with an admin, named admin, and a first crypto user.
 
@@ -66,25 +62,32 @@ def init(properties: Path | None, **options: Any) -> None:
         click.echo(note, err=True)
 
     sealed = created.passphrase is not None
-    steps = _first_steps(created)
-    if created.login is not None:
-        script = SHELL.script(created.login)
-        click.echo(f"The login is in {printable(script)}, which only you can read; use it in any new terminal.")
-        if created.files:
-            click.echo(f"It also sets {', '.join(variables_of(created.files))}.")
-        _show_next(sealed and not created.keeps_passphrase, SHELL.read_script(script), steps[0])
-        return
-
-    if created.user is not None:
-        click.echo("Keep the passwords: without them its keys are lost.")
-    steps[:0] = _variables(created)
+    steps = _variables(created) + _first_steps(created)
     if has_home_option():
         steps.insert(0, SHELL.set_variable(HOME, str(created.home)))
-    _show_next(sealed, *steps)
+
+    if created.login is not None:
+        _show_login(created, created.login)
+    elif created.user is not None:
+        click.echo("Keep the passwords: without them its keys are lost.")
+    _show_next(sealed and not created.keeps_passphrase, *steps)
+
+
+def _show_login(created: NewHome, login: Path) -> None:
+    script = SHELL.script(login)
+    click.echo(f"The login is in {printable(script)}, which only you can read, with a password for keystore files.")
+    if created.files:
+        click.echo(f"It also sets {', '.join(variables_of(created.files))}.")
+    click.echo("hsmbridge's own commands use it. Only for plain java and the commands of cloudhsm-cli, load it with:")
+    click.echo(f"  {SHELL.read_script(script)}")
 
 
 def _variables(created: NewHome) -> list[str]:
     """Return the commands that lead a terminal to the user and the files of the properties."""
+    if created.login is not None:
+        # The variables of this terminal may be another user's, and would take precedence.
+        return [SHELL.read_script(created.login)] if created.plan.passwords else []
+
     commands = [SHELL.set_variable(name, path) for name, path in variables_of(created.files).items()]
     if created.user and created.plan.passwords:
         commands.append(SHELL.set_variable("HSM_USER", created.user))
@@ -111,10 +114,7 @@ def _first_steps(created: NewHome) -> list[str]:
     if created.plan.keys:
         return ["hsmbridge keys"]
 
-    first_key = FIRST_KEY
-    if os.environ.get(_KEYSTORE_PASSWORD):
-        first_key += _PASSWORD_OPTIONS
-    return [SHELL.continued(first_key), "hsmbridge keys"]
+    return [SHELL.continued(FIRST_KEY), FIRST_SIGNATURE]
 
 
 def _show_twin(created: NewHome) -> None:

@@ -2,31 +2,52 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 from textwrap import indent
+from typing import TYPE_CHECKING
 
 import click
 
-from bridge.cli.session.selection import STRICT_OPTIONS, connection, hsm_home, set_strict_mode
+from bridge.cli.session.selection import (
+    STRICT_OPTIONS,
+    connection,
+    has_home_option,
+    hsm_home,
+    named_cluster,
+    set_strict_mode,
+)
 from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.cli.terminal.options import file_option
+from bridge.quoting import printable
 from bridge.system.streams import is_terminal
 from bridge.typing_override import override
+
+if TYPE_CHECKING:
+    from bridge.cli.session.login import Credentials
+    from bridge.engine import Session
+    from bridge.jvm.tools import Defaults
+
+_PASSWORDS = (
+    "Unless an option or a pipe gives one, the password of a CloudHSM keystore file comes from "
+    "HSMBRIDGE_KEYSTORE_PASSWORD, or else from the login that `hsmbridge init` has kept."
+)
 
 
 class JdkTool(click.Command):
     """A command that passes its arguments to the tool, except a single ``--help`` and leading strict options."""
 
-    def __init__(self, name: str, summary: str, text: str) -> None:
+    def __init__(self, name: str, summary: str, text: str, *variables: str) -> None:
         text = (
             f"{summary}: same arguments, output and exit codes.\n\n{text}\n\n"
-            f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, it prompts for a missing login. "
+            f"`hsmbridge {name} -help` shows the tool's own help. Without HSM_USER and HSM_PASSWORD, it uses the kept "
+            "login, or prompts on a terminal. "
             "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
         )
-        epilog = environment(*AS_CRYPTO_USER, "HSMBRIDGE_APPROVAL_FILE", "JAVA_HOME")
+        epilog = environment(*AS_CRYPTO_USER, *variables, "HSMBRIDGE_APPROVAL_FILE", "JAVA_HOME")
         super().__init__(name, help=text, epilog=epilog, add_help_option=False)
 
     @override
@@ -60,7 +81,51 @@ class JdkTool(click.Command):
         if endpoint := connection().endpoint:
             run(daemon=partial(_check_daemon, endpoint))
         else:
-            run(hsm_home())
+            home = hsm_home()
+            run(home, defaults=_defaults(str(self.name), home))
+
+
+def _defaults(tool: str, home: Path) -> Defaults:
+    """Take from the kept login what the environment lacks."""
+    from bridge.cli.session.login import kept_credentials
+    from bridge.cli.session.login_file import kept_login
+    from bridge.engine import Role
+    from bridge.jvm.default_login import DefaultLogin
+    from bridge.jvm.tools import Defaults
+    from bridge.store.disk.layout import KEYSTORE_PASSWORD, LOGIN, options_for_hsm
+
+    login = None
+    if credentials := kept_credentials(Role.CRYPTO_USER, home):
+        login = DefaultLogin(home, partial(_log_in, tool, credentials))
+
+    origin = KEYSTORE_PASSWORD
+    # A user's program would pass its environment on to other programs, so only the tools get the variable.
+    if tool != "java" and not os.environ.get(KEYSTORE_PASSWORD) and (kept := kept_login(home).get(KEYSTORE_PASSWORD)):
+        os.environ[KEYSTORE_PASSWORD] = kept
+        origin = printable(home / LOGIN)
+
+    program = "hsmbridge"
+    if has_home_option() or named_cluster():
+        program += options_for_hsm(home)
+    return Defaults(login, origin, program)
+
+
+def _log_in(tool: str, credentials: Credentials, session: Session) -> bool:
+    from bridge.engine import HsmError
+
+    try:
+        credentials.log_in(session)
+    except HsmError as error:
+        click.echo(f"hsmbridge: {error.message}", err=True)
+        return False
+
+    if tool == "java":
+        click.echo(
+            f"hsmbridge: The program has not logged in, so it gets the kept login of {printable(credentials.name)}. "
+            "With plain java, as in production, it needs HSM_USER and HSM_PASSWORD.",
+            err=True,
+        )
+    return True
 
 
 def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tuple[str, int]:
@@ -88,9 +153,10 @@ def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tupl
 
 
 FIRST_KEY = """\
-hsmbridge keytool -genkeypair -alias signer -keyalg RSA -keysize 2048 -dname CN=signer \\
+hsmbridge keytool -genkeypair -alias signer -keyalg RSA -dname CN=signer \\
     -keystore keys.p12 -storetype CloudHSM"""
 """The command that creates the key of docs/getting-started.md."""
+FIRST_SIGNATURE = "hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer"
 
 keytool = JdkTool(
     "keytool",
@@ -98,15 +164,21 @@ keytool = JdkTool(
     f"""With -storetype CloudHSM, keytool generates keys inside the HSM. They are not extractable, and labelled with the
 alias. The keystore file holds their certificates.
 
+{_PASSWORDS}
+
 Example:
 {indent(FIRST_KEY, "  ")}""",
+    "HSMBRIDGE_KEYSTORE_PASSWORD",
 )
 
 jarsigner = JdkTool(
     "jarsigner",
     "Run the JDK's jarsigner with the provider registered",
-    """Example:
-  hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer""",
+    f"""{_PASSWORDS}
+
+Example:
+  {FIRST_SIGNATURE}""",
+    "HSMBRIDGE_KEYSTORE_PASSWORD",
 )
 
 java = JdkTool(

@@ -40,7 +40,7 @@ def keys(as_json: bool) -> None:
     AWS has no such command. In scripts, or to filter the keys, use `hsmbridge key list`.
 
     Example:
-      HSM_USER=alice HSM_PASSWORD=... hsmbridge keys
+      hsmbridge keys
     """
     with refusals_in_json(as_json), login_session() as (session, user):
         found = describe_keys(session, session.find({}))

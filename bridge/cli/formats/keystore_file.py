@@ -3,26 +3,34 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+import click
+
 from bridge.cli.session.file_passwords import AskedPasswords
+from bridge.cli.session.login import local_home
+from bridge.cli.session.login_file import kept_login
 from bridge.cli.session.prompts import ask_secret
 from bridge.cli.terminal import files
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.importing.entries import Source
+from bridge.importing.passwords import Passwords
 from bridge.importing.reading import read
+from bridge.quoting import printable
+from bridge.store.disk.layout import KEYSTORE_PASSWORD, LOGIN
 from bridge.store.disk.private_files import staged_replacement
+from bridge.system.streams import is_terminal
 from bridge.text import MAX_FILE_BYTES
 
 if TYPE_CHECKING:
     from bridge.jvm.keystores import KeyStoreFile
 
-_VARIABLE = "HSMBRIDGE_KEYSTORE_PASSWORD"
 _MIN_PASSWORD_LENGTH = 6  # as keytool requires
 
 
@@ -89,13 +97,37 @@ def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> 
 
 
 def _load(path: Path, content: bytes | None) -> KeyStoreFile:
-    from bridge.jvm.keystores import KeyStoreFile, WrongPassword  # JPype is slow to load
+    from bridge.jvm.keystores import KeyStoreFile  # JPype is slow to load
+
+    home = local_home()
+    kept = kept_login(home).get(KEYSTORE_PASSWORD)
+    given = os.environ.get(KEYSTORE_PASSWORD)
 
     if content is None:
-        password = ask_secret(_VARIABLE, f"New password for {path}", new=True, check=partial(_check_new_password, path))
-        return KeyStoreFile(None, password)
+        if home and kept and not given:
+            _check_new_password(path, kept)
+            click.echo(
+                f"hsmbridge: The password for {printable(path)} is the one in {printable(home / LOGIN)}.", err=True
+            )
+            return KeyStoreFile(None, kept)
+        check = partial(_check_new_password, path)
+        return KeyStoreFile(None, ask_secret(KEYSTORE_PASSWORD, f"New password for {path}", new=True, check=check))
 
-    passwords = AskedPasswords(path, _VARIABLE)
+    if kept and given in (None, kept):
+        try:
+            return _open(path, content, Passwords(kept))
+        except HsmError as error:
+            if error.code is not ReturnCode.PIN_INCORRECT:
+                raise
+        # The file has a password of its own, so ask for it, also in a terminal that has loaded the kept login.
+        if is_terminal(sys.stdin):
+            os.environ.pop(KEYSTORE_PASSWORD, None)
+    return _open(path, content, AskedPasswords(path, KEYSTORE_PASSWORD))
+
+
+def _open(path: Path, content: bytes, passwords: Passwords) -> KeyStoreFile:
+    from bridge.jvm.keystores import KeyStoreFile, WrongPassword
+
     file = None
     while file is None:
         try:

@@ -20,12 +20,13 @@ from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VAR
 from bridge.cli.session.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cli.session.selection import DEFAULT_HSM, Connection, connection, home_of, named_cluster, tree_cli
 from bridge.cluster import Cluster
-from bridge.cluster.login_checks import NotActivated
+from bridge.cluster.login_checks import WHICH_HSM, NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path
 from bridge.locate.runs import named_run
+from bridge.quoting import printable
 from bridge.store.disk.layout import CLUSTERS, LOGIN, default_home
 from bridge.system.streams import is_terminal
 from bridge.text import setting
@@ -41,7 +42,7 @@ _PASSWORDS = ("DESTINATION_CLOUDHSM_PIN", _PIN, ADMIN_PASSWORD, PASSWORD)
 
 @dataclass(frozen=True)
 class Credentials:
-    """A user and a password. ``saved_in`` is the file that it came from, written at the cluster's first start."""
+    """A user and a password. ``saved_in`` is the file of a home that it came from."""
 
     role: Role
     name: str
@@ -64,10 +65,12 @@ class Credentials:
             if self.saved_in:
                 variable = PASSWORD_VARIABLES[self.role]
                 login_file.disable_password(self.saved_in, variable)
+                # The HSM's own remedy is to load that very file.
+                why = error.message.partition(WHICH_HSM)[0]
                 raise HsmError(
                     error.code,
-                    f"{error.message} "
-                    f"The password came from the cluster's first start, and is not tried again: set {variable}.",
+                    f"{why} The password came from {printable(self.saved_in)}, and is not tried again: "
+                    f"set {variable}, or write `export {variable}=…` into that file.",
                 ) from None
             raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
 
@@ -270,11 +273,33 @@ def aws_login_role() -> Role | None:
 
 @contextmanager
 def login_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None) -> Iterator[tuple[Session, str]]:
-    """Log in as admin, or as the crypto user ``HSM_USER``; yield the session and the user's name."""
+    """Log in for one of hsmbridge's own commands; yield the session and the user's name.
+
+    The user is admin, or the crypto user of ``HSM_USER`` or of the kept login.
+    """
     with open_session(where or connection()) as session:
-        login = _own_credentials(role, where)
+        home = home_of(where) if where else local_home()
+        login = kept_credentials(role, home) or _own_credentials(role, where)
         login.log_in(session)
         yield session, login.name.lower()
+
+
+def kept_credentials(role: Role, home: Path | None) -> Credentials | None:
+    """Return the login that a local home keeps; None if the environment gives a password, or another user."""
+    variable = PASSWORD_VARIABLES[role]
+    if home is None or os.environ.get(variable) or os.environ.get(f"{variable}_FILE"):
+        return None
+
+    kept = login_file.kept_login(home)
+    name = "admin"
+    if role is not Role.ADMIN:
+        name = kept.get(USER, "")
+        if setting(USER).lower() not in ("", name.lower()):
+            return None
+
+    if not name or not kept.get(variable):
+        return None
+    return Credentials(role, name, encode_password(kept[variable]), home / LOGIN)
 
 
 def credentials(default: Role, prefix: str = "") -> Credentials:

@@ -12,7 +12,7 @@ from pathlib import Path
 import click
 
 from bridge.cli.terminal.files import read
-from bridge.engine import Role
+from bridge.engine import HsmError, Role
 from bridge.locate.rules import RULES
 from bridge.quoting import printable
 from bridge.store.disk.layout import LOGIN
@@ -23,28 +23,33 @@ from bridge.text import decode_text, file_bytes, path_setting, setting, strip_bo
 ADMIN_PASSWORD = "HSMBRIDGE_ADMIN_PASSWORD"  # noqa: S105 - the name of a variable
 USER = "HSM_USER"
 PASSWORD = "HSM_PASSWORD"  # noqa: S105 - likewise
+PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - likewise
 LOGIN_VARIABLES = (ADMIN_PASSWORD, USER, PASSWORD)
 
 PASSWORD_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
 
 _VALUE = r"""((?:'[^']*'|"[^"]*"|[^\s'"])*)$"""
 """The quoted value after ``export NAME=``."""
+_UNLESS_SET = r"\[ -n \S+ \] \|\| "
+"""What :meth:`Shell.export_default` puts before that."""
 
 
-def write_login(path: Path, variables: Mapping[str, str]) -> None:
+def write_login(path: Path, variables: Mapping[str, str], defaults: Mapping[str, str] | None = None) -> None:
     """Write variables for POSIX shells to a new private file; on Windows, also to one for PowerShell beside it.
 
     If a shell does not find ``hsmbridge``, the file puts its folder first on the ``PATH``, with ``pip`` and ``python``.
+    ``defaults`` leave a variable alone that the shell has already.
 
     Raises:
         OSError: if the file exists, or cannot be written.
     """
-    write_new(path, _script(POSIX, variables))
+    write_new(path, _script(POSIX, variables, defaults or {}))
     _update_powershell(path)
 
 
-def _script(shell: Shell, variables: Mapping[str, str]) -> bytes:
+def _script(shell: Shell, variables: Mapping[str, str], defaults: Mapping[str, str]) -> bytes:
     lines = [shell.export(name, value) for name, value in variables.items()]
+    lines += [shell.export_default(name, value) for name, value in defaults.items()]
     if program := _installed_program():
         lines.append(shell.add_to_path(program))
     return "".join(f"{line}\n" for line in lines).encode("utf-8", "surrogateescape")
@@ -54,17 +59,29 @@ def _update_powershell(file: Path) -> None:
     """Copy a saved login for PowerShell, on Windows and in a home that was made there."""
     copy = POWERSHELL.script(file)
     if SHELL is POWERSHELL or copy.exists():
-        replace_file(copy, _script(POWERSHELL, read_login(file)))
+        replace_file(copy, _script(POWERSHELL, _exports(file), _exports(file, _UNLESS_SET)))
 
 
 def read_login(path: Path) -> dict[str, str]:
     """Return the variables that :func:`write_login` wrote; none if there is no such file."""
+    return _exports(path, _UNLESS_SET) | _exports(path)
+
+
+def _exports(path: Path, condition: str = "") -> dict[str, str]:
     if not path.exists():
         return {}
 
     text = read(path).decode("utf-8", "surrogateescape")
-    found = re.findall(rf"^export (\w+)={_VALUE}", text, re.MULTILINE)
+    found = re.findall(rf"^{condition}export (\w+)={_VALUE}", text, re.MULTILINE)
     return {name: "".join(shlex.split(value)) for name, value in found}
+
+
+def kept_login(home: Path | None) -> dict[str, str]:
+    """Return the variables that a local home keeps; none if its file cannot be read, so that commands ask instead."""
+    if home is not None:
+        with suppress(HsmError, OSError, ValueError):
+            return read_login(home / LOGIN)
+    return {}
 
 
 def first_login(home: Path | None = None) -> dict[str, str]:
@@ -115,7 +132,7 @@ def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> No
             return
 
         line = POSIX.export(variable, password.decode("utf-8", "surrogateescape"))
-        new = re.sub(f"^export {variable}={_VALUE}", lambda _: line, old, flags=re.MULTILINE)
+        new = re.sub(f"^(?:export |REFUSED_){variable}={_VALUE}", lambda _: line, old, flags=re.MULTILINE)
         if new == old:
             return
         replace_file(file, new.encode("utf-8", "surrogateescape"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import secrets
 import sys
 from contextlib import closing
 from dataclasses import dataclass, field, replace
@@ -11,7 +12,7 @@ from typing import Any
 
 import click
 
-from bridge.cli.session.login_file import write_command, write_login
+from bridge.cli.session.login_file import PASSPHRASE, write_command, write_login
 from bridge.cli.session.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cli.session.selection import HOME
 from bridge.cli.terminal.options import AnySpelling, file_option, options
@@ -28,7 +29,7 @@ from bridge.installation import command_to_add, has_extra_aws
 from bridge.properties.switches import client_switches
 from bridge.store import create_unactivated_home, default_home, require_no_home
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import C_FILE, LOGIN, set_strictness
+from bridge.store.disk.layout import C_FILE, KEYSTORE_PASSWORD, LOGIN, set_strictness
 from bridge.store.home.stored_counts import StoredCounts
 from bridge.system import IS_UNIX
 from bridge.system.streams import has_typed_input, is_terminal
@@ -38,8 +39,7 @@ from bridge.twin.creation import create, grow
 from bridge.twin.key_files import PASSWORD_VARIABLES
 from bridge.twin.plan import Plan, plan_of
 
-_PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
-_KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - likewise
+_KEYSTORE_PASSWORD_BYTES = 16
 
 
 @dataclass(frozen=True)
@@ -90,8 +90,8 @@ new_home_options = options(
     click.option(
         "--keep-login/--no-keep-login",
         default=None,
-        help="Save the passwords, and HSMBRIDGE_KEYSTORE_PASSWORD if it is set, to env.sh in the home, for "
-        "other terminals. By default init asks.",
+        help="Save the passwords to env.sh in the home, where hsmbridge's own commands find them. The one for "
+        "keystore files is HSMBRIDGE_KEYSTORE_PASSWORD, or else random. By default init asks.",
     ),
     click.option("--unactivated", is_flag=True, help="Set no admin password until `cluster activate`, as AWS does."),
 )
@@ -197,13 +197,17 @@ def _make_activated(
     if not variables:
         return NewHome(home, plan, user, passphrase, files=files)
 
+    defaults = {}
+    if KEYSTORE_PASSWORD not in variables:
+        defaults[KEYSTORE_PASSWORD] = plan.properties.keystore_password or secrets.token_hex(_KEYSTORE_PASSWORD_BYTES)
+
     file = home / LOGIN
     try:
-        write_login(file, variables | variables_of(files))
+        write_login(file, variables | variables_of(files), defaults)
     except OSError as error:
         why = f"The HSM was created, but {file} cannot be written ({error.strerror}): keep the passwords yourself."
         raise HsmError(ReturnCode.FUNCTION_FAILED, why) from None
-    return NewHome(home, plan, user, passphrase, login=file, keeps_passphrase=_PASSPHRASE in variables, files=files)
+    return NewHome(home, plan, user, passphrase, login=file, keeps_passphrase=PASSPHRASE in variables, files=files)
 
 
 def _first_user(plan: Plan) -> tuple[str, str]:
@@ -269,8 +273,8 @@ def _finish(home: Path, plan: Plan, strictness: Strictness) -> None:
 
 def new_passphrase(sealed: bool) -> str | None:
     """Return the passphrase for a new home; None unless ``sealed`` asks for one, or the variable has one."""
-    if sealed or os.environ.get(_PASSPHRASE):
-        return ask_secret(_PASSPHRASE, "New passphrase for the master key", new=True)
+    if sealed or os.environ.get(PASSPHRASE):
+        return ask_secret(PASSPHRASE, "New passphrase for the master key", new=True)
     return None
 
 
@@ -282,13 +286,13 @@ def _login_to_save(home: Path, login: dict[str, str], passphrase: str | None, ke
         return {}
 
     variables = {HOME: str(home), **login}
-    if keystore_password := os.environ.get(_KEYSTORE_PASSWORD):
-        variables[_KEYSTORE_PASSWORD] = keystore_password
+    if keystore_password := os.environ.get(KEYSTORE_PASSWORD):
+        variables[KEYSTORE_PASSWORD] = keystore_password
 
     if passphrase is not None and _can_ask():
         question = "Keep the passphrase there too? Anybody who gets the home can then use the keys."
         if click.confirm(question, default=False, err=True):
-            variables[_PASSPHRASE] = passphrase
+            variables[PASSPHRASE] = passphrase
     return variables
 
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import click
 
-from bridge.cli.session.login_file import LOGIN_VARIABLES
+from bridge.cli.session.login_file import LOGIN_VARIABLES, PASSPHRASE, kept_login
 from bridge.cli.session.selection import connection, home_of, hsm_home
 from bridge.engine import HsmError
 from bridge.engine.model.passwords import require_password
@@ -109,7 +109,9 @@ def password_rule(name: str) -> Check:
 
 def ask_passphrase(home: Path | None = None) -> str:
     """Return the passphrase of a home, by default of the one that options and variables name."""
-    return ask_secret("HSMBRIDGE_PASSPHRASE", f"Passphrase of {home or hsm_home()}")
+    home = home or hsm_home()
+    given = os.environ.get(PASSPHRASE) or kept_login(home).get(PASSPHRASE)
+    return given or ask_secret(PASSPHRASE, f"Passphrase of {home}")
 
 
 def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:

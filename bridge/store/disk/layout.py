@@ -53,6 +53,9 @@ HSM = "hsm.crt"
 
 _WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
 
+KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - the name of a variable
+"""The variable, in the environment or in :data:`LOGIN`, with the password of CloudHSM keystore files."""
+
 Passphrase = Callable[[], str | None]
 """Asks for the passphrase of a home; returns None if it cannot ask."""
 

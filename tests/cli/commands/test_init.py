@@ -30,7 +30,7 @@ def test_init_creates_an_hsm_with_its_first_users(tmp_path):
     created, *_, first, _, second = result.stdout.splitlines()
     assert created == f"Created an HSM in {home}, with the admin 'admin' and the crypto user 'carol'."
     assert first.startswith("  hsmbridge keytool -genkeypair -alias signer ")
-    assert second == "  hsmbridge keys"
+    assert second.startswith("  hsmbridge jarsigner ")
     hsm = open_home(home)
     hsm.open_session().login(Role.ADMIN, "admin", b"the-admin's-secret")
     hsm.open_session().login(Role.CRYPTO_USER, "carol", b"carol's-secret")
@@ -39,7 +39,7 @@ def test_init_creates_an_hsm_with_its_first_users(tmp_path):
 
 def test_the_next_step_is_the_command_of_the_readme(tmp_path):
     made = run(tmp_path / "home", {**NEW, "HSMBRIDGE_KEYSTORE_PASSWORD": "of-a-file"}, "init", "--keep-login")
-    command = dedent(made.stdout.partition("env.sh\n")[2])
+    command = dedent(made.stdout.partition("Next:\n")[2]).partition("hsmbridge jarsigner")[0]
     assert command.startswith("hsmbridge keytool ")
     assert command in (Path(__file__).parents[3] / "docs/getting-started.md").read_text()
 

@@ -23,7 +23,7 @@ from support.docs.steps import GETTING_STARTED, Step
 from support.paths import ROOT
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
 
-(GO_ON,) = re.findall(r"`(\. ~/\S+)`", text_of(GETTING_STARTED))
+(GO_ON,) = re.findall(r"(?m)^\. ~/\S+$", text_of(GETTING_STARTED))
 """What that page says to type in another terminal."""
 
 _CHECKOUT = ("LICENSE", "README.md", "bridge", "docs", "examples", "java", "pyproject.toml", "tests")

@@ -2,34 +2,64 @@ package io.hsmbridge.launcher;
 
 import io.hsmbridge.caller.JdkTools;
 import java.io.PrintStream;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 
-/** Adds advice to the error messages of keytool and jarsigner, which may be in any language. */
+/**
+ * Prints advice after the output of keytool or jarsigner, which end the JVM after an error. Their
+ * messages may be in any language.
+ */
 public final class ToolAdvice {
 
-  private ToolAdvice() {}
-
-  /** Prints advice when keytool, which will run in this thread, exits with any error. */
-  public static void adviseKeytool(String advice) {
-    Thread main = Thread.currentThread();
-    printAtExit(advice, () -> JdkTools.isInKeytool(main));
+  /** When an advice is printed. */
+  public enum When {
+    ALWAYS,
+    KEYTOOL_FAILS,
+    JARSIGNER_LACKS_ALIAS,
+    JARSIGNER_CANNOT_CONNECT
   }
 
-  /** Prints advice when jarsigner exits because the alias has no certificate. */
-  public static void adviseJarsigner(String advice) {
-    JarsignerOutput output = new JarsignerOutput(System.out);
-    System.setOut(output);
-    printAtExit(advice, () -> output.hasRefusedAlias);
+  private record Advice(BooleanSupplier applies, String text) {}
+
+  private final Thread main = Thread.currentThread();
+  private final List<Advice> all = new CopyOnWriteArrayList<>();
+  private JarsignerOutput output;
+
+  /** Advises the tool that will run in this thread. */
+  public ToolAdvice() {
+    Runtime.getRuntime().addShutdownHook(new Thread(this::print, "advice"));
   }
 
-  private static void printAtExit(String advice, BooleanSupplier hasFailed) {
-    Runnable hook =
-        () -> {
-          if (hasFailed.getAsBoolean()) {
-            System.err.println("hsmbridge: " + advice);
-          }
+  public void add(When when, String text) {
+    BooleanSupplier applies =
+        switch (when) {
+          case ALWAYS -> () -> true;
+          case KEYTOOL_FAILS -> () -> JdkTools.isInKeytool(main);
+          case JARSIGNER_LACKS_ALIAS -> watchOutput()::hasRefusedAlias;
+          case JARSIGNER_CANNOT_CONNECT -> watchOutput()::hasNetworkError;
         };
-    Runtime.getRuntime().addShutdownHook(new Thread(hook, "advice"));
+    all.add(new Advice(applies, text));
+  }
+
+  public void clear() {
+    all.clear();
+  }
+
+  private JarsignerOutput watchOutput() {
+    if (output == null) {
+      output = new JarsignerOutput(System.out);
+      System.setOut(output);
+    }
+    return output;
+  }
+
+  private void print() {
+    for (Advice advice : all) {
+      if (advice.applies().getAsBoolean()) {
+        System.err.println("hsmbridge: " + advice.text());
+      }
+    }
   }
 
   /**
@@ -39,15 +69,26 @@ public final class ToolAdvice {
   private static final class JarsignerOutput extends PrintStream {
     private final PrintStream original;
     private volatile boolean hasRefusedAlias;
+    private volatile boolean hasNetworkError;
 
     JarsignerOutput(PrintStream original) {
       super(original, true);
       this.original = original;
     }
 
+    boolean hasRefusedAlias() {
+      return hasRefusedAlias;
+    }
+
+    boolean hasNetworkError() {
+      return hasNetworkError;
+    }
+
     @Override
     public void print(String text) {
       hasRefusedAlias |= JdkTools.isRefusingAlias();
+      hasNetworkError |=
+          String.valueOf(text).matches("(?s)jarsigner.* java\\.net\\.\\w+Exception.*");
       original.print(text); // in the terminal's charset
     }
   }

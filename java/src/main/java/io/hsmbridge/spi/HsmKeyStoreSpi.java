@@ -65,6 +65,9 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   public void engineLoad(InputStream stream, char[] password) throws IOException {
     setter.clearPending();
     file.read(stream == null ? null : content(stream), password);
+    if (!file.lacksPassword()) {
+      KeyStoreView.show(keys, certificates);
+    }
   }
 
   private static byte[] content(InputStream stream) throws IOException {
@@ -204,7 +207,8 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
           "The key \""
               + Quoting.printable(alias)
               + "\" has no certificate in this keystore, so it is no"
-              + " complete PrivateKeyEntry. Use getKey, or give it a certificate chain with setKeyEntry.");
+              + " complete PrivateKeyEntry. Use getKey, or give it a certificate chain with setKeyEntry"
+              + " or `hsmbridge import`.");
     }
     if (key != null) {
       return privateKeyEntry(alias, (PrivateKey) key, chain);

@@ -108,6 +108,11 @@ final class KeyStoreAliasLookup {
     return cached.keys;
   }
 
+  /** Returns the keys with these attributes. */
+  List<KeyStoreEntry> search(Map<String, Object> template) {
+    return search(connection.engine(), template);
+  }
+
   private static List<KeyStoreEntry> search(Engine engine, Map<String, Object> template) {
     return KeyStoreEntry.readExisting(engine, engine.find(template));
   }

@@ -78,8 +78,15 @@ record KeyStoreEntry(long handle, Map<String, Object> attributes) {
 
   /** Returns the public key in the first certificate of a chain. */
   static ByteBuffer publicKeyOf(List<? extends Certificate> chain) {
-    PublicKey key = chain.get(0).getPublicKey();
-    return normalise((key instanceof RSAPublicKey rsa ? asPlainRsa(rsa) : key).getEncoded());
+    return normalise(publicKeyInfo(chain.get(0)));
+  }
+
+  /** Returns the public key of a certificate as the HSM encodes it. */
+  static byte[] publicKeyInfo(Certificate certificate) {
+    PublicKey key = certificate.getPublicKey();
+    return key instanceof RSAPublicKey rsa
+        ? asPlainRsa(rsa).getEncoded()
+        : MldsaEncoding.withoutNull(key.getEncoded());
   }
 
   /** Returns an RSA key as the HSM has it, also for a certificate that allows RSASSA-PSS only. */

@@ -82,6 +82,13 @@ public final class KeyStoreFile {
     return chains;
   }
 
+  /** Returns whether the file has certificates that were not read, for want of its password. */
+  boolean lacksPassword() {
+    synchronized (chains) {
+      return loadedWithoutPassword;
+    }
+  }
+
   /** Replaces the chains with those of a file; null content means an empty keystore. */
   public void read(byte[] content, char[] password) throws IOException {
     synchronized (chains) {
