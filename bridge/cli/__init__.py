@@ -13,7 +13,7 @@ from bridge.cli.session.selection import hsm_options, strict_options
 from bridge.cli.session.unusable_home import refusing_unusable_home
 from bridge.cli.terminal.help import SETTINGS, Help, environment
 from bridge.cli.terminal.output import readable_usage, watched_output
-from bridge.cli.terminal.verbs import Verbs
+from bridge.cli.terminal.verbs import GROUPS, VERBS, Verbs
 from bridge.system.process_privacy import hide_variables
 from bridge.typing_override import override
 
@@ -33,9 +33,35 @@ _ENVIRONMENT = environment(
     "HSMBRIDGE_ADMIN_PASSWORD",
 )
 
+_EPILOG = f"""`hsmbridge COMMAND --help` explains a command and its variables.
+
+Exit codes:
+  0   done
+  1   refused; the reason is on standard error, or in the JSON output
+  2   wrong usage, or a missing password without a terminal
+  3   the daemon or server is not running, or `report --check` fails
+  74  the output could not be written
+  keytool, jarsigner and java return the exit code of the tool or program.
+{_ENVIRONMENT}"""
+
 
 class _Command(Verbs):
     """The top-level group. It reports a refusal in one line on standard error, with exit code 1."""
+
+    @override
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List the verbs in their groups, before the options."""
+        width = max(map(len, VERBS))
+        for heading, verbs in GROUPS.items():
+            with formatter.section(heading):
+                formatter.write_dl([(name.ljust(width), verb.summary) for name, verb in verbs.items()])
+        click.Command.format_options(self, ctx, formatter)
+
+    @override
+    def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Align its headings with those of the groups."""
+        formatter.write_paragraph()
+        formatter.write_text(_EPILOG)
 
     @override
     def make_context(self, *args: Any, **extra: Any) -> click.Context:
@@ -69,7 +95,7 @@ class _Command(Verbs):
             ctx.exit(1)
 
 
-@click.group(cls=_Command, context_settings=SETTINGS, epilog=_ENVIRONMENT)
+@click.group(cls=_Command, context_settings=SETTINGS)
 @click.version_option(__version__, "-V", "--version", prog_name="hsmbridge")
 @hsm_options
 @strict_options
@@ -78,25 +104,9 @@ def cli() -> None:
 
     Example:
       hsmbridge init
-      export HSM_USER=alice HSM_PASSWORD=...
-      hsmbridge keytool -genkeypair -alias signer -keyalg RSA -keysize 2048 \\
-          -dname CN=signer -keystore keys.p12 -storetype CloudHSM
-
-    login, logout, interactive, cluster, user, quorum, key and crypto are the commands of cloudhsm-cli, with the same
-    options and output. `hsmbridge COMMAND --help` explains a command and its variables.
-
-    The home is the folder with your HSMs. It is ~/.local/share/hsmbridge on Linux, unless --home, HSMBRIDGE_HOME or
-    XDG_DATA_HOME moves it. `hsmbridge status` shows where it is.
-
-    On a terminal, hsmbridge prompts for names and passwords that are not in the environment.
-
-    Exit codes:
-      0   done
-      1   refused; the reason is on standard error, or in the JSON output
-      2   wrong usage, or a missing password without a terminal
-      3   the daemon or server is not running, or `report --check` fails
-      74  the output could not be written
-    keytool, jarsigner and java return the exit code of the tool or program.
+      hsmbridge keytool -genkeypair -alias signer -keyalg RSA -dname CN=signer \\
+          -keystore keys.p12 -storetype CloudHSM
+      hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer
     """
 
 

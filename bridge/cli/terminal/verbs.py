@@ -31,36 +31,51 @@ COMMANDS = {
 }
 """The commands of cloudhsm-cli, also available in interactive mode (user guide, "cloudhsm_cli-reference")."""
 
-VERBS = {
-    "init": Verb("commands.init:init", "Create an HSM: its admin and its first crypto user."),
-    "configure": Verb("commands.configure:configure", "Show or change the settings of an HSM."),
-    "keys": Verb("commands.keys:keys", "List your keys in a table; `key list` prints JSON."),
-    **COMMANDS,
-    "import": Verb("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
-    "certificate": Verb("commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."),
-    "serve": Verb("commands.serve:serve", "Serve the HSM to programs that plain java runs."),
-    "status": Verb("commands.status:status", "Show which HSM is used, and whether its daemon runs."),
-    "report": Verb("commands.report:report", "Show whether your tests would pass in production."),
-    "aws": Verb("commands.aws.command:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
-    "xks": Verb("commands.xks:xks", "Let AWS KMS use the HSM as an external key store."),
-    "audit": Verb("commands.audit:audit", "Show the audit log, or check that nobody changed it."),
-    "certs": Verb("commands.certs:certs", "Make TLS certificates for the daemon and its clients."),
-    "keytool": Verb("commands.jdk_tools:keytool", "Run the JDK's keytool with the provider registered."),
-    "jarsigner": Verb("commands.jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
-    "java": Verb("commands.jdk_tools:java", "Run a Java program with the provider registered."),
-    "jar": Verb("commands.jdk_tools:jar", "Print the path of the provider's jar."),
-    "pkcs11": Verb("commands.pkcs11.command:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
-    "install-client": Verb("client.install:install_client", "Install hsmbridge in the place of AWS's client."),
-    "cloudhsm_mgmt_util": Verb(
-        "client_sdk3.cloudhsm_mgmt_util:cloudhsm_mgmt_util",
-        "Manage each HSM with client SDK 3 commands.",
-    ),
-    "key_mgmt_util": Verb("client_sdk3.key_mgmt_util:key_mgmt_util", "Make and use keys with client SDK 3 commands."),
-    "fault": Verb("commands.fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
-    "temporary": Verb("commands.temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
-    "speed": Verb("commands.speed:speed", "Benchmark hsmbridge and its alternatives."),
-    "demo": Verb("commands.demo:demo", "Sign a jar, and see what would fail in production."),
+GROUPS = {
+    "Start here": {
+        "demo": Verb("commands.demo:demo", "Sign a jar, and see what would fail in production."),
+        "init": Verb("commands.init:init", "Create an HSM: its admin and its first crypto user."),
+        "keytool": Verb("commands.jdk_tools:keytool", "Run the JDK's keytool with the provider registered."),
+        "jarsigner": Verb("commands.jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
+    },
+    "Keys, certificates and the HSM": {
+        "keys": Verb("commands.keys:keys", "List your keys in a table; `key list` prints JSON."),
+        "import": Verb("commands.import_:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
+        "certificate": Verb(
+            "commands.certificate:certificate", "Make a certificate, or a request, for a key of the HSM."
+        ),
+        "status": Verb("commands.status:status", "Show which HSM is used, and whether its daemon runs."),
+        "configure": Verb("commands.configure:configure", "Show or change the settings of an HSM."),
+        "audit": Verb("commands.audit:audit", "Show the audit log, or check that nobody changed it."),
+    },
+    "Your programs and tests": {
+        "java": Verb("commands.jdk_tools:java", "Run a Java program with the provider registered."),
+        "jar": Verb("commands.jdk_tools:jar", "Print the path of the provider's jar."),
+        "serve": Verb("commands.serve:serve", "Serve the HSM to programs that plain java runs."),
+        "certs": Verb("commands.certs:certs", "Make TLS certificates for the daemon and its clients."),
+        "report": Verb("commands.report:report", "Show whether your tests would pass in production."),
+        "fault": Verb("commands.fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
+        "temporary": Verb("commands.temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
+        "speed": Verb("commands.speed:speed", "Benchmark hsmbridge and its alternatives."),
+    },
+    "The commands of cloudhsm-cli": COMMANDS,
+    "AWS's services and other clients": {
+        "aws": Verb("commands.aws.command:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
+        "xks": Verb("commands.xks:xks", "Let AWS KMS use the HSM as an external key store."),
+        "pkcs11": Verb("commands.pkcs11.command:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
+        "install-client": Verb("client.install:install_client", "Install hsmbridge in the place of AWS's client."),
+        "cloudhsm_mgmt_util": Verb(
+            "client_sdk3.cloudhsm_mgmt_util:cloudhsm_mgmt_util",
+            "Manage each HSM with client SDK 3 commands.",
+        ),
+        "key_mgmt_util": Verb(
+            "client_sdk3.key_mgmt_util:key_mgmt_util", "Make and use keys with client SDK 3 commands."
+        ),
+    },
 }
+"""All verbs, under their headings in the help."""
+
+VERBS = {name: verb for group in GROUPS.values() for name, verb in group.items()}
 
 _SERVERS = ("aws", "serve")
 _SERVER_WORDS = {

@@ -77,7 +77,15 @@ def test_help_lists_every_verb_and_the_exit_codes(tmp_path):
     for name, (_, summary) in VERBS.items():
         assert f"{name} " in result.stdout
         assert summary in result.stdout
-    assert re.findall(r"(?m)^    (\d+) ", result.stdout) == ["0", "1", "2", "3", "74"]
+    assert re.findall(r"(?m)^  (\d+) ", result.stdout) == ["0", "1", "2", "3", "74"]
+
+
+def test_help_begins_with_the_first_steps_and_ends_with_the_reference(tmp_path):
+    shown = run(tmp_path, {}, "--help").stdout
+    first_screen = "\n".join(shown.splitlines()[:16])
+
+    assert re.findall(r"(?m)^  (\w+)  ", first_screen) == ["demo", "init", "keytool", "jarsigner"]
+    assert re.findall(r"(?m)^(\S.*):$", shown)[-3:] == ["Options", "Exit codes", "Environment"]
 
 
 def test_help_loads_neither_the_engine_nor_jpype(monkeypatch):
