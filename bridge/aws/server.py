@@ -98,12 +98,16 @@ def create_services(home: Path, records: Records, trail: TrailFile, options: Opt
 
     clusters = CloudHsm(records, homes, first_place(records), delays, daemons, outside)
     identities = Identities(records, tests=options.test_credentials)
+    kms = Kms(records, clusters, trail, asymmetric=options.asymmetric_key_stores)
+    metrics = CloudWatch(records, homes, Samples(home / SERVICE / METRICS))
+    metrics.session_sources.append(kms.connected_clusters)
+
     return {
         "cloudhsmv2": clusters,
-        "cloudwatch": CloudWatch(records, homes, Samples(home / SERVICE / METRICS)),
+        "cloudwatch": metrics,
         "ec2": Ec2(records),
         "iam": Iam(identities),
-        "kms": Kms(records, clusters, trail, asymmetric=options.asymmetric_key_stores),
+        "kms": kms,
         "logs": Logs(records, homes),
         "sts": Sts(identities),
     }

@@ -6,6 +6,7 @@ import json
 import logging
 import sqlite3
 import threading
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -14,6 +15,7 @@ from typing import NamedTuple
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.core.records import Place, Records, connect
+from bridge.aws.xks.server import is_proxy_running
 from bridge.engine import HsmError
 from bridge.engine.model.profiles import HsmType
 from bridge.server.home_lock import is_served
@@ -122,8 +124,20 @@ class Samples:
         self._database.close()
 
 
-def take_samples(records: Records, homes: Homes, samples: Samples, request_totals: dict[Path, int], now: float) -> None:
-    """Sample all HSMs. ``request_totals`` has each home's last request count, and is updated."""
+def take_samples(
+    records: Records,
+    homes: Homes,
+    samples: Samples,
+    request_totals: dict[Path, int],
+    own_sessions: Counter[str],
+    now: float,
+) -> None:
+    """Sample all HSMs.
+
+    Args:
+        request_totals: each home's last request count; it is updated.
+        own_sessions: this server's sessions, by cluster ID.
+    """
     minute = int(now // MINUTE * MINUTE)
     by_place: dict[Place, list[Sample]] = {}
     existing = homes.all()
@@ -133,8 +147,13 @@ def take_samples(records: Records, homes: Homes, samples: Samples, request_total
 
         cluster_home = homes.folder(cluster)
         try:
+            direct_sessions = own_sessions[cluster]
+            if is_proxy_running(cluster_home):
+                direct_sessions += 1
+
             by_hsm: dict[str, Mapping[str, float]] = {
-                hsm.membership.identifier: _hsm_metrics(homes.home, cluster_home, hsm) for hsm in homes.devices(cluster)
+                hsm.membership.identifier: _hsm_metrics(homes.home, cluster_home, hsm, direct_sessions)
+                for hsm in homes.devices(cluster)
             }
             by_hsm[""] = {REQUESTS: _new_requests(cluster_home, request_totals)}
         except HsmError as error:
@@ -168,9 +187,10 @@ def _new_requests(home: Path, request_totals: dict[Path, int]) -> int:
     return total
 
 
-def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, float]:
-    """Return an HSM's current metrics. The default home's daemon also serves the clusters inside it."""
+def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device, direct_sessions: int) -> Mapping[str, float]:
+    """Return an HSM's current metrics. ``direct_sessions`` counts the sessions that use no daemon."""
     usage = count_contents(hsm.folder)
+    # The default home's daemon also serves the clusters inside it.
     daemons = [daemon for daemon in {home, cluster_home} if _has_counters(daemon)]
     totals = [read_totals(daemon, cluster_home) for daemon in daemons]
 
@@ -178,7 +198,7 @@ def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, fl
         "HsmUnhealthy": int(not hsm.membership.reachable),
         "HsmKeysSessionOccupied": sum(each.keys.get(str(hsm.membership.number), 0) for each in totals),
         "HsmKeysTokenOccupied": usage.keys,
-        "HsmSessionCount": sum(each.sessions for each in totals),
+        "HsmSessionCount": direct_sessions + sum(each.sessions for each in totals),
         "HsmUsersAvailable": max(usage.max_users - usage.users, 0),
     }
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import threading
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from math import ceil
 from pathlib import Path
@@ -71,7 +71,11 @@ class _Result(NamedTuple):
 
 
 class CloudWatch(Service):
-    """The service ``cloudwatch``. ``clock`` is the real time. Other namespaces are empty."""
+    """The service ``cloudwatch``. ``clock`` is the real time. Other namespaces are empty.
+
+    Attributes:
+        session_sources: functions that return a cluster's ID for each session that this server keeps with it.
+    """
 
     source = "monitoring.amazonaws.com"
     denied = "AccessDenied"
@@ -86,6 +90,7 @@ class CloudWatch(Service):
         self._clock = clock
         self._sampling = threading.Lock()
         self._next_sample = 0.0
+        self.session_sources: list[Callable[[], Iterable[str]]] = []
 
     def run_due_tasks(self, now: float) -> None:
         """Take samples once per minute of real time, since clients query by real time."""
@@ -93,7 +98,8 @@ class CloudWatch(Service):
             try:
                 timestamp = self._clock()
                 self._next_sample = timestamp // MINUTE * MINUTE + MINUTE
-                take_samples(self._records, self._homes, self._samples, self._request_totals, timestamp)
+                sessions = Counter(cluster for source in self.session_sources for cluster in source())
+                take_samples(self._records, self._homes, self._samples, self._request_totals, sessions, timestamp)
             finally:
                 self._sampling.release()
 

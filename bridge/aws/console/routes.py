@@ -14,6 +14,7 @@ from starlette.routing import Mount, Route
 
 from bridge.aws.api import Api
 from bridge.aws.cloudhsm import Homes
+from bridge.aws.cloudwatch.service import CloudWatch
 from bridge.aws.console import audit_log, backups, clusters, kms, metrics, report, users
 from bridge.aws.console.assets import send_file
 from bridge.aws.console.one_time_links import PATH, redeem
@@ -54,6 +55,10 @@ class Console:
         self._records = records
         self._homes = homes
         self.sessions = Sessions(region=lambda: first_place(records).region)
+
+        cloudwatch = api.services["cloudwatch"]
+        assert isinstance(cloudwatch, CloudWatch)  # noqa: S101 - for mypy
+        cloudwatch.session_sources.append(self.sessions.connected_clusters)
 
     def routes(self) -> list[Route | Mount]:
         """Return the console's routes, and a redirect to it from the root."""

@@ -73,6 +73,12 @@ class Sessions:
                 found.used = self._clock()
         return found
 
+    def connected_clusters(self) -> list[str]:
+        """Return a cluster's ID for each login to it."""
+        with self._lock:
+            # Requests add logins without the lock, so copy them.
+            return [cluster for session in self._sessions.values() for cluster in tuple(session.logins)]
+
     def run_due_tasks(self) -> None:
         """End idle logins."""
         now = self._clock()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import secrets
+from collections.abc import Iterator
 from functools import partial
 
 from bridge.aws.cloudhsm import REALISTIC
@@ -102,6 +103,12 @@ class KeyStoreConnections(KeyStores):
                 self.process_due(STORE, partial(self._update_connection, call), now)
             finally:
                 self._stores_lock.release()
+
+    def connected_clusters(self) -> Iterator[str]:
+        """Yield the cluster ID of each connected CloudHSM key store."""
+        for _, _, store in self.records.scan(STORE):
+            if store["ConnectionState"] == CONNECTED and not is_external(store):
+                yield store["CloudHsmClusterId"]
 
     def restore_logins(self) -> None:
         """Log in again to the stores that were connected when the server stopped."""

@@ -23,7 +23,7 @@ from bridge.aws.xks.request_handling import Proxy
 from bridge.ca.authority import Authority
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Session, SessionRules
-from bridge.server.home_lock import RECORD, HomeLock
+from bridge.server.home_lock import RECORD, HomeLock, is_served
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.tls import https_context
 from bridge.store import Passphrase, require_home
@@ -81,6 +81,12 @@ def folder_of(home: Path) -> Path:
 def record_of(home: Path) -> Path:
     """Return the file in which a running proxy records its address and variables."""
     return home / _FOLDER / RECORD
+
+
+def is_proxy_running(home: Path) -> bool:
+    """Return whether a home's proxy runs. It keeps one session with the cluster."""
+    with translate_errors(home):
+        return is_served(home / _FOLDER)
 
 
 def credentials(home: Path) -> Credentials:
