@@ -15,6 +15,7 @@ _SEARCH_SECONDS = 2.0  # per page; the next page continues the search
 _FIRST_SLICE_MS = 60_000
 _SLICE_GROWTH = 4
 _MAX_SLICE_MS = 6 * HOUR * 1000
+_REFUSAL = ":HSM Error:"  # in the response of every refused request
 
 
 class _Row(NamedTuple):
@@ -25,6 +26,7 @@ class _Row(NamedTuple):
     opcode: str
     user: str
     response: str
+    is_refusal: bool
     lines: Sequence[str]
 
 
@@ -32,7 +34,8 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     cluster = visit.describe()
     last = visit.span()
     search = visit.query.get("search", "")
-    content = {"cluster": cluster, "last": last, "spans": list(SPANS), "search": search}
+    only_refusals = "refusals" in visit.query
+    content = {"cluster": cluster, "last": last, "spans": list(SPANS), "search": search, "refusals": only_refusals}
 
     group = f"{PREFIX}{cluster['ClusterId']}"
     now = int(time.time() * 1000)
@@ -42,7 +45,11 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     end = now + 1
     if after := parse_token(visit.query.get("after", "")):
         end = min(after, end)
-    query = {"logGroupName": group, "filterPattern": search}
+
+    pattern = search
+    if only_refusals:
+        pattern += f' "{_REFUSAL}"'
+    query = {"logGroupName": group, "filterPattern": pattern}
     events, next_end = _newest_events(visit, query, now - SPANS[last] * 1000, end)
     return content | {"events": [_row(event) for event in events], "after": next_end}
 
@@ -93,6 +100,7 @@ def _row(event: Mapping[str, Any]) -> _Row:
         opcode=fields.get("Opcode", "").partition(" ")[0],
         user=fields.get("User Name", ""),
         response=fields.get("Response", "").rpartition(": ")[2],
+        is_refusal=_REFUSAL in fields.get("Response", ""),
         lines=lines,
     )
 

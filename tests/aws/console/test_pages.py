@@ -274,6 +274,22 @@ def test_audit_log_is_searched(customer, visitor):
     assert "Invalid filter pattern" in text(refused)
 
 
+def test_audit_log_marks_and_selects_refusals(customer, visitor):
+    cluster = customer.active_cluster()
+    page = f"/clusters/{cluster}/log"
+    visitor.submit(f"/clusters/{cluster}/users", "log-in", role="admin", name="admin", password="wrong-password")
+    with session_in(customer.home(cluster), "admin") as admin, pytest.raises(HsmError):
+        admin.create_user(Role.ADMIN, "admin", ADMIN_PASSWORD)
+
+    everything = visitor.read(page)
+    assert "admin Refused RET_USER_LOGIN_FAILURE" in everything
+    assert everything.count("Refused") == 2
+
+    refusals = visitor.read(f"{page}?refusals=on")
+    assert sorted(re.findall(r"Opcode : (\w+)", refusals)) == ["CN_CREATE_CO", "CN_LOGIN"]
+    assert visitor.read(f"{page}?refusals=on&search=CN_LOGIN").count("Opcode") == 1
+
+
 def test_audit_log_starts_with_the_newest_events(customer, visitor):
     cluster = customer.active_cluster()
     with closing(Cluster(customer.home(cluster))) as opened:
