@@ -36,6 +36,7 @@ class _KeyRow(NamedTuple):
     role: str  # such as "private key"
     owner: str
     shared: Sequence[str]
+    can_leave: str  # whether and how it can leave the HSM
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
@@ -89,7 +90,23 @@ def _key_row(key: KeyInfo) -> _KeyRow:
         role=key_class.name.replace("_", " ").lower(),
         owner=key.owner,
         shared=sorted(key.shared_with),
+        can_leave=_describe_extraction(key),
     )
+
+
+def _describe_extraction(key: KeyInfo) -> str:
+    """Say whether a key can leave the HSM, and on which conditions."""
+    if number(key.attributes, Attribute.CLASS) == ObjectClass.PUBLIC_KEY:
+        return "Yes: public"
+    if not key.attributes.get(Attribute.EXTRACTABLE):
+        return "No: not extractable"
+
+    answer = "Yes: extractable"
+    if key.attributes.get(Attribute.WRAP_WITH_TRUSTED):
+        answer = "Only wrapped by a trusted key"
+    if key.quorum.manage:
+        answer += f", with {key.quorum.manage} approvals"
+    return answer
 
 
 def _show_key(visit: Visit) -> Mapping[str, Any] | Response:

@@ -7,6 +7,7 @@ from base64 import b64decode, b64encode
 from contextlib import closing
 from datetime import UTC, timedelta
 from html import unescape
+from unittest.mock import Mock
 
 import pytest
 from httpx2 import Response
@@ -15,11 +16,13 @@ from markupsafe import escape
 from aws.console.visitor import logged_in, text
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.cloudhsm.resource_records import PORT
+from bridge.aws.console.users import _describe_extraction
 from bridge.cluster import Cluster
-from bridge.engine import HsmError, Role
+from bridge.engine import Attribute, HsmError, ObjectClass, Role
 from support.aws.account import DAY, REGION
-from support.aws.customer import ADMIN_PASSWORD, Customer, session_in
+from support.aws.customer import ADMIN_PASSWORD, Customer, add_alice, session_in
 from support.call_counts import at_most_calls
+from support.cli.command import ALICE, Cli
 from support.engine.approvers import key_of, pem, signed
 from support.engine.samples import new_aes
 
@@ -209,6 +212,33 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
     assert "Log in to the cluster" in visitor.read(page)
     late = visitor.submit(page, "create-user", role="crypto-user", name="bob", password="bobs-password")
     assert "has ended" in text(late)
+
+
+def test_keys_show_whether_they_can_leave_the_hsm(customer, visitor):
+    cluster = customer.active_cluster()
+    add_alice(customer.home(cluster))
+    with session_in(customer.home(cluster), "alice") as session:
+        new_aes(session, TOKEN=True, LABEL="data", EXTRACTABLE=True)
+        new_aes(session, TOKEN=True, LABEL="guarded", EXTRACTABLE=True, WRAP_WITH_TRUSTED=True)
+        master = new_aes(session, TOKEN=True, LABEL="master", EXTRACTABLE=False)
+    pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b"
+    Cli(customer.folder, ALICE).ok(f"{pair} --cluster-id {cluster}")
+
+    login = {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
+    content = text(visitor.submit(f"/clusters/{cluster}/users", "log-in", **login))
+
+    assert "data AES 256, secret key alice Yes: extractable" in content
+    assert "guarded AES 256, secret key alice Only wrapped by a trusted key" in content
+    assert "master AES 256, secret key alice No: not extractable" in content
+    assert "public key alice Yes: public" in content
+    assert "Can leave the HSM No: not extractable" in visitor.read(f"/clusters/{cluster}/keys/{master:x}")
+
+
+def test_key_with_a_quorum_leaves_the_hsm_only_with_approvals():
+    attributes = {Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.EXTRACTABLE: True}
+    key = Mock(attributes=attributes, quorum=Mock(manage=2))
+
+    assert _describe_extraction(key) == "Yes: extractable, with 2 approvals"
 
 
 def test_login_with_a_second_factor(customer, visitor):
