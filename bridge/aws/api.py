@@ -121,6 +121,10 @@ class Api:
         _require_scope(signer, model.signing_name)
         return operation, signer
 
+    def unobserved(self) -> Api:
+        """Return this API for calls that do not reach the report, and use up no injected fault and no quota."""
+        return Api(self.services, self.identities, self.clock, self.trail)
+
     def run_due_tasks(self) -> None:
         """Make the changes that are due in every service."""
         for service in self.services.values():

@@ -99,7 +99,7 @@ class Waiting(Resources):
         for subnet in set(cluster["SubnetMapping"].values()) - losing:
             call.findings.forget(_loss(cluster, subnet))
 
-        if cluster["State"] != "DELETED":
+        if call.findings.is_reported and cluster["State"] != "DELETED":
             unseen = self._unseen(cluster)
             for name in unseen.names().intersection(ready):
                 unseen.remove(name)

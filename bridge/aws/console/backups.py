@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
 from bridge.aws.cloudhsm.backup_retention import expiry_time
+from bridge.aws.console.cluster_names import visible_clusters
 from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
-from bridge.aws.core.errors import AwsError
 
 
 def _list(visit: Visit) -> Mapping[str, Any]:
@@ -19,18 +18,22 @@ def _list(visit: Visit) -> Mapping[str, Any]:
 
     found = visit.call("cloudhsmv2", "DescribeBackups", Filters=filters, NextToken=visit.query.get("after"))
     backups = found["Backups"]
-    return {"backups": backups, "expiry": _expiry(visit, backups), "after": found.get("NextToken"), "cluster": cluster}
+    clusters = _clusters_of(visit, backups)
+    return {
+        "backups": backups,
+        "clusters": clusters,
+        "expiry": _expiry(backups, clusters),
+        "after": found.get("NextToken"),
+        "cluster": cluster,
+    }
 
 
-def _expiry(visit: Visit, backups: Sequence[Any]) -> Mapping[str, float]:
-    """Return the expiry times by backup ID, for the clusters that the user may describe."""
-    names = {backup["ClusterId"] for backup in backups if "ClusterId" in backup}
-    clusters: dict[str, Any] = {}
-    if names:
-        with suppress(AwsError):
-            found = visit.call("cloudhsmv2", "DescribeClusters", Filters={"clusterIds": sorted(names)})
-            clusters = {cluster["ClusterId"]: cluster for cluster in found["Clusters"]}
+def _clusters_of(visit: Visit, backups: Sequence[Any]) -> Mapping[str, Any]:
+    return visible_clusters(visit, {backup["ClusterId"] for backup in backups if "ClusterId" in backup})
 
+
+def _expiry(backups: Sequence[Any], clusters: Mapping[str, Any]) -> Mapping[str, float]:
+    """Return the expiry times by backup ID, for the backups of these clusters."""
     times = {}
     for backup in backups:
         time = expiry_time(backup, clusters.get(backup.get("ClusterId", "")))
@@ -42,7 +45,8 @@ def _expiry(visit: Visit, backups: Sequence[Any]) -> Mapping[str, float]:
 def _show(visit: Visit) -> Mapping[str, Any]:
     backup = visit.describe()
     changing = backup["BackupState"].endswith("_IN_PROGRESS")
-    return {"backup": backup, "expiry": _expiry(visit, [backup]), "changing": changing}
+    clusters = _clusters_of(visit, [backup])
+    return {"backup": backup, "clusters": clusters, "expiry": _expiry([backup], clusters), "changing": changing}
 
 
 def _set_never_expires(visit: Visit) -> Done:

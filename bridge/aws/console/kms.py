@@ -1,17 +1,17 @@
-"""The pages of KMS keys: the list, the creation form, and one key with its aliases."""
+"""The pages of KMS keys: the list, the creation form, and one key with its aliases and tags."""
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
 from bridge.aws.console.page import Done, Form, Page, Visit, kms_form
 from bridge.aws.console.responses import for_display
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.pagination import parse_token
+from bridge.aws.core.records import Tag
 from bridge.aws.kms.key_specs import AGREE, ENCAPSULATE, ENCRYPT, MAC, SIGN, SPECS, SYMMETRIC
+from bridge.aws.kms.quotas import MAX_ALIASES_PER_KEY, MAX_TAGS
 
 _PAGE_SIZE = 50
 _USES = {
@@ -25,27 +25,30 @@ _USES = {
 
 def _list(visit: Visit) -> Mapping[str, Any]:
     found = visit.call("kms", "ListKeys", Limit=_PAGE_SIZE, Marker=visit.query.get("after"))
-    keys = []
-    for key in found["Keys"]:
-        with suppress(AwsError):  # the key's policy may deny this user
-            key = visit.call("kms", "DescribeKey", KeyId=key["KeyId"])["KeyMetadata"]
-        keys.append(key)
-
-    return {"keys": keys, "aliases": _aliases(visit), "uses": _USES, "after": found.get("NextMarker")}
+    keys = [_listed_key(visit, key["KeyId"]) for key in found["Keys"]]
+    return {"keys": keys, "uses": _USES, "after": found.get("NextMarker")}
 
 
-def _aliases(visit: Visit, key: str | None = None) -> Mapping[str, Sequence[str]]:
-    """Return the aliases of one key, or of all keys, by key ID."""
-    names: defaultdict[str, list[str]] = defaultdict(list)
-    marker = None
-    while True:
-        page = visit.call("kms", "ListAliases", KeyId=key, Limit=100, Marker=marker)
-        for alias in page["Aliases"]:
-            names[alias.get("TargetKeyId", "")].append(alias["AliasName"].removeprefix("alias/"))
+def _listed_key(visit: Visit, key: str) -> Mapping[str, Any]:
+    """Return as much of a key's description, ``aliases`` and ``tags`` as the user may see."""
+    description = visit.look_up("kms", "DescribeKey", KeyId=key).get("KeyMetadata", {"KeyId": key})
+    return {**description, "aliases": _aliases(visit, key) or [], "tags": _tags(visit, key) or []}
 
-        if not page["Truncated"]:
-            return names
-        marker = page["NextMarker"]
+
+def _aliases(visit: Visit, key: str) -> Sequence[str] | None:
+    """Return a key's aliases; None if the user may not list them."""
+    found = visit.look_up("kms", "ListAliases", KeyId=key, Limit=MAX_ALIASES_PER_KEY)
+    if not found:
+        return None
+    return [alias["AliasName"].removeprefix("alias/") for alias in found["Aliases"]]
+
+
+def _tags(visit: Visit, key: str) -> Sequence[Tag] | None:
+    """Return a key's tags in CloudHSM's format; None if the user may not list them."""
+    found = visit.look_up("kms", "ListResourceTags", KeyId=key, Limit=MAX_TAGS)
+    if not found:
+        return None
+    return [Tag(Key=tag["TagKey"], Value=tag["TagValue"]) for tag in found["Tags"]]
 
 
 def _show_create_form(visit: Visit) -> Mapping[str, Any]:
@@ -93,11 +96,15 @@ def _show(visit: Visit) -> Mapping[str, Any]:
 
     rotation = None
     if key["KeySpec"] == SYMMETRIC and key["Origin"] == "AWS_KMS":
-        with suppress(AwsError):  # a user who may describe a key may lack this permission
-            rotation = visit.call("kms", "GetKeyRotationStatus", KeyId=name)
+        rotation = visit.look_up("kms", "GetKeyRotationStatus", KeyId=name)
 
-    aliases = _aliases(visit, key["KeyId"])
-    return {"key": key, "aliases": aliases[key["KeyId"]], "uses": _USES, "rotation": rotation}
+    return {
+        "key": key,
+        "aliases": _aliases(visit, key["KeyId"]),
+        "key_tags": _tags(visit, key["KeyId"]),
+        "uses": _USES,
+        "rotation": rotation,
+    }
 
 
 def _add_alias(visit: Visit) -> Done:
@@ -110,6 +117,19 @@ def _remove_alias(visit: Visit) -> Done:
     return Done(f"The alias {visit.field('alias')} is removed.")
 
 
+def _tag(visit: Visit) -> Done:
+    tag = {"TagKey": visit.field("key"), "TagValue": visit.field("value")}
+    visit.call("kms", "TagResource", KeyId=visit.path_params["key"], Tags=[tag])
+    return Done(f"The tag {tag['TagKey']} is now {tag['TagValue'] or 'empty'}.")
+
+
+def _untag(visit: Visit) -> Done:
+    # Not field(): a trailing space is part of the name.
+    name = visit.form.get("key", [""])[0]
+    visit.call("kms", "UntagResource", KeyId=visit.path_params["key"], TagKeys=[name])
+    return Done(f"The tag {name} is removed.")
+
+
 def _delete(visit: Visit) -> Done:
     days = parse_token(visit.field("days")) or visit.field("days")  # the service refuses anything but a number
     visit.call("kms", "ScheduleKeyDeletion", KeyId=visit.path_params["key"], PendingWindowInDays=days)
@@ -119,6 +139,8 @@ def _delete(visit: Visit) -> Done:
 _FORMS: Mapping[str, Form] = {
     "add-alias": _add_alias,
     "remove-alias": _remove_alias,
+    "tag": _tag,
+    "untag": _untag,
     "enable": kms_form("EnableKey", "Programs can use the key.", KeyId="key"),
     "disable": kms_form("DisableKey", "No program can use the key.", KeyId="key"),
     "rotate": kms_form("EnableKeyRotation", "The key is rotated every year.", KeyId="key"),

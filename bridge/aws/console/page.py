@@ -61,6 +61,16 @@ class Visit(NamedTuple):
         content = {name: value for name, value in params.items() if value not in (None, "")}
         return self.api.execute(service, self._new_call(operation, content))
 
+    def look_up(self, service: str, operation: str, **params: Any) -> Mapping[str, Any]:
+        """Read a detail that a page can do without; the result is empty if the call is denied or fails.
+
+        Policies apply as in :meth:`call`. The user did not ask for this call, so it does not change the report.
+        """
+        try:
+            return self._replace(api=self.api.unobserved()).call(service, operation, **params)
+        except AwsError:
+            return {}
+
     def _new_call(self, operation: str, params: Mapping[str, Any]) -> Call:
         place = Place(self.caller.account, self.region)
         return Call(operation, params, self.caller, place, self.api.clock(), str(uuid.uuid4()), self.client)

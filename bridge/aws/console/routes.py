@@ -17,6 +17,7 @@ from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudwatch.service import CloudWatch
 from bridge.aws.console import audit_log, backups, clusters, kms, metrics, report, users
 from bridge.aws.console.assets import send_file
+from bridge.aws.console.cluster_names import cluster_origins
 from bridge.aws.console.one_time_links import PATH, redeem
 from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, for_display, redirect, render, with_form_fields
@@ -212,6 +213,7 @@ def _render_page(page: Page, visit: Visit, failure: AwsError | None) -> Response
             return found
         strictness = visit.strictness(visit.path_params.get("cluster"))
         content = {**found, "section": _section_of(page), "strictness": strictness}
+        content["origins"] = cluster_origins(visit.homes)
         template = page.template
     except (AwsError, HsmError) as error:
         failure = failure or for_display(error)

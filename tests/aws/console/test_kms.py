@@ -22,7 +22,7 @@ def test_key_is_created_changed_and_deleted(customer, visitor):
     assert f"There is no KMS key in {REGION}" in visitor.read("/kms")
     key, content = create(visitor, alias="payments", description="<b>pay\u202e")
     assert "Description <b>pay\\u202e ARN arn:aws:kms:" in content
-    assert f"{key} payments Enabled SYMMETRIC_DEFAULT Encrypt and decrypt KMS" in visitor.read("/kms")
+    assert f"{key} payments <b>pay\\u202e Enabled SYMMETRIC_DEFAULT Encrypt and decrypt KMS" in visitor.read("/kms")
     assert client.describe_key(KeyId="alias/payments")["KeyMetadata"]["KeyId"] == key
     page = f"/kms/{key}"
     visitor.submit(page, "add-alias", alias="alias/team/ledger")

@@ -68,6 +68,13 @@ def logged_in(account: Account, /, **options: Any) -> Visitor:
     return browser
 
 
+def denied(account: Account, *actions: str, **elements: Any) -> Visitor:
+    """Return a user who may do everything but these actions. ``elements`` are added to the denying statement."""
+    allow = {"Effect": "Allow", "Action": "*", "Resource": "*"}
+    deny = {"Effect": "Deny", "Action": list(actions), "Resource": "*", **elements}
+    return logged_in(account, policy={"Version": "2012-10-17", "Statement": [allow, deny]})
+
+
 def text(answer: Response) -> str:
     """Return a page's visible text."""
     body = answer.text.partition("<main")[2]
