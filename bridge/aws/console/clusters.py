@@ -10,6 +10,7 @@ from starlette.responses import Response
 
 from bridge.aws.cloudhsm.clusters import CREATABLE
 from bridge.aws.cloudhsm.resource_records import is_changing
+from bridge.aws.console.key_stores import visible_key_stores
 from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
 from bridge.aws.console.responses import download
 from bridge.aws.core.errors import AwsError
@@ -78,9 +79,11 @@ def _show(visit: Visit) -> Mapping[str, Any]:
     states = [cluster["State"], *(hsm["State"] for hsm in cluster["Hsms"])]
     # AWS notices the activation a little later.
     activated = "INITIALIZED" in states and any(each.activated for each in visit.homes.devices(cluster["ClusterId"]))
+    stores = visible_key_stores(visit).values()
 
     return {
         "cluster": cluster,
+        "stores": [store for store in stores if store.get("CloudHsmClusterId") == cluster["ClusterId"]],
         "other_type": _other_type(visit, cluster),
         "files": [(name, file.description) for name, file in _FILES.items() if name in cluster["Certificates"]],
         "changing": activated or any(map(is_changing, states)),

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Any
 
+from bridge.aws.console.cluster_names import visible_clusters
+from bridge.aws.console.key_stores import visible_key_stores
 from bridge.aws.console.page import Done, Form, Page, Visit, kms_form
 from bridge.aws.console.responses import for_display
 from bridge.aws.core.errors import AwsError
@@ -26,7 +29,16 @@ _USES = {
 def _list(visit: Visit) -> Mapping[str, Any]:
     found = visit.call("kms", "ListKeys", Limit=_PAGE_SIZE, Marker=visit.query.get("after"))
     keys = [_listed_key(visit, key["KeyId"]) for key in found["Keys"]]
-    return {"keys": keys, "uses": _USES, "after": found.get("NextMarker")}
+    stores = visible_key_stores(visit)
+    clusters = {store["CloudHsmClusterId"] for store in stores.values() if "CloudHsmClusterId" in store}
+
+    return {
+        "keys": keys,
+        "stores": stores,
+        "clusters": visible_clusters(visit, clusters),
+        "uses": _USES,
+        "after": found.get("NextMarker"),
+    }
 
 
 def _listed_key(visit: Visit, key: str) -> Mapping[str, Any]:
@@ -52,7 +64,10 @@ def _tags(visit: Visit, key: str) -> Sequence[Tag] | None:
 
 
 def _show_create_form(visit: Visit) -> Mapping[str, Any]:
-    stores = visit.call("kms", "DescribeCustomKeyStores")["CustomKeyStores"]
+    stores = []
+    with suppress(AwsError):  # a user who may create keys may lack this permission
+        # Not look_up(): the report must know that this user has waited for the connection.
+        stores = visit.call("kms", "DescribeCustomKeyStores")["CustomKeyStores"]
     return {"specs": SPECS, "uses": _USES, "stores": stores}
 
 
@@ -104,6 +119,7 @@ def _show(visit: Visit) -> Mapping[str, Any]:
         "key_tags": _tags(visit, key["KeyId"]),
         "uses": _USES,
         "rotation": rotation,
+        "stores": visible_key_stores(visit),
     }
 
 

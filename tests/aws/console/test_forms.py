@@ -105,7 +105,8 @@ def test_every_page_is_denied_without_permission(desk):
     desk.allow(NOTHING)
     paths = [page.path for page in _PAGES if "path" not in page.path]
     answers = {path: text(desk.visitor.http.get(f"{PATH}{path.format(**desk.names)}")) for path in paths}
-    assert [path for path, answer in answers.items() if "grace is not authorized to perform" not in answer] == []
+    allowed = [path for path, answer in answers.items() if "grace is not authorized to perform" not in answer]
+    assert allowed == ["/kms/create"]  # an empty form
 
 
 def test_choosing_another_region_ends_the_login_to_a_cluster(desk):

@@ -2,11 +2,16 @@
 
 import json
 import re
+from unittest.mock import Mock
 
-from aws.console.visitor import Visitor, text
+import pytest
+
+from aws.console.visitor import Visitor, denied, logged_in, text
 from aws.kms.calls import new_key, state
 from aws.kms.key_store import KeyStore
+from bridge.store.home.unseen_changes import MIGRATION, UnseenChanges
 from support.aws.account import DAY, REGION
+from support.aws.customer import Customer
 
 SYMMETRIC = "ENCRYPT_DECRYPT SYMMETRIC_DEFAULT"
 
@@ -67,8 +72,65 @@ def test_key_is_created_in_a_key_store(customer, visitor):
     assert f'<option value="{place}" disabled>store, not connected</option>' in offered
     store.connect()
     key, content = create(visitor, store=place)
-    assert f"Key store {store.cluster}" in content
-    assert f"{key} Enabled SYMMETRIC_DEFAULT Encrypt and decrypt {store.cluster}" in visitor.read("/kms")
+    assert f"Key store store Connected Cluster {store.cluster} Can leave the HSM No" in content
+    assert f"{key} Enabled SYMMETRIC_DEFAULT Encrypt and decrypt store Connected" in visitor.read("/kms")
+
+
+def test_key_store_shows_its_name_and_state_to_those_who_may_describe_it(customer, visitor):
+    store = KeyStore(customer)
+    store.update(NewCustomKeyStoreName="<b>cards", KeyStorePassword="wrongPassword")
+    assert f"<b>cards {store.identifier} Disconnected {store.cluster}" in visitor.read("/kms")
+
+    store.connect()
+    assert f"{store.identifier} Failed INVALID_CREDENTIALS" in visitor.read("/kms")
+    assert "KMS key store <b>cards Failed" in visitor.read(f"/clusters/{store.cluster}")
+    assert "cards" not in visitor.read(f"/clusters/{customer.new_cluster()}")
+
+    store.reset_password()
+    store.connect()
+    key = store.new_key()
+    limited = denied(customer, "kms:DescribeCustomKeyStores")
+    for path in ("/kms", "/kms/create", f"/kms/{key}", f"/clusters/{store.cluster}"):
+        assert "cards" not in limited.read(path)
+
+
+@pytest.mark.programs
+def test_external_key_store_shows_its_proxy(proxy):
+    customer = Customer(proxy.home)
+    client = customer.client("kms")
+    store = client.create_custom_key_store(**proxy.store())["CustomKeyStoreId"]
+    client.connect_custom_key_store(CustomKeyStoreId=store)
+    visitor = logged_in(customer)
+
+    _, content = create(visitor, store=f"EXTERNAL_KEY_STORE {store}", external="orders")
+
+    assert "Key store outside Connected External key orders Can leave the HSM Not through KMS" in content
+    assert f"outside {store} Connected an external key store https://" in visitor.read("/kms")
+
+
+def test_only_the_form_for_a_new_key_counts_as_waiting_for_a_store(customer, visitor):
+    store = KeyStore(customer)
+    store.client.connect_custom_key_store(CustomKeyStoreId=store.identifier)
+    unseen = UnseenChanges(store.home)
+    unseen.add(MIGRATION, DAY)
+
+    visitor.read("/kms")
+    assert customer.api.findings.is_early(store.identifier)
+    assert MIGRATION in unseen.names()
+
+    visitor.read("/kms/create")
+    assert not customer.api.findings.is_early(store.identifier)
+
+
+def test_details_of_a_page_use_up_no_quota_and_no_fault(customer, visitor):
+    new_key(customer.client("kms"))
+    customer.api.findings.count = Mock()
+    customer.api.inject_fault = Mock()
+
+    visitor.read("/kms")
+
+    customer.api.findings.count.assert_called_once()
+    customer.api.inject_fault.assert_called_once_with("kms", "ListKeys")
 
 
 def test_list_pages_all_keys_and_hides_forbidden_details(customer, visitor):
