@@ -76,6 +76,13 @@ class Visit(NamedTuple):
         return Call(operation, params, self.caller, place, self.api.clock(), str(uuid.uuid4()), self.client)
 
     @property
+    def cloudhsm(self) -> CloudHsm:
+        """The service ``cloudhsmv2`` itself, which checks no policies."""
+        service = self.api.services["cloudhsmv2"]
+        assert isinstance(service, CloudHsm)  # noqa: S101 - for mypy
+        return service
+
+    @property
     def resource(self) -> PathResource:
         """The cluster or backup in the page's path: its first parameter."""
         kind, identifier = next(iter(self.path_params.items()))
@@ -144,10 +151,8 @@ class Visit(NamedTuple):
         call = self._new_call("Connect", {})
         self.api.authorize_action("cloudhsmv2", call)
 
-        clusters = self.api.services["cloudhsmv2"]
-        assert isinstance(clusters, CloudHsm)  # noqa: S101 - for mypy
-        for place, cluster, _ in clusters.records.scan(CLUSTER):
-            authorize(clusters, call._replace(params={"ClusterId": cluster}, place=place))
+        for place, cluster, _ in self.cloudhsm.records.scan(CLUSTER):
+            authorize(self.cloudhsm, call._replace(params={"ClusterId": cluster}, place=place))
 
     def strictness(self, cluster: str | None = None) -> Strictness:
         """Return the strict mode of the server, or of a cluster, which may be stricter."""

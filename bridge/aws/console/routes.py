@@ -19,6 +19,7 @@ from bridge.aws.console import audit_log, backups, clusters, kms, metrics, repor
 from bridge.aws.console.assets import send_file
 from bridge.aws.console.cluster_names import cluster_origins
 from bridge.aws.console.one_time_links import PATH, redeem
+from bridge.aws.console.other_regions import LIST_PATHS, other_regions
 from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, for_display, redirect, render, with_form_fields
 from bridge.aws.console.sessions import Sessions
@@ -168,6 +169,8 @@ class Console:
         if visit and _has_valid_token(visit) and visit.field("region") in regions():
             visit.session.log_out()  # policies are checked for the selected region
             visit.session.region = visit.field("region")
+            if visit.field("list") in LIST_PATHS:
+                return redirect(visit.field("list"))
         return redirect("/")
 
 
@@ -208,11 +211,15 @@ def _render_page(page: Page, visit: Visit, failure: AwsError | None) -> Response
     template = "refused.html"
     content: dict[str, Any] = {"strictness": visit.strictness()}
     try:
+        if page.path in LIST_PATHS:
+            # First, because a user who is denied this region needs the others most.
+            content["other_regions"] = other_regions(visit)
+
         found = page.show(visit)
         if isinstance(found, Response):
             return found
         strictness = visit.strictness(visit.path_params.get("cluster"))
-        content = {**found, "section": _section_of(page), "strictness": strictness}
+        content |= {**found, "section": _section_of(page), "strictness": strictness}
         content["origins"] = cluster_origins(visit.homes)
         template = page.template
     except (AwsError, HsmError) as error:

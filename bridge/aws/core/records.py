@@ -195,6 +195,11 @@ class Records:
         """Return the records of a kind in all accounts and regions."""
         yield from _with_places(self._execute("SELECT account, region, name, content FROM records WHERE kind=?", kind))
 
+    def regions(self, kind: str, account: str) -> list[str]:
+        """Return the regions in which an account has records of a kind."""
+        rows = self._execute("SELECT DISTINCT region FROM records WHERE kind=? AND account=?", kind, account)
+        return [region for (region,) in rows]
+
     def due(self, kind: RecordKind[_Stored], now: float) -> Iterator[tuple[Place, str, _Stored]]:
         """Return the records of a kind whose ``_due`` has come, in all accounts and regions."""
         if self._first_due.get(kind, now) > now:

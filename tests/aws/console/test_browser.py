@@ -48,7 +48,7 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
 
     page.goto(served.run("console").strip())
     page.get_by_label("Region").select_option(REGION)
-    page.get_by_role("button", name="Go").click()
+    page.get_by_role("button", name="Go", exact=True).click()
     page.get_by_role("link", name="Create cluster").click()
     page.get_by_label("NON_FIPS").check()
     page.get_by_label("Name").fill("payments" * 32)
@@ -89,6 +89,12 @@ def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_p
     page.get_by_label("Alias").fill("payments" * 25)
     page.get_by_role("button", name="Create key").click()
     page.get_by_text("You created this key.").wait_for()
+    require_room(page)
+
+    page.get_by_label("Region").select_option("us-east-1")
+    page.get_by_role("button", name="Go", exact=True).click()
+    page.get_by_role("button", name=f"KMS keys in {REGION}").click()
+    page.get_by_text("payments" * 25).wait_for()
     require_room(page)
 
     page.goto(cluster)
