@@ -1,4 +1,4 @@
-"""``hsmbridge status``: the HSM in use, the state of its daemon, and the daemon's counters."""
+"""``hsmbridge status``: the HSM in use, the other clusters, and the daemon's state and counters."""
 
 from __future__ import annotations
 
@@ -16,8 +16,10 @@ from bridge.cli.session.cluster_addresses import has_only_a_socket
 from bridge.cli.session.cluster_home import warn_of_lost_cluster
 from bridge.cli.session.envelope import print_envelope
 from bridge.cli.session.explanation import hsms_in_use, sentences
+from bridge.cli.session.known_clusters import KnownCluster, cluster_in, known_clusters, outer_home
 from bridge.cli.session.selection import daemon_home, hsm_options
 from bridge.cli.terminal.help import environment
+from bridge.cluster.cluster_lookup import clusters_from_environment
 from bridge.engine import HsmError
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.locate.default_hsm import default_hsm
@@ -52,6 +54,8 @@ _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}
 def status(context: click.Context, kind: str | None, timeout: float) -> None:
     """Show which HSM commands and programs use, whether its daemon runs, and the daemon's counters.
 
+    It also lists the clusters, with their IDs for --cluster-id and their regions in `hsmbridge aws`.
+
     The exit code is 0 if the daemon answers, 1 if it runs but does not answer, and 3 if it does not run.
 
     For Prometheus, run the third command below every minute, and let node_exporter's textfile collector read the file.
@@ -73,7 +77,8 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
 
     if kind == "json":
         production = {note.field: note.value for note in _production_notes(home)}
-        print_envelope(_json(daemon) | {"uses": hsms_in_use()} | production)
+        clusters = [_cluster_json(cluster) for cluster in _clusters(home)]
+        print_envelope(_json(daemon) | {"uses": hsms_in_use(), "clusters": clusters} | production)
     elif kind == "prometheus":
         from bridge.server.prometheus import exposition  # slow to load
 
@@ -81,7 +86,8 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
     else:
         warn_of_lost_cluster()
         notes = [note.sentence for note in _production_notes(home)]
-        for line in (*sentences(hsms_in_use()), *notes, *_explain_daemon(home), *_text_lines(daemon)):
+        daemon_lines = [*_explain_daemon(home), *_text_lines(daemon)]
+        for line in (*sentences(hsms_in_use()), *notes, *daemon_lines, *_cluster_lines(home)):
             click.echo(printable(line))
 
     context.exit(_EXIT_CODES[daemon.state])
@@ -115,6 +121,34 @@ def _production_notes(home: Path) -> Iterator[_Note]:
         verdict = report_of(uses)["verdict"]
         sentence = f"{VERDICTS[verdict]} `hsmbridge report{options_for_hsm(home)}` has the details."
         yield _Note("production", verdict, sentence)
+
+
+def _clusters(home: Path) -> list[KnownCluster]:
+    """Return the clusters of a home, and those that ``$HSMBRIDGE_CLUSTERS`` names."""
+    found = {cluster.identifier: cluster for cluster in known_clusters(outer_home(home))}
+    with suppress(HsmError):
+        for identifier, folder in (clusters_from_environment() or {}).items():
+            known = cluster_in(folder) or KnownCluster(identifier, folder)
+            found[identifier] = known._replace(identifier=identifier)
+    return list(found.values())
+
+
+def _cluster_json(cluster: KnownCluster) -> dict[str, object]:
+    home = str(cluster.home) if cluster.home else None
+    return {"cluster-id": cluster.identifier, "region": cluster.region, "name": cluster.name, "home": home}
+
+
+def _cluster_lines(home: Path) -> Iterator[str]:
+    clusters = _clusters(home)
+    if clusters:
+        yield ""
+        yield "Clusters:"
+
+    for cluster in clusters:
+        line = f"  {cluster.identifier:19}  {cluster.region or 'no region yet':14}  {cluster.home or 'no HSM'}"
+        if cluster.name:
+            line += f"  ({cluster.name})"
+        yield line
 
 
 def _json(daemon: Status) -> dict[str, object]:

@@ -19,6 +19,7 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from bridge import __version__
+from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine.errors import HsmError
 from bridge.store.formats.records import SETTINGS_NAME
 from support.cli.command import answer, run
@@ -63,7 +64,8 @@ def stopped(home: Path) -> dict[str, object]:
     metrics = {"HsmKeysTokenOccupied": 0, "HsmUsersAvailable": 1020, "HsmUsersMax": 1024}
     used = f"the HSM in {home}, because no configuration file names another"
     uses = dict.fromkeys(("commands", "java-programs", "c-programs"), used)
-    return {"state": "stopped", "home": str(home), "metrics": metrics, "uses": uses}
+    clusters = [{"cluster-id": cluster_identifier(home), "region": None, "name": None, "home": str(home)}]
+    return {"state": "stopped", "home": str(home), "metrics": metrics, "uses": uses, "clusters": clusters}
 
 
 def samples(text: str) -> Samples:
@@ -145,7 +147,7 @@ def test_without_a_daemon_the_exit_code_is_three(home):
     assert {name for name, _ in found} == {
         f"hsmbridge_hsm_{n}" for n in ("keys_token_occupied", "users_available", "users_max")
     }
-    uses, daemon = status_text(home, STOPPED).splitlines()
+    uses, daemon = status_text(home, STOPPED).splitlines()[:2]
     assert daemon == f"The daemon of {home} does not run: `hsmbridge serve --home {home}` starts it."
     assert uses.startswith(f"Commands, Java programs and C programs use the HSM in {home}, because no ")
 
