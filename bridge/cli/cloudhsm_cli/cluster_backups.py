@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import secrets
+from collections.abc import Iterator
 from contextlib import closing
 from functools import cache, partial
 from pathlib import Path
@@ -13,6 +14,7 @@ import click
 from bridge.cli.cloudhsm_cli.cluster_hsms import chosen_home, new_home
 from bridge.cli.cloudhsm_cli.command_classes import HomeCommand
 from bridge.cli.session.explanation import warn_if_hsm_changes
+from bridge.cli.session.known_clusters import cluster_in, outer_home
 from bridge.cli.session.login import open_cluster
 from bridge.cli.session.login_file import write_command
 from bridge.cli.session.new_home import new_passphrase, passphrase_option
@@ -24,9 +26,10 @@ from bridge.cli.terminal.progress import exit_on_signals, progress_line
 from bridge.cluster import Cluster, backups
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.profiles import HsmType, Mode
+from bridge.quoting import printable
 from bridge.store import require_no_home
 from bridge.store.backup import MAX_BYTES, Backup, seal, unseal
-from bridge.store.disk.layout import MASTER_KEY
+from bridge.store.disk.layout import MASTER_KEY, option_for_home
 from bridge.store.disk.private_files import require_private
 from bridge.store.home.master_key import needs_passphrase
 from bridge.text import strip_bom_and_newline
@@ -41,7 +44,8 @@ _ENVIRONMENT = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", _PASSPHRASE
 def backup(file: Path, key_file: Path | None) -> dict[str, object]:
     """Back up the running cluster to FILE. An existing file is replaced.
 
-    It holds all users, keys, policies and certificates, and is encrypted with a passphrase.
+    It holds all users, keys, policies and certificates, and is encrypted with a passphrase. AWS's API and the console
+    do not list it: they show only the automatic backups of `hsmbridge aws`.
 
     Example:
       hsmbridge cluster backup monday.backup
@@ -58,7 +62,25 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
     with open_cluster(home) as cluster, exit_on_signals(), progress_line() as progress:
         snapshot = backups.take(cluster)
         write(file, seal(snapshot, passphrase, progress), private=True)
+
+    for line in _explain_backup(file, home):
+        click.echo(f"hsmbridge: {printable(line)}", err=True)
     return {"backup": str(file), **_backup_json(snapshot)}
+
+
+def _explain_backup(file: Path, home: Path) -> Iterator[str]:
+    """Say where a backup is, and how to get one that AWS's API lists."""
+    yield f"The backup is the file {file.absolute()}. AWS's API and the console list only automatic backups."
+
+    option = option_for_home(outer_home(home))
+    cluster = cluster_in(home)
+    if cluster is None or cluster.region is None:
+        yield f"To get one, start the API with `hsmbridge aws{option}`. It backs up an active cluster at once."
+    else:
+        yield (
+            f"An active cluster gets one each day. To get the next one in {cluster.region} now, run "
+            f"`hsmbridge aws move-clock 1d{option}`. That also ages all backups and KMS keys, and cannot be undone."
+        )
 
 
 @click.command("restore", cls=HomeCommand, epilog=_ENVIRONMENT)
