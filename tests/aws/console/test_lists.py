@@ -63,3 +63,11 @@ def test_kms_pages_leave_out_denied_tags_and_aliases(customer):
 
     assert f"{key} Enabled" in visitor.read("/kms")
     assert "You may not view this key's aliases. You may not view this key's tags." in visitor.read(f"/kms/{key}")
+
+
+def test_subnets_show_their_name(customer, visitor):
+    ec2 = customer.client("ec2")
+    subnet = ec2.describe_subnets()["Subnets"][0]["SubnetId"]
+    ec2.create_tags(Resources=[subnet], Tags=tag_list({"Name": "private-a"}))
+
+    assert f"{subnet} private-a" in visitor.read("/create")
