@@ -286,6 +286,8 @@ def get_build_hook() -> type[BuildHookInterface[Any]]:
                 build_data["pure_python"] = False
                 build_data["tag"] = f"py3-none-{_platform()}"
 
+            build_data["force_include_editable"] = {"java/editable.pth": "hsmbridge.pth"}
+
     return JarHook
 
 

@@ -10,8 +10,8 @@ from support.machine import Machine
 def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
     """Run tests and return pytest's output. They must leave nothing in the temporary folder."""
     (folder / "test_it.py").write_text(tests)
-    # Hypothesis takes half a second to load. The warning concerns only editable installations.
-    quiet = ["-p", "no:cacheprovider", "-p", "no:hypothesispytest", "-W", "ignore:Module already imported"]
+    # Hypothesis takes half a second to load.
+    quiet = ["-p", "no:cacheprovider", "-p", "no:hypothesispytest"]
     command = [sys.executable, "-m", "pytest", *quiet, f"--basetemp={folder / 'pytest'}", *options]
     ran = subprocess.run(command, cwd=folder, env=machine.environment, capture_output=True, text=True)
     assert ran.stderr == ""

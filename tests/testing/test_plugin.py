@@ -188,7 +188,7 @@ def test_an_aws_whose_process_was_killed_says_so():
 
 def test_the_plugin_loads_nothing_unless_it_is_used(machine, tmp_path):
     machine.environment["HSMBRIDGE_REPORT"] = str(tmp_path / "report.json")
-    output = run(machine, tmp_path, UNUSED, "--cloudhsm-mode=fips")
+    output = run(machine, tmp_path, UNUSED, "--cloudhsm-mode=fips", "-Werror")
     assert " 1 passed in " in output
     assert "= hsmbridge =" not in output
     assert not (tmp_path / "report.json").exists()
