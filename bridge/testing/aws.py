@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 from bridge.store.home.accepted_findings import set_accepted
 
@@ -46,7 +47,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
     """An empty AWS in its own process, which ends with the ``with`` block or with this process.
 
     Attributes:
-        url, variables: the address of all services, and the environment variables for AWS's clients.
+        url: the address of all services.
         access_key, secret_key: of an administrator. An account number also works as that account's access key.
         shape: the :class:`Shape` of new clusters. Its strictness and its twin's KMS keys apply from the next reset.
         uses: the observations as the report's JSON has them, up to the last reset.
@@ -73,13 +74,18 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         """Ask for the address and the variables. A twin's KMS keys decide the region."""
         response = self._send("url")
         self.url: str = response["url"]
-        self.variables: Mapping[str, str] = response["variables"]
+        self._variables: Mapping[str, str] = response["variables"]
         self.access_key = self.variables["AWS_ACCESS_KEY_ID"]
         self.secret_key = self.variables["AWS_SECRET_ACCESS_KEY"]
 
         if self.region != self.variables["AWS_REGION"]:
             self.region = self.variables["AWS_REGION"]
             vars(self).pop("session", None)
+
+    @property
+    def variables(self) -> Mapping[str, str]:
+        """The environment variables that lead AWS's clients here, past any proxy."""
+        return {**self._variables, **_no_proxy_variables(urlsplit(self.url).hostname or "")}
 
     def _send(self, request: str, **shape: Any) -> Any:
         for name, given in (self.shape | shape).items():
@@ -148,7 +154,9 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
 
     def client(self, service: str) -> Any:
         """Return a boto3 client for this endpoint, regardless of the environment."""
-        return self.session.client(service, endpoint_url=self.url)
+        from botocore.config import Config
+
+        return self.session.client(service, endpoint_url=self.url, config=Config(proxies={}))
 
     def close(self) -> None:
         """Stop the process."""
@@ -156,3 +164,15 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+
+def _no_proxy_variables(host: str) -> dict[str, str]:
+    """Add a host to both spellings of the variable: clients differ in which one they prefer."""
+    variables = {}
+    for name in ("no_proxy", "NO_PROXY"):
+        hosts = os.environ.get(name) or os.environ.get(name.swapcase()) or host
+        # A star means all hosts only if it stands alone.
+        if hosts != "*" and host not in hosts.split(","):
+            hosts += f",{host}"
+        variables[name] = hosts
+    return variables

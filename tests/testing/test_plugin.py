@@ -103,8 +103,17 @@ def test_a_cluster_is_there_in_one_call(aws_endpoint):
     subprocess.run(made, env=os.environ | cluster.variables, check=True)
 
 
+def test_only_the_endpoint_bypasses_the_proxy(aws_endpoint, monkeypatch):
+    assert os.environ["no_proxy"] == os.environ["NO_PROXY"] == "intranet,127.0.0.1"
+    monkeypatch.setenv("no_proxy", "*")
+    assert aws_endpoint.variables["no_proxy"] == "*"
+    monkeypatch.setenv("no_proxy", "intranet")
+    assert aws_endpoint.client("kms").list_keys()["Keys"] == []
+
+
 def test_no_trace():
     assert "AWS_ENDPOINT_URL_KMS" not in os.environ
+    assert os.environ["NO_PROXY"] == "intranet"
 """
 
 SHAPES = """
@@ -169,10 +178,13 @@ def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine, tmp_
     assert [each["row"] for each in objections if EXAMPLE.name in str(each["places"])] == []
 
 
-def test_each_test_has_an_empty_aws(machine, tmp_path):
+def test_each_test_has_an_empty_aws_also_behind_a_proxy(machine, tmp_path):
+    for name in ("http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"):
+        machine.environment[name] = "http://127.0.0.1:9"
+    machine.environment["NO_PROXY"] = "intranet"
     machine.environment["HSMBRIDGE_REPORT_VERBOSE"] = "true"
     output = run(machine, tmp_path, AWS)
-    assert " 5 passed in " in output, output
+    assert " 6 passed in " in output, output
     assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in output
     assert "test-login" not in output
 
