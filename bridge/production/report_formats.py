@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from typing import NamedTuple
 
 from bridge.engine.findings.observations import (
     SET_UP,
@@ -29,16 +30,32 @@ _MAX_SHOWN = 3
 _MAX_KINDS = 4
 
 
+class Spelling(NamedTuple):
+    """How the reader of a report gives its options; by default to ``hsmbridge report``.
+
+    Attributes:
+        expect: what to do about an expected refusal, with ``{}`` for its name.
+        reword: adapts the remedy of a finding.
+    """
+
+    verbose: str = "--verbose"
+    rate: str = "--rate or HSMBRIDGE_RATE"
+    expect: str = 'add `--expect "{}=REASON"` to the check'
+    reword: Callable[[str], str] = str
+
+
+_OF_COMMAND = Spelling()
+
+
 def lines(
-    report: Report, *, verbose: bool = False, how_to_ask: str = "--verbose", explained: Collection[str] = ()
+    report: Report, *, verbose: bool = False, spelling: Spelling = _OF_COMMAND, explained: Collection[str] = ()
 ) -> Iterator[str]:
     """Return the report as lines of text: at most six if it has no finding about the program, unless ``verbose``.
 
     Args:
-        how_to_ask: what the reader types for the verbose form.
         explained: the findings whose remedy the reader has seen in a failed test.
     """
-    return map(printable, _lines(report, verbose, how_to_ask, explained))
+    return map(printable, _lines(report, verbose, spelling, explained))
 
 
 def shown_findings(report: Report, *, verbose: bool) -> dict[str, list[Finding]]:
@@ -91,7 +108,7 @@ def _failure_lines(findings: Sequence[Finding], test: str) -> Iterator[str]:
             yield f"  There are {len(places) - _MAX_SHOWN} more places."
 
 
-def _lines(report: Report, verbose: bool, how_to_ask: str, explained: Collection[str]) -> Iterator[str]:
+def _lines(report: Report, verbose: bool, spelling: Spelling, explained: Collection[str]) -> Iterator[str]:
     yield f"hsmbridge: {VERDICTS[report['verdict']]}"
 
     if report["verdict"] == "passes":
@@ -99,8 +116,8 @@ def _lines(report: Report, verbose: bool, how_to_ask: str, explained: Collection
 
     shown = shown_findings(report, verbose=verbose)
     if verbose or any(report[section] for section in ("deprecated", *SETTLED_SECTIONS)) or any(shown.values()):
-        yield from _findings(report, shown, explained)
-        yield from _operations(report)
+        yield from _findings(report, shown, spelling, explained)
+        yield from _operations(report, spelling)
         yield ""
     elif report["verdict"] not in ("empty", "unfinished"):
         yield from _summary(report)
@@ -110,9 +127,9 @@ def _lines(report: Report, verbose: bool, how_to_ask: str, explained: Collection
     if verbose:
         yield "`hsmbridge report --table` prints all that hsmbridge can find."
     elif set_up := [each["row"] for each in report["notes"] if each["row"] in ABOUT_THE_SET_UP]:
-        yield f"  {how_to_ask} adds what describes this machine, and the notes {', '.join(set_up)}."
+        yield f"  Use {spelling.verbose} for more notes, such as {', '.join(set_up)}."
     else:
-        yield f"  {how_to_ask} adds what describes this machine."
+        yield f"  Use {spelling.verbose} for more notes."
 
 
 def _summary(report: Report) -> Iterator[str]:
@@ -142,9 +159,9 @@ def _tested(report: Report) -> str:
     return f"Tested on {kinds}."
 
 
-def how_to_expect(finding: Finding) -> str:
+def how_to_expect(finding: Finding, spelling: Spelling = _OF_COMMAND) -> str:
     """Return the sentence that says how to declare a refusal."""
-    return f'If the program is meant to meet this refusal, add `--expect "{finding["row"]}=REASON"` to the check.'
+    return f"If you expect this error, {spelling.expect.format(finding['row'])}."
 
 
 def why_settled(finding: Finding) -> str:
@@ -170,7 +187,9 @@ def needed_cluster(report: Report) -> str:
     return f"{text}, and {advised} HSMs to keep running while AWS replaces one"
 
 
-def _findings(report: Report, shown: dict[str, list[Finding]], explained: Collection[str]) -> Iterator[str]:
+def _findings(
+    report: Report, shown: dict[str, list[Finding]], spelling: Spelling, explained: Collection[str]
+) -> Iterator[str]:
     for section, title in SECTIONS.items():
         if shown[section] or section == "needs":
             yield from ("", title)
@@ -181,7 +200,7 @@ def _findings(report: Report, shown: dict[str, list[Finding]], explained: Collec
                 yield f"  {finding['row']}: the failed test has the remedy."
                 yield from _place_lines(finding["places"])
             else:
-                yield from _finding_lines(finding)
+                yield from _finding_lines(finding, spelling)
 
     for section, title in SETTLED_SECTIONS.items():
         if report[section]:
@@ -196,16 +215,16 @@ def _findings(report: Report, shown: dict[str, list[Finding]], explained: Collec
             yield f"  {each['row']}: {each['what']}."
 
 
-def _finding_lines(finding: Finding) -> Iterator[str]:
+def _finding_lines(finding: Finding, spelling: Spelling) -> Iterator[str]:
     evidence = finding["evidence"]
     if finding["source"]:
         evidence += f": {finding['source']}"
 
     yield f"  {finding['row']} ({evidence})"
-    yield from _wrap(f"{_use_sentence(finding)} AWS: {finding['at-aws']}. {finding['remedy']}.")
+    yield from _wrap(f"{_use_sentence(finding)} AWS: {finding['at-aws']}. {spelling.reword(finding['remedy'])}.")
     yield from _place_lines(finding["places"])
     if finding["refusals"]:
-        yield f"    {how_to_expect(finding)}"
+        yield f"    {how_to_expect(finding, spelling)}"
 
 
 def _place_lines(places: Sequence[str]) -> Iterator[str]:
@@ -214,7 +233,7 @@ def _place_lines(places: Sequence[str]) -> Iterator[str]:
         yield f"    and at {len(places) - _MAX_SHOWN} more places"
 
 
-def _operations(report: Report) -> Iterator[str]:
+def _operations(report: Report, spelling: Spelling) -> Iterator[str]:
     if not report["operations"]:
         return
 
@@ -224,12 +243,12 @@ def _operations(report: Report) -> Iterator[str]:
         if "hsms" in each:
             line += f"{_number_of_hsms(each['hsms'])} ({each['evidence']})"
         yield line.rstrip()
-    yield from _wrap(_size_advice(report), "  ")
+    yield from _wrap(_size_advice(report, spelling), "  ")
 
 
-def _size_advice(report: Report) -> str:
+def _size_advice(report: Report, spelling: Spelling) -> str:
     if report["rate"] is None:
-        return "Name production's requests a second (--rate or HSMBRIDGE_RATE) to learn how many HSMs they take."
+        return f"Name production's requests a second ({spelling.rate}) to learn how many HSMs they take."
     if report["hsms"] is None:
         return rate_sentence(report)
 

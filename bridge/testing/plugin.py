@@ -209,8 +209,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
             # xfail expects an error of the test itself.
             report.outcome = "failed"
             del report.wasxfail
-        if findings and report.failed and not is_only_error:
-            _add_findings(report, findings)
+        if report.failed and not is_only_error:
+            _explain_failure(report, call, findings)
 
     item.stash[_RAISED] = ""
     if call.when == "teardown":
@@ -223,12 +223,22 @@ def _has_given_up(report: pytest.TestReport, call: pytest.CallInfo[None]) -> boo
     return has_called_xfail or (report.skipped and not hasattr(report, "wasxfail"))
 
 
-def _add_findings(report: pytest.TestReport, findings: str) -> None:
+def _explain_failure(report: pytest.TestReport, call: pytest.CallInfo[None], findings: str) -> None:
+    """Add the findings to a test's own error, and the options that help."""
+    from bridge.testing.pytest_remedies import advice_after
+
+    lines = findings.splitlines()
+    if call.excinfo is not None:
+        lines += [line for line in advice_after(call.excinfo.value) if line not in lines]
+    text = "\n".join(lines)
+    if not text:
+        return
+
     add_section = getattr(report.longrepr, "addsection", None)  # only a traceback has it
     if add_section is not None:
-        add_section("hsmbridge", findings)
+        add_section("hsmbridge", text)
     else:
-        report.longrepr = f"{report.longrepr}\n\n{findings}"
+        report.longrepr = f"{report.longrepr}\n\n{text}"
 
 
 def _name_of(item: pytest.Item) -> str:
@@ -297,6 +307,7 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     if _OBSERVED not in config.stash and _HAS_MARKED not in config.stash:
         return
 
+    from bridge.testing.pytest_remedies import SPELLING, for_pytest
     from bridge.testing.run_report import STOPPED_PYTEST
 
     is_cut_short = exitstatus in (
@@ -311,10 +322,10 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
     if not is_finished and _CRASHED not in config.stash:
         part.runner = STOPPED_PYTEST
     _add_tests(config, part)
-    text = part.publish(is_finished=is_finished)
+    text = part.publish(is_finished=is_finished, spelling=SPELLING)
 
     twins = config.stash.setdefault(_TWINS, [])
-    text = "".join(dict.fromkeys(twins)) + text
+    text = for_pytest("".join(dict.fromkeys(twins))) + text
     terminal = config.pluginmanager.get_plugin("terminalreporter")
     if text and terminal:
         terminal.write("\n")

@@ -14,6 +14,7 @@ from bridge.production.judge import FailOn
 from bridge.properties.reading import read_properties
 from bridge.quoting import one_of
 from bridge.testing.checks import Trial
+from bridge.testing.pytest_remedies import advice_on_switches, for_pytest
 
 
 class Policy:
@@ -79,8 +80,8 @@ def new_findings(trial: Trial) -> str:
     if failure is None:
         return ""
 
-    lines = [failure.text, ""]
+    lines = [for_pytest(failure.text), "", *advice_on_switches(failure.text)]
     if failure.refusals:
-        lines.append(f"If the test is meant to meet the refusal, expect it: {_marker('expect', failure.refusals)}")
+        lines.append(f"If you expect this error, add: {_marker('expect', failure.refusals)}")
     lines.append(f"If it does no harm, accept it: {_marker('accept', failure.names)}")
     return "\n".join(lines)

@@ -25,12 +25,14 @@ from bridge.production.report_file import (
     still_valid,
     update_report_file,
 )
-from bridge.production.report_formats import VERBOSE, lines
+from bridge.production.report_formats import VERBOSE, Spelling, lines
 from bridge.text import TRUE_WORDS, absolute_path, setting
 
 PYTEST = "pytest"
 STOPPED_PYTEST = "a pytest that has not run all tests"
 """It has lost no observation, unlike one that is killed, so a later pytest can finish the run."""
+
+IN_TESTS = Spelling(verbose=f"{VERBOSE}=true", rate="HSMBRIDGE_RATE")
 
 _CHOSEN_BY_FIXTURES = frozenset({"test-login", "no-configuration"})
 _PLACED_IN_TESTS = FINDINGS.keys() - {"other-system", "other-jdk"}
@@ -59,10 +61,10 @@ def build_report(observations: Counter[Observation], rate: int | None = None) ->
     return {**report_of(observations, rate), "uses": observations_as_json(observations)}
 
 
-def report_lines(report: dict[str, Any], explained: Collection[str] = ()) -> list[str]:
+def report_lines(report: dict[str, Any], explained: Collection[str] = (), spelling: Spelling = IN_TESTS) -> list[str]:
     """Return a report as text, in the form that the environment asks for; see :func:`lines` for ``explained``."""
     verbose = setting(VERBOSE).strip().lower() in TRUE_WORDS
-    return list(lines(report, verbose=verbose, how_to_ask=f"{VERBOSE}=true", explained=explained))
+    return list(lines(report, verbose=verbose, spelling=spelling, explained=explained))
 
 
 class RunReport:
@@ -104,12 +106,17 @@ class RunReport:
         self._tests[test].update(observations)
 
     def publish(
-        self, of_open: Counter[Observation] | None = None, *, is_finished: bool = True, explained: Collection[str] = ()
+        self,
+        of_open: Counter[Observation] | None = None,
+        *,
+        is_finished: bool = True,
+        explained: Collection[str] = (),
+        spelling: Spelling = IN_TESTS,
     ) -> str:
         """Return the report as text, and add it to the file. ``of_open`` is what the remaining HSMs have observed."""
         observations = self._observations + Counter(of_open)
         rate = _parse_rate(self._rate)
-        text = report_lines(report_of(observations, rate), explained) if observations else []
+        text = report_lines(report_of(observations, rate), explained, spelling) if observations else []
         if self._rate and rate is None:
             text.append(f"The rate {self._rate!r} is left out: give the requests per second as a whole number above 0.")
 

@@ -43,7 +43,7 @@ def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.Comple
 def assert_only_reports(ran: subprocess.CompletedProcess[str]) -> None:
     """Assert that a program succeeded, with only one report on its standard error."""
     assert ran.returncode == 0, ran
-    assert re.fullmatch(r"hsmbridge: [^\n]*\n(.*adds what describes this machine.*\n)?", ran.stderr, re.DOTALL), ran
+    assert re.fullmatch(r"hsmbridge: [^\n]*\n(.*for more notes.*\n)?", ran.stderr, re.DOTALL), ran
     assert ran.stderr.count("hsmbridge: ") == 1
 
 

@@ -129,8 +129,7 @@ public record Failure(String text, List<String> names, List<String> refusals, Li
   private Optional<String> declarationFor(String name, List<Form> forms, Throwable thrown) {
     boolean isRefused = refusals.contains(name);
     if (isRefused && thrown == null) {
-      String condition =
-          "the program is meant to meet this refusal, as a probe or a negative test is";
+      String condition = "you expect this error, as in a probe or a negative test";
       return Optional.of(advice(condition, forms, each -> each.expect.formatted(name)));
     }
 

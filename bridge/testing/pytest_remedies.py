@@ -1,0 +1,69 @@
+"""Remedies in pytest's spelling. The engine's own name the options of the command ``hsmbridge``."""
+
+from __future__ import annotations
+
+import re
+import traceback
+
+from bridge.locate.rules import rule_list
+from bridge.testing.run_report import IN_TESTS
+
+_REPLACEMENTS = {
+    "`--mode`": "`--cloudhsm-mode`",
+    "`--hsm-type`": "`--cloudhsm-hsm-type`",
+    "`hsmbridge report --rate N`": "`--cloudhsm-rate=N`",
+    "`hsmbridge fault --slow 2`": "`cloudhsm.fault(slow=2)`",
+    # Each test has a new home, so there is nothing to clear.
+    "run `hsmbridge report --clear`, and test again": "test again",
+    "run `hsmbridge report --clear`": "test again",
+    "`hsmbridge.properties`": "the file of `--cloudhsm-properties`",
+}
+
+# The words of `JClass`, `JPackage`, jpype/imports.py and the JVM. The JVM's also follow a failed static initializer.
+_MISSING_CLASS = re.compile(
+    r"Class \S+ is not found|Java package '\S+' (has no attribute|not found)|Failed to import '\w+\."
+    r"|ClassNotFoundException|NoClassDefFoundError: \S+$",
+    re.MULTILINE,
+)
+_NO_JVM = re.compile(r"Java Virtual Machine is not running|Java package '\S+' without jvm")
+_NO_PROVIDER = re.compile(r"no such provider: CloudHSM$|CloudHSM not found", re.IGNORECASE | re.MULTILINE)
+
+
+def for_pytest(text: str) -> str:
+    """Replace the command's options in a remedy."""
+    for of_command, of_pytest in _REPLACEMENTS.items():
+        text = text.replace(of_command, of_pytest)
+    return text
+
+
+SPELLING = IN_TESTS._replace(rate="--cloudhsm-rate", expect='add `--cloudhsm-expect="{}=REASON"`', reword=for_pytest)
+
+
+def advice_on_switches(text: str) -> list[str]:
+    """Say how tests get the switches of AWS's client that a message names."""
+    components = ["pkcs11", "jce"] if "pkcs11" in text else ["jce", "pkcs11"]
+    lines: dict[str, str] = {}
+    for component in components:
+        for option in rule_list(f"switches.{component}"):
+            switch = f"--{option.replace('_', '-')}"
+            if switch.startswith(("--enable", "--disable")) and f"{switch}`" in text:
+                lines.setdefault(switch, f"configure-{component} = {switch}")
+
+    return [
+        f"If production has this switch, add `{line}` to the file of `--cloudhsm-properties`."
+        for line in lines.values()
+    ]
+
+
+def advice_after(error: BaseException) -> list[str]:
+    """Return the options or fixtures that help a test after its error."""
+    text = "".join(traceback.format_exception(error, limit=0))
+
+    if _MISSING_CLASS.search(text):
+        return [
+            "The JVM cannot find this class. Compile it, and name its folder or jar with "
+            "--cloudhsm-classpath=PATH, or with cloudhsm_classpath in the ini file."
+        ]
+    if _NO_JVM.search(text) or _NO_PROVIDER.search(text):
+        return ["For a JVM in which the provider is registered, give the test the fixture cloudhsm_provider."]
+    return advice_on_switches(text)
