@@ -13,10 +13,11 @@ import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError, ReturnCode
+from bridge.jvm.class_path import extend_class_path
 from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.java_options import expand_class_path
 from bridge.jvm.jdk import find_jdk, library, native_encoding, readable_locale, release
-from bridge.jvm.signals import disable_jvm_in_forks, handle_signals, refuse_lost_jvm
+from bridge.jvm.signals import disable_jvm_in_forks, handle_signals, jpype_loader, refuse_lost_jvm
 from bridge.locate.default_hsm import default_hsm
 from bridge.store import default_home
 
@@ -76,8 +77,8 @@ def start(
         clusters: homes by the identifier in a ``CloudHsmProviderConfig``; by default ``$HSMBRIDGE_CLUSTERS``.
 
     Raises:
-        HsmError: as :func:`bridge.store.open_home`; ``FUNCTION_FAILED`` if the jar is missing, or not on the class path
-            of a running JVM; ``ACTION_PROHIBITED`` if this process serves another HSM, user or clusters, or has lost
+        HsmError: as :func:`bridge.store.open_home`; ``FUNCTION_FAILED`` if the jar is missing, or a running JVM has
+            AWS's jar; ``ACTION_PROHIBITED`` if this process serves another HSM, user or clusters, or has lost
             its JVM by a fork or a shutdown; ``PIN_INCORRECT`` or ``PIN_LOCKED`` if the login is refused.
         NoJdk: if there is no JDK.
     """
@@ -98,6 +99,7 @@ def start(
     hsms = Clusters(main_cluster, homes, beside=beside)
 
     ensure_jvm(jvm_options, [str(entry) for entry in classpath])
+    prepare_jvm(classpath)
     provider = register(hsms, {}, first=False, system_login=user is None, home=named_home)
     if user is not None:
         try:
@@ -106,9 +108,6 @@ def start(
             jpype.JClass("java.security.Security").removeProvider(provider.getName())
             raise
 
-    jpype.JException.__reduce__ = _pickle_exception
-    atexit.unregister(_stop_cleaner)
-    atexit.register(_stop_cleaner)
     _running[:] = [_Running(folder.resolve(), user, clusters, hsms)]
     return provider
 
@@ -123,6 +122,28 @@ def stop() -> None:
         if jpype.isJVMStarted():
             jpype.JClass("java.security.Security").removeProvider("CloudHSM")
         running.hsms.close()
+
+
+def prepare_jvm(classpath: Sequence[Path | str]) -> None:
+    """Prepare the running JVM for the provider, whoever has started it, and add jars and folders.
+
+    Raises:
+        HsmError: ``FUNCTION_FAILED`` if the jar is missing, or AWS's jar comes before it.
+    """
+    extend_class_path([str(entry) for entry in (jar_path(), *classpath)])
+
+    # Not `JClass`, which would run the static initializer of AWS's class.
+    provider = jpype_loader().loadClass("com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider")
+    if not jpype_loader().loadClass("io.hsmbridge.software.OwnProvider").isAssignableFrom(provider):
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            "The JVM of this process has AWS's CloudHsmProvider, which would connect to a real cluster: "
+            "take AWS's jar off the class path of jpype.startJVM().",
+        )
+
+    jpype.JException.__reduce__ = _pickle_exception
+    atexit.unregister(_stop_cleaner)
+    atexit.register(_stop_cleaner)
 
 
 def _stop_cleaner() -> None:
@@ -253,17 +274,10 @@ def register(
     ``HostedProvider.register`` describes the flags.
 
     Raises:
-        HsmError: ``FUNCTION_FAILED`` if the JVM lacks the jar; the HSM's own code if it refuses the session or the
-            login; ``GENERAL_ERROR`` if the provider fails otherwise.
+        HsmError: the HSM's own code if it refuses the session or the login;
+            ``GENERAL_ERROR`` if the provider fails otherwise.
     """
-    try:
-        hosted = jpype.JClass("io.hsmbridge.launcher.HostedProvider")
-    except TypeError:
-        raise HsmError(
-            ReturnCode.FUNCTION_FAILED,
-            "A JVM was started in this process without the provider: call bridge.jvm.start() before any other "
-            f"code starts one, or start it with {jar_path()} on its class path.",
-        ) from None
+    hosted = jpype.JClass("io.hsmbridge.launcher.HostedProvider")
 
     # Imported here, because a module that names Java classes loads only while a JVM runs.
     from bridge.jvm.engine import JPypeHost

@@ -66,21 +66,35 @@ def _disable_jvm() -> None:
 
 
 def jpype_shutdown_hook() -> Any:
-    """Return JPype's shutdown hook, which is the newest one right after the JVM's start.
+    """Return JPype's shutdown hook.
 
     It interrupts the program's threads and disconnects Python while they, and the program's own hooks, may still use
     keys. Plain ``java`` does nothing of the kind.
     """
     hooks = private_value("java.lang.ApplicationShutdownHooks", "hooks").keySet()
-    return max(hooks, key=lambda thread: thread.getId())
+    threads = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
+
+    # The hook has no name. `JPypeContext.initialize` creates it right after this thread.
+    (queue,) = (thread for thread in threads if thread.getName() == "Python Reference Queue")
+    later = [hook for hook in hooks if hook.getId() > queue.getId()]
+    return min(later, key=lambda hook: hook.getId())
+
+
+def jpype_loader() -> Any:
+    """Return JPype's class loader, also within a function of ``jpype.onJVMStart``."""
+    return jpype.JClass("org.jpype.JPypeContext").getInstance().getClassLoader()
+
+
+def open_to_python(java_class: Any) -> None:
+    """Open a class's package to JPype's loader only, so that the program may do no more than with ``java``."""
+    callers = jpype_loader().getUnnamedModule()
+    jpype.JClass("jdk.internal.module.Modules").addOpens(java_class.getModule(), java_class.getPackageName(), callers)
 
 
 def private_value(owner: str, name: str) -> Any:
     """Return a private static field of one of the JDK's classes."""
     found = jpype.JClass("java.lang.Class").forName(owner)
-    # Opened to JPype's loader only, so that the program may do no more than with `java`.
-    callers = jpype._jpype.JPypeClassLoader.getUnnamedModule()
-    jpype.JClass("jdk.internal.module.Modules").addOpens(found.getModule(), found.getPackageName(), callers)
+    open_to_python(found)
     field = found.getDeclaredField(name)
     field.setAccessible(True)
     return field.get(None)
@@ -89,7 +103,12 @@ def private_value(owner: str, name: str) -> Any:
 def handle_signals() -> None:
     """Handle Ctrl-C and SIGTERM in Python, also while the main thread waits in Java; no effect in other threads."""
     if threading.current_thread() is threading.main_thread():
-        _Signals()
+        _install_handlers()
+
+
+@functools.cache
+def _install_handlers() -> None:
+    _Signals()
 
 
 def _is_python_exiting(frame: FrameType | None = None) -> bool:

@@ -1,6 +1,10 @@
 """``bridge.jvm.start``: a JVM for Python programs."""
 
+import subprocess
+
 import pytest
+
+from bridge.jvm import find_jdk
 
 PRELUDE = """
 import json, logging, jpype, bridge.jvm
@@ -17,7 +21,6 @@ def start(**arguments):
     ("program", "expected"),
     [
         ("start(home='nowhere')", "TOKEN_NOT_PRESENT There is no HSM in "),
-        ("jpype.startJVM(); start()", "FUNCTION_FAILED A JVM was started in this process without the provider: call "),
         ("bridge.jvm.host._JAR /= 'missing'; start()", "FUNCTION_FAILED The provider's jar is missing at "),
         ("bridge.jvm.jdk._homes = list; start()", "NoJdk No JDK 17 or newer was found: set JAVA_HOME"),
     ],
@@ -28,9 +31,27 @@ def test_refused_start_names_the_cause(runner, program, expected):
     assert ran.stderr == ""
 
 
-def test_running_jvm_with_the_jar_gets_the_provider(runner):
-    ran = runner.python(PRELUDE + "jpype.startJVM(classpath=[str(bridge.jvm.jar_path())]); print(start().getName())")
+@pytest.mark.parametrize(
+    "own_start",
+    [
+        "jpype.startJVM()",
+        "jpype.startJVM(classpath=[bridge.jvm.jar_path()])",
+        "jpype.startJVM(); jpype.addClassPath(bridge.jvm.jar_path()); jpype.JClass('io.hsmbridge.hosted.InProcess')",
+    ],
+)
+def test_running_jvm_gets_the_provider(runner, own_start):
+    ran = runner.python(f"{PRELUDE}{own_start}; print(start().getName())")
     assert ran.stdout == "CloudHSM\n", ran.stderr
+
+
+def test_running_jvm_with_the_class_of_aws_is_refused(runner, tmp_path):
+    source = tmp_path / "CloudHsmProvider.java"
+    source.write_text("package com.amazonaws.cloudhsm.jce.provider; public class CloudHsmProvider {}")
+    subprocess.run([find_jdk() / "bin/javac", "-d", tmp_path, source], check=True)
+
+    ran = runner.python(f"{PRELUDE}jpype.startJVM(classpath=[{str(tmp_path)!r}]); start()")
+
+    assert "take AWS's jar off the class path" in ran.stdout
 
 
 def test_python_recurses_as_deeply_as_without_a_jvm(runner):
