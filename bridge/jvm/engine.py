@@ -126,6 +126,14 @@ class JPypeHost:
     def open(self, cluster: Any, requested: Any) -> int:
         """Open a session and return its number."""
         identifier = None if cluster is None else str(cluster)
+        number = next(self._numbers)
+        self._open_session(number, identifier, requested)
+        return number
+
+    def _open_session(self, number: int, identifier: str | None, requested: Any) -> None:
+        self._sessions[number] = self._new_context(identifier, requested)
+
+    def _new_context(self, identifier: str | None, requested: Any) -> RequestContext:
         found = self._clusters.find(identifier)
         options = {name: kind(requested[name]) for name, kind in RULES.items() if name in requested}
 
@@ -140,23 +148,24 @@ class JPypeHost:
         if rules.program is None:
             session.record_finding("older-client", "hsmbridge-jce")
 
-        number = next(self._numbers)
-        self._sessions[number] = RequestContext(session, os.fspath(found.home), names_threads="numbers" in requested)
-        return number
+        return RequestContext(session, os.fspath(found.home), names_threads="numbers" in requested)
 
     @java_method
     def ask(self, session: Any, request: Any) -> bytes:
         """Answer a request as the daemon does."""
-        served = self._sessions[int(session)]
         # A copy, because Java overwrites the frame.
         body = bytes(memoryview(request)[LENGTH_BYTES : request.limit()])
         number, method, arguments = decode_request(body)
-        if self._login:
-            self._login.before(method, served)
+        return self._answer(int(session), number, method, arguments)
 
-        answer, failed = execute(number, method, served, arguments)
+    def _answer(self, session: int, number: int, method: str, arguments: tuple[object, ...]) -> bytes:
+        context = self._sessions[session]
+        if self._login:
+            self._login.before(method, context)
+
+        answer, failed = execute(number, method, context, arguments)
         if method == "close" and not failed:
-            del self._sessions[int(session)]
+            del self._sessions[session]
         return answer
 
     @java_method

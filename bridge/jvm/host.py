@@ -5,7 +5,7 @@ from __future__ import annotations
 import atexit
 import locale
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -85,6 +85,12 @@ def start(
     refuse_lost_jvm()
     named_home = Path(home) if home else None
     folder = named_home or default_hsm().home
+    if user is None and loans and loans[-1].home == folder.resolve():
+        # The JVM has the variables of its start, and not those of this test.
+        user = os.environ.get("HSM_USER")
+        password = os.environ.get("HSM_PASSWORD")
+
+    _end_loan_without_provider()
     if jpype.isJVMStarted():
         provider = jpype.JClass("java.security.Security").getProvider("CloudHSM")
         if provider is not None:
@@ -99,6 +105,7 @@ def start(
     hsms = Clusters(main_cluster, homes, beside=beside)
 
     ensure_jvm(jvm_options, [str(entry) for entry in classpath])
+    _end_loan_without_provider()  # one may have begun with the JVM
     prepare_jvm(classpath)
     provider = register(hsms, {}, first=False, system_login=user is None, home=named_home)
     if user is not None:
@@ -108,7 +115,7 @@ def start(
             jpype.JClass("java.security.Security").removeProvider(provider.getName())
             raise
 
-    _running[:] = [_Running(folder.resolve(), user, clusters, hsms)]
+    _running[:] = [Served(folder.resolve(), user, clusters, hsms.close, is_named=named_home is not None)]
     return provider
 
 
@@ -117,11 +124,15 @@ def stop() -> None:
 
     The JVM stays, since a process cannot start a second one. Existing providers and keys stop working.
     """
+    if loans:
+        loans[-1].close()
+        return
+
     while _running:
         running = _running.pop()
         if jpype.isJVMStarted():
             jpype.JClass("java.security.Security").removeProvider("CloudHSM")
-        running.hsms.close()
+        running.close()
 
 
 def prepare_jvm(classpath: Sequence[Path | str]) -> None:
@@ -232,18 +243,34 @@ def _can_jdk_read(path: str) -> bool:
     return max(path) <= "\uffff" and _native(path).decode(native_encoding(), "surrogateescape") == path
 
 
-class _Running(NamedTuple):
+class Served(NamedTuple):
+    """What this process serves to its JVM. ``is_named`` is false for the default home."""
+
     home: Path
     user: str | None
     clusters: Mapping[str, Path | str] | None
-    hsms: Clusters
+    close: Callable[[], None]
+    is_named: bool = True
 
 
-_running: list[_Running] = []
+_running: list[Served] = []
+
+loans: list[Served] = []
+"""The test that has borrowed the JVM, if any. It has no user unless it has registered a provider."""
+
+
+def served() -> Served | None:
+    """Return what :func:`start` serves."""
+    return next(iter(_running), None)
+
+
+def _end_loan_without_provider() -> None:
+    if loans and loans[-1].user is None:
+        loans[-1].close()
 
 
 def _require_same(home: Path, user: str | None, clusters: Mapping[str, Path | str] | None) -> None:
-    for running in _running:
+    for running in loans or _running:
         if (home.resolve(), user or running.user) != (running.home, running.user):
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,

@@ -44,12 +44,20 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     admin_user = FIRST_ADMIN
 
     def __init__(
-        self, folder: Path | None = None, users: Mapping[str, str] | None = None, **shape: Unpack[Shape]
+        self,
+        folder: Path | None = None,
+        users: Mapping[str, str] | None = None,
+        *,
+        admin_password: str = "",
+        skipped_handles: int = 0,
+        **shape: Unpack[Shape],
     ) -> None:
         """Create the HSM inside ``folder``, by default in the system's temporary folder.
 
         Args:
             users: crypto users with their passwords, after those of the properties; the first one becomes ``user``.
+            admin_password: by default a random one.
+            skipped_handles: how many handles no new key gets.
 
         Raises:
             HsmError: ``ARGUMENTS_BAD`` for an unknown option or a wrong value; and as :func:`fill_home`.
@@ -58,7 +66,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         users = {**self.properties.logins, **(users or {})}
         password = secrets.token_hex(12)
         self.password = next(iter(users.values()), password)
-        self.admin_password = secrets.token_hex(12)
+        self.admin_password = admin_password or secrets.token_hex(12)
         self._open = ExitStack()
 
         try:
@@ -67,7 +75,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
             self.home = parent / parent.name
             make_private_folder(self.home)
 
-            filled = fill_home(self.home, shape, self.admin_password, password, users)
+            filled = fill_home(self.home, shape, self.admin_password, password, users, skipped_handles)
             self.user = filled.user
             self.twin_summary = filled.twin_summary
             self.checkpoints = self._open.enter_context(closing(filled.checkpoints))
@@ -83,6 +91,15 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, self.user, self.password.encode())
         return session
+
+    @property
+    def login_variables(self) -> dict[str, str]:
+        """The crypto user's variables. Java may still call ``login``, unless the file says that production has them."""
+        return {
+            "HSM_USER": self.user,
+            "HSM_PASSWORD": self.password,
+            "HSMBRIDGE_FIXTURE_USER": "" if self.properties.environment_login else self.user,
+        }
 
     @property
     def host(self) -> str:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import faulthandler
 import inspect
+import itertools
 import os
 import sys
 import time
 from collections.abc import Generator, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -23,7 +23,9 @@ from bridge.testing.pytest_settings import (
     configured,
     machine_variables,
     policy_of,
+    production_of,
     properties_file,
+    require_class_path,
     shape_of,
     without_traceback,
 )
@@ -36,14 +38,21 @@ if TYPE_CHECKING:
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.checks import Source, Trial
     from bridge.testing.hsm import TemporaryHsm
+    from bridge.testing.jvm_loan import JvmLoan
     from bridge.testing.pytest_findings import Policy
     from bridge.testing.run_report import RunReport
+
+pytest_plugins = ["bridge.testing.pytest_jvm"]
 
 # These would direct a test to the developer's own HSM.
 _UNSET = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
 
 _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 
+# With a file, Java's key objects can outlive their test, and must not stand for the keys of a later one.
+_SKIPPED_HANDLES = itertools.cycle(range(0, 1 << 30, 1 << 16))
+
+_LOAN: pytest.StashKey[JvmLoan] = pytest.StashKey()
 _TRIAL: pytest.StashKey[Trial] = pytest.StashKey()
 _RAISED = pytest.StashKey[str]()  # the findings for which the current phase of a test was failed
 _IN_CALL = pytest.StashKey[bool]()  # a report that is made meanwhile is that of a subtest
@@ -354,10 +363,13 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     """
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.hsm import JudgedHsm
+    from bridge.testing.jvm_loan import JvmLoan
 
     shape = shape_of(request)
+    production = production_of(shape)
+    skipped_handles = next(_SKIPPED_HANDLES) if production else 0
     with without_traceback(shape):
-        hsm = JudgedHsm(**shape)
+        hsm = JudgedHsm(skipped_handles=skipped_handles, **shape)
 
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
@@ -365,18 +377,21 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
         for name in _UNSET:
             environment.delenv(name, raising=False)
         environment.setenv("HSMBRIDGE_HOME", str(hsm.home))
-        environment.setenv("HSM_USER", hsm.user)
-        environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
         with without_traceback(shape):
             variables = machine_variables(request.config, hsm)
-        for name, path in variables.items():
-            environment.setenv(name, path)
+        for name, value in (hsm.login_variables | variables).items():
+            environment.setenv(name, value)
 
         policy = policy_of(request)
         set_accepted(hsm.home, policy.declarations.accepted)
-        with _judged(request, policy, hsm.observations):
+
+        is_marked = request.node.get_closest_marker("cloudhsm") is not None
+        loan = JvmLoan(hsm, production, class_path(request.config), is_marked=is_marked)
+        request.node.stash[_LOAN] = loan
+        with _judged(request, policy, hsm.observations), loan:
             yield hsm
+        del request.node.stash[_LOAN]
 
 
 @pytest.fixture(scope="session")
@@ -421,33 +436,24 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
 
 
 @pytest.fixture
-def cloudhsm_provider(pytestconfig: pytest.Config, cloudhsm: TemporaryHsm) -> Iterator[Any]:
+def cloudhsm_provider(request: pytest.FixtureRequest, cloudhsm: TemporaryHsm) -> Iterator[Any]:
     """The JCE provider of this test's ``cloudhsm``, logged in and registered as CloudHSM in a JVM of this process.
 
-    The JVM starts with the first test that needs it and serves all others; ``jpype.JClass`` reaches its classes,
+    Unless the project has started a JVM, the first such test does; ``jpype.JClass`` reaches its classes,
     and those of the setting ``cloudhsm_classpath``.
     """
-    from jpype import JClass
+    from bridge.testing.jvm_loan import JvmLoan
+    from bridge.testing.pytest_jvm import make_way_for_jvm
 
-    from bridge.client.machine_files import property_of
-    from bridge.jvm import start, stop
+    require_class_path(request.config)
+    make_way_for_jvm()
 
-    # It would mistake the JVM's own signals for crashes.
-    faulthandler.disable()
-    with pytest.MonkeyPatch.context() as environment:
-        # A JVM keeps the variables that it started with, and the next test has another login.
-        for name in ("HSM_USER", "HSM_PASSWORD"):
-            environment.delenv(name, raising=False)
-        provider = start(cloudhsm.home, cloudhsm.user, cloudhsm.password, classpath=class_path(pytestconfig))
-
-    # The JVM has the variables of the first test, so Java gets the system properties.
-    system = JClass("java.lang.System")
-    for name, path in cloudhsm.files.items():
-        system.setProperty(property_of(name), str(path))
-
-    try:
+    # A project may override the fixture `cloudhsm`, as with one HSM for all tests.
+    loan = request.node.stash.get(_LOAN, None) or JvmLoan(cloudhsm, "", class_path(request.config), is_marked=False)
+    with closing(loan):
+        with pytest.MonkeyPatch.context() as environment:
+            # A JVM keeps the variables that it started with, and the next test has another login.
+            for name in cloudhsm.login_variables:
+                environment.delenv(name, raising=False)
+            provider = loan.provider()
         yield provider
-    finally:
-        for name in cloudhsm.files:
-            system.clearProperty(property_of(name))
-        stop()

@@ -50,16 +50,19 @@ def properties_file(config: pytest.Config) -> Path | None:
 
 
 def class_path(config: pytest.Config) -> list[str]:
-    """Return the project's jars and folders. A missing one fails the test, because the JVM would ignore it."""
-    entries = [str(config.invocation_params.dir / path) for path in configured(config, "classpath")]
-    for entry in entries:
+    """Return the project's jars and folders."""
+    return [str(config.invocation_params.dir / path) for path in configured(config, "classpath")]
+
+
+def require_class_path(config: pytest.Config) -> None:
+    """Fail the test for a missing jar or folder, because the JVM would ignore it."""
+    for entry in class_path(config):
         if not os.path.exists(entry.removesuffix("*")):
             pytest.fail(
                 f"cloudhsm_classpath names {entry}, which does not exist. "
                 "Build your Java code first, and name each folder or jar separately.",
                 pytrace=False,
             )
-    return entries
 
 
 def shape_of(request: pytest.FixtureRequest) -> Any:
@@ -74,6 +77,13 @@ def shape_of(request: pytest.FixtureRequest) -> Any:
     if shape["properties"] and shape["as_aws"] in (None, ""):
         shape["as_aws"] = True  # as under JUnit
     return {name: value for name, value in shape.items() if name not in POLICY and value not in (None, "", [])}
+
+
+def production_of(shape: Any) -> str:
+    """Return a text that is equal for tests with the same file and twin, and so the same keys; empty without a file."""
+    if "properties" not in shape:
+        return ""
+    return f"{os.path.realpath(shape['properties'])} {shape.get('twin')}"
 
 
 def policy_of(request: pytest.FixtureRequest) -> Policy:

@@ -76,7 +76,9 @@ def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
     return plan, strictness
 
 
-def fill_home(home: Path, shape: Shape, admin_password: str, password: str, users: Mapping[str, str]) -> FilledHome:
+def fill_home(
+    home: Path, shape: Shape, admin_password: str, password: str, users: Mapping[str, str], skipped_handles: int
+) -> FilledHome:
     """Write a cluster of a shape into a folder.
 
     The passwords get a fast hash, so each must be random, or no secret.
@@ -101,7 +103,7 @@ def fill_home(home: Path, shape: Shape, admin_password: str, password: str, user
         return by_role.get(user.role)
 
     template = _template_of(shape, tuple(by_name), home / "template")
-    hsms = template.image.write(home, password_of, _with_new_identifier)
+    hsms = template.image.write(home, password_of, _with_new_identifier, skipped_handles)
 
     first = first_checkpoint(home, hsms)
     checkpoints = Checkpoints(home, first=first)

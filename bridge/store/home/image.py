@@ -19,7 +19,7 @@ from bridge.engine.model.users import User
 from bridge.engine.state.membership import Membership
 from bridge.engine.state.storage import Encoded, Masker
 from bridge.store.database.database import Database
-from bridge.store.database.ledger import read_hsm
+from bridge.store.database.ledger import read_hsm, reseal, update_hsm
 from bridge.store.database.records import Row
 from bridge.store.database.schema import INSERT
 from bridge.store.disk.errors import translate_errors
@@ -74,8 +74,10 @@ class HomeImage:
         database = (folder / DATABASE).read_bytes()
         return _HsmImage(database, content.generation, rows, users, content.membership)
 
-    def write(self, home: Path, passwords: Passwords, rename: Renaming) -> dict[Path, Snapshot]:
-        """Write a copy into an existing folder, and return its HSMs.
+    def write(
+        self, home: Path, passwords: Passwords, rename: Renaming, skipped_handles: int = 0
+    ) -> dict[Path, Snapshot]:
+        """Write a copy into an existing folder, and return its HSMs. Each leaves out that many handles for new keys.
 
         Raises:
             HsmError: as :func:`translate_errors`; the caller then removes the folder.
@@ -96,7 +98,7 @@ class HomeImage:
                 write_new(folder / DATABASE, hsm.database)
 
                 records = _own_records(hsm._replace(membership=membership), serial, masking, passwords)
-                own_rows = self._overwrite(folder, records, hsm.rows)
+                own_rows = self._overwrite(folder, records, hsm.rows, skipped_handles)
                 rows = ChainMap(own_rows, hsm.rows)
                 snapshots[folder] = Snapshot(hsm.generation, rows, membership or Membership())
 
@@ -105,11 +107,17 @@ class HomeImage:
                 write_new(home / name, self._files[name])
         return snapshots
 
-    def _overwrite(self, folder: Path, records: Iterator[Encoded], old: Mapping[bytes, Row]) -> dict[bytes, Row]:
+    def _overwrite(
+        self, folder: Path, records: Iterator[Encoded], old: Mapping[bytes, Row], skipped_handles: int
+    ) -> dict[bytes, Row]:
         """Replace the content of records, and return their rows. Their generations stay, and so the ledger does."""
         rows = {}
         with closing(Database(folder / DATABASE)) as database, database.write_transaction() as connection:
-            sealer = Sealer(self._master_key, read_hsm(connection, folder).home_id)
+            hsm = read_hsm(connection, folder)
+            sealer = Sealer(self._master_key, hsm.home_id)
+            if skipped_handles:
+                update_hsm(connection, reseal(folder, sealer, hsm, handles=skipped_handles))
+
             for name, readable, secret in records:
                 _, generation, _, _ = old[name]
                 sealed = sealer.seal(name, generation, readable, secret)

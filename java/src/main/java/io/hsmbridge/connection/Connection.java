@@ -49,6 +49,9 @@ public final class Connection {
   private volatile boolean ownLogin;
   private volatile boolean isForOwnProvider;
 
+  /** The user whom a test's fixture has logged in, until the program logs in or out; else null. */
+  private volatile String provisionalUser;
+
   /** The constructor of the provider, whose class is in a package above this one. */
   @FunctionalInterface
   public interface ProviderConstructor {
@@ -133,10 +136,10 @@ public final class Connection {
 
   /**
    * Lends the connection of a registered provider to the next new provider, so that both share one
-   * login.
+   * login. Returns the one that was lent before; both may be null.
    */
-  public static void lendToNextProvider(Connection connection) {
-    LENT.set(connection);
+  public static Connection lendToNextProvider(Connection connection) {
+    return LENT.getAndSet(connection);
   }
 
   /**
@@ -207,6 +210,7 @@ public final class Connection {
     jvmFindings = opened.jvmFindings;
     hasLimits = opened.hasLimits;
     systemUser = opened.systemUser;
+    provisionalUser = opened.provisionalUser;
     session = opened.session;
     Connections.add(this);
   }
@@ -343,6 +347,7 @@ public final class Connection {
     try (Credentials credentials = found.get()) {
       credentials.passTo(engine()::login);
       systemUser = credentials.user();
+      provisionalUser = credentials.isProvisional() ? systemUser : null;
       engine().readLoginFrom(Connection::passSystemCredentials);
       join(systemUser);
       credentials.finding().ifPresent(finding -> recordFinding(finding, ""));
@@ -376,7 +381,7 @@ public final class Connection {
     } catch (HsmException e) {
       throw ExceptionMapping.withCause(new LoginException(e.getMessage()), e);
     }
-    if (systemUser != null) {
+    if (systemUser != null && provisionalUser == null) {
       throw new IllegalStateException(
           "Explict login unavailable using system credentials."
               + Environments.current().adviceAfter(Problem.LOGIN_BESIDE_SYSTEM_LOGIN));
@@ -387,7 +392,9 @@ public final class Connection {
     String line = CallSite.current().line();
     boolean isRestart = Environments.current().isRestart("login " + line);
     try {
-      if (isRestart && new ExplicitLogin(credentials.user(), line).equals(explicitLogin)) {
+      if (provisionalUser != null) {
+        replaceProvisionalLogin(credentials, line);
+      } else if (isRestart && new ExplicitLogin(credentials.user(), line).equals(explicitLogin)) {
         verify(credentials);
       } else {
         loginOnce(credentials, line);
@@ -396,6 +403,30 @@ public final class Connection {
       // Also a login that the program repeats while it is logged in.
       observer.loggedIn(credentials.user());
     }
+  }
+
+  /** Lets the program's own login replace the one of {@link #loggedIn}. */
+  public synchronized void makeLoginProvisional() {
+    provisionalUser = explicitLogin.user();
+  }
+
+  /** The same user keeps the session keys. After a refusal, nobody is logged in. */
+  private void replaceProvisionalLogin(Credentials credentials, String line) throws LoginException {
+    if (!provisionalUser.equalsIgnoreCase(credentials.user())) {
+      logout();
+      loginOnce(credentials, line);
+      return;
+    }
+
+    try {
+      verify(credentials);
+    } catch (LoginException e) {
+      logout();
+      throw e;
+    }
+    provisionalUser = null;
+    systemUser = null;
+    explicitLogin = new ExplicitLogin(credentials.user(), line);
   }
 
   private void loginOnce(Credentials credentials, String line) throws LoginException {
@@ -443,6 +474,7 @@ public final class Connection {
     } catch (HsmException e) {
       throw ExceptionMapping.login(e);
     }
+    provisionalUser = null;
     systemUser = null;
     explicitLogin = null;
   }

@@ -19,6 +19,9 @@ public final class Credentials implements AutoCloseable {
   static final String USER = "HSM_USER";
   static final String PASSWORD = "HSM_PASSWORD";
 
+  /** Equals {@link #USER} if a test's fixture has set that, and production may not. */
+  private static final String FIXTURE_USER = "HSMBRIDGE_FIXTURE_USER";
+
   private final String user;
 
   /** In UTF-8; null if the JVM could not read all characters. */
@@ -27,14 +30,17 @@ public final class Credentials implements AutoCloseable {
   /** The finding that their source is, or null. */
   private final String finding;
 
-  private Credentials(String user, byte[] password, String finding) {
+  private final boolean isProvisional;
+
+  private Credentials(String user, byte[] password, String finding, boolean isProvisional) {
     this.user = user;
     this.password = password;
     this.finding = finding;
+    this.isProvisional = isProvisional;
   }
 
   Credentials(String user, char[] password) {
-    this(user, encode(password), null);
+    this(user, encode(password), null, false);
   }
 
   /**
@@ -64,7 +70,7 @@ public final class Credentials implements AutoCloseable {
   private static Optional<Credentials> ofFile(CredentialsFile file) {
     String finding = file.dependsOnEncoding() ? "credentials-not-latin1" : null;
     return of(file.asSaved()::getProperty)
-        .map(found -> new Credentials(found.user, found.password, finding));
+        .map(found -> new Credentials(found.user, found.password, finding, false));
   }
 
   private static Optional<Credentials> of(UnaryOperator<String> source) {
@@ -73,13 +79,16 @@ public final class Credentials implements AutoCloseable {
     if (user == null || user.isEmpty() || password == null || password.isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(new Credentials(Text.clean(user), password.toCharArray()));
+    boolean isProvisional = user.equals(source.apply(FIXTURE_USER));
+    return Optional.of(
+        new Credentials(Text.clean(user), encode(password.toCharArray()), null, isProvisional));
   }
 
   private Credentials orFromRawEnvironment() {
     return password != null
         ? this
-        : new Credentials(user, SystemText.bytes(PASSWORD, System.getenv(PASSWORD)), null);
+        : new Credentials(
+            user, SystemText.bytes(PASSWORD, System.getenv(PASSWORD)), null, isProvisional);
   }
 
   /** Splits {@code user:password} at the first colon; empty if there is none. */
@@ -114,6 +123,11 @@ public final class Credentials implements AutoCloseable {
 
   String user() {
     return user;
+  }
+
+  /** Returns whether the program's own login may replace one with these credentials. */
+  boolean isProvisional() {
+    return isProvisional;
   }
 
   Optional<String> finding() {

@@ -2,6 +2,7 @@ package io.hsmbridge.connection;
 
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.environment.OrdinaryEnvironment;
+import io.hsmbridge.run.PytestEnvironment;
 import io.hsmbridge.run.TestEnvironment;
 
 /** Chooses the {@link Environment}. No other class of the provider knows the test fixtures. */
@@ -21,6 +22,6 @@ public final class Environments {
 
   /** Returns the environment that was chosen last. This is quick. */
   public static Environment current() {
-    return TestEnvironment.ifFound().orElse(ORDINARY);
+    return PytestEnvironment.ifActive().or(TestEnvironment::ifFound).orElse(ORDINARY);
   }
 }

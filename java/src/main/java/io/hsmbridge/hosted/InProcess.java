@@ -74,6 +74,11 @@ public final class InProcess {
     instance = new InProcess(host);
   }
 
+  /** Brings back an earlier result of {@link #find}. */
+  public static void restore(InProcess earlier) {
+    instance = earlier;
+  }
+
   /** Returns the instance; null if no host started this JVM. */
   public static InProcess find() {
     return instance;

@@ -65,10 +65,13 @@ public final class Locator {
   public static Result find(ClusterConfig cluster, LogConfig logging, EmptyHomeRemedy ifEmpty)
       throws IOException, ProviderInitializationException {
     ClusterConfig wanted = cluster == null ? ClusterConfig.NONE : cluster;
-    if (isHosted()) {
-      return openHosted(wanted);
-    }
+    return isHosted() ? openHosted(wanted) : findOutsideHost(wanted, logging, ifEmpty);
+  }
 
+  /** Opens a session as {@link #find} does in a JVM that has no host. */
+  public static Result findOutsideHost(
+      ClusterConfig wanted, LogConfig logging, EmptyHomeRemedy ifEmpty)
+      throws IOException, ProviderInitializationException {
     // A test that has chosen its HSM in this JVM, as the fixtures do, gets it with every jar.
     Tree tree = Variables.CONFIG.isProperty() ? null : Tree.ofThisJar();
     if (tree != null) {

@@ -58,13 +58,18 @@ final class ProgramLogsIn extends TestEnvironment {
 
   @Override
   String adviceOnLogin(Problem problem) {
+    if (TestLocator.isBypassed()) {
+      return problem == Problem.WRONG_PASSWORD ? LACKS_USER : "";
+    }
+    return adviceOnFile(problem, variablesOfFile());
+  }
+
+  /** Returns the line of the file that helps, given the variables that the file stands for. */
+  static String adviceOnFile(Problem problem, Map<String, String> variables) {
     if (problem == Problem.WRONG_PASSWORD) {
       return LACKS_USER;
     }
-    if (TestLocator.isBypassed()) {
-      return "";
-    }
-    if (!variablesOfFile().isEmpty()) {
+    if (!variables.isEmpty()) {
       return problem == Problem.LOGIN_BESIDE_SYSTEM_LOGIN ? HAS_VARIABLES : "";
     }
     return problem == Problem.NO_LOGIN ? LACKS_VARIABLES : "";
