@@ -18,6 +18,7 @@ from bridge.testing.fixture_options import HELP
 from bridge.testing.pytest_settings import (
     INI_TYPES,
     OPTIONS,
+    OTHER_HSM,
     POLICY,
     class_path,
     configured,
@@ -42,10 +43,7 @@ if TYPE_CHECKING:
     from bridge.testing.pytest_findings import Policy
     from bridge.testing.run_report import RunReport
 
-pytest_plugins = ["bridge.testing.pytest_jvm"]
-
-# These would direct a test to the developer's own HSM.
-_UNSET = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
+pytest_plugins = ["bridge.testing.pytest_jvm", "bridge.testing.pytest_marker"]
 
 _RUN_NO_TESTS = ("collectonly", "help", "version", "markers", "cacheshow")
 
@@ -98,7 +96,7 @@ def pytest_configure(config: pytest.Config) -> None:
     Raises:
         pytest.UsageError: for a wrong level, a wrong accepted finding, or a mistake in hsmbridge.properties.
     """
-    config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *POLICY])}): options of the test's HSM")
+    config.addinivalue_line("markers", f"cloudhsm({', '.join([*HELP, *POLICY])}): give the test a new HSM")
     if any(configured(config, name) for name in (*POLICY, "properties")):
         from bridge.engine.errors import HsmError
         from bridge.testing.pytest_findings import Policy
@@ -364,21 +362,22 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.hsm import JudgedHsm
     from bridge.testing.jvm_loan import JvmLoan
+    from bridge.testing.pytest_marker import kept_logins
 
     shape = shape_of(request)
     production = production_of(shape)
     skipped_handles = next(_SKIPPED_HANDLES) if production else 0
-    with without_traceback(shape):
-        hsm = JudgedHsm(skipped_handles=skipped_handles, **shape)
+    with without_traceback():
+        hsm = JudgedHsm(skipped_handles=skipped_handles, **kept_logins(request, shape), **shape)
 
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
 
-        for name in _UNSET:
+        for name in OTHER_HSM:
             environment.delenv(name, raising=False)
         environment.setenv("HSMBRIDGE_HOME", str(hsm.home))
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
-        with without_traceback(shape):
+        with without_traceback():
             variables = machine_variables(request.config, hsm)
         for name, value in (hsm.login_variables | variables).items():
             environment.setenv(name, value)
@@ -406,11 +405,13 @@ def _aws_process() -> Iterator[AwsEndpoint]:
 def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> Iterator[AwsEndpoint]:
     """An empty AWS with CloudHSM and KMS. During the test, the AWS_* variables point only to it."""
     from bridge.production.report_file import observations_from_json
+    from bridge.testing.pytest_marker import give_marked_hsm
     from bridge.testing.run_report import observations_in
 
     def observations() -> Counter[Observation]:
         return observations_from_json(_aws_process.uses) + observations_in(_aws_process.home)
 
+    give_marked_hsm(request)
     policy = policy_of(request)
     _aws_process.let_pass(policy.declarations.accepted)
     shape = shape_of(request)
@@ -418,7 +419,7 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
     _aws_process.shape = shape
     _aws_process.uses = []
     if shape or before:
-        with without_traceback(shape):
+        with without_traceback():
             _aws_process.reset()
 
     with pytest.MonkeyPatch.context() as environment:

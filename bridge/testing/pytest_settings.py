@@ -28,6 +28,9 @@ OPTIONS = {
 INI_TYPES = {"twin": "paths", "classpath": "paths", "accept": "linelist", "expect": "linelist"}
 POLICY = ("fail_on", "accept", "expect")  # the marker's arguments that do not shape the HSM
 
+# These would direct a test to the developer's own HSM.
+OTHER_HSM = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
+
 
 def configured(config: pytest.Config, name: str) -> Any:
     """Return the value of an option, or else that of the ini file."""
@@ -105,15 +108,13 @@ def policy_of(request: pytest.FixtureRequest) -> Policy:
 
 
 @contextmanager
-def without_traceback(shape: Any) -> Iterator[None]:
-    """Fail a test for a mistake in its hsmbridge.properties. In a traceback, pytest would show the passwords."""
+def without_traceback() -> Iterator[None]:
+    """Fail a test for a mistake in its HSM's options. In a traceback, pytest would show the passwords."""
     from bridge.engine.errors import HsmError
 
     try:
         yield
-    except (HsmError, RuntimeError) as error:
-        if "properties" not in shape:
-            raise
+    except (HsmError, OSError, RuntimeError) as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 

@@ -1,0 +1,94 @@
+"""The part of the pytest plugin that gives a test its HSM for the marker alone."""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from typing import Any, TypedDict
+
+import pytest
+
+_CHOOSE_HSM = ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG", "HSMBRIDGE_ENDPOINT")
+_OWN_HSM = "The marker cloudhsm has given no HSM, because the project has chosen one with a variable"
+
+_OF_TERMINAL = pytest.StashKey[dict[str, str]]()
+_IS_ALONE = pytest.StashKey[bool]()  # the test has not asked for the fixture
+
+
+class Logins(TypedDict, total=False):
+    """Arguments of :class:`TemporaryHsm`."""
+
+    users: dict[str, str]
+    admin_password: str
+
+
+def _chosen_hsm() -> dict[str, str]:
+    return {name: os.environ[name] for name in _CHOOSE_HSM if os.environ.get(name)}
+
+
+def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
+    """Note the developer's own HSM. This hook runs as the plugin loads, and so before any conftest.py."""
+    config: Any = pluginmanager.get_plugin("pytestconfig")
+    config.stash[_OF_TERMINAL] = _chosen_hsm()
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_configure_node(node: Any) -> None:
+    """Tell it to a worker of pytest-xdist, which inherits the variables that conftest.py has set."""
+    node.workerinput["cloudhsm_terminal"] = node.config.stash[_OF_TERMINAL]
+
+
+@pytest.fixture(autouse=True)
+def _cloudhsm_marker(request: pytest.FixtureRequest) -> None:
+    """Runs after the fixtures of wider scopes, and before the project's others.
+
+    A test that names one of our fixtures keeps its order: an earlier one may write the marker's files.
+    """
+    if "aws_endpoint" not in request.fixturenames:
+        give_marked_hsm(request)
+
+
+def give_marked_hsm(request: pytest.FixtureRequest) -> None:
+    """Give a marked test the fixture ``cloudhsm``, unless it has that, or the project has chosen an HSM."""
+    if request.node.get_closest_marker("cloudhsm") is None or "cloudhsm" in request.fixturenames:
+        return
+
+    of_controller = getattr(request.config, "workerinput", {})
+    of_terminal = of_controller.get("cloudhsm_terminal", request.config.stash[_OF_TERMINAL])
+    if _chosen_hsm().items() - of_terminal.items():
+        request.node.add_report_section("setup", "hsmbridge", _OWN_HSM)
+        return
+
+    request.node.stash[_IS_ALONE] = True
+    request.getfixturevalue("cloudhsm")
+
+
+def kept_logins(request: pytest.FixtureRequest, shape: Any) -> Logins:
+    """Return the logins of the environment if the marker stands alone: the test's own home may need those variables."""
+    from bridge.engine.errors import HsmError
+    from bridge.engine.model.passwords import require_password
+    from bridge.engine.model.users import FIRST_ADMIN, require_name
+
+    logins = Logins()
+    if _IS_ALONE not in request.node.stash or "properties" in shape or "twin" in shape:
+        return logins
+
+    # No home can have a login that is missing or invalid.
+    with suppress(KeyError, HsmError):
+        user = os.environ["HSM_USER"]
+        require_password(require_name(user), os.environ["HSM_PASSWORD"].encode())
+        logins["users"] = {user: os.environ["HSM_PASSWORD"]}
+    with suppress(KeyError, HsmError):
+        require_password(FIRST_ADMIN, os.environ["HSMBRIDGE_ADMIN_PASSWORD"].encode())
+        logins["admin_password"] = os.environ["HSMBRIDGE_ADMIN_PASSWORD"]
+    return logins
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Say that marked tests were not judged. pytest files the reports of passed set-ups under the empty name."""
+    reports = terminalreporter.stats.get("", [])
+    tests = [report.nodeid for report in reports if _OWN_HSM in dict(report.sections).values()]
+    if tests:
+        terminalreporter.write_line(
+            f"hsmbridge: {_OWN_HSM}, as for {tests[0]}. To have such a test judged, give it the fixture cloudhsm."
+        )

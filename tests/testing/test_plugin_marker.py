@@ -1,0 +1,123 @@
+"""The marker cloudhsm without a fixture."""
+
+import pytest
+
+from testing.pytest_runs import run
+
+pytestmark = pytest.mark.programs
+
+CONFTEST = """
+import pytest
+
+def pytest_collection_modifyitems(items):
+    for item in items:
+        if "hook" in item.name:
+            item.add_marker(pytest.mark.cloudhsm(mode="fips"))
+"""
+
+TESTS = """
+import os, subprocess, unittest
+from contextlib import closing
+
+import pytest
+from jpype import JClass
+
+from bridge import jvm
+from bridge.cluster import Cluster
+from bridge.engine import Role
+from bridge.store import default_home
+from bridge.testing.hsm import TemporaryHsm
+
+fips = pytest.mark.cloudhsm(mode="fips", fail_on="may-fail")
+
+
+def mode():
+    with closing(Cluster(default_home())) as cluster:
+        session = cluster.open_session()
+        session.login(Role.CRYPTO_USER, os.environ["HSM_USER"], os.environ["HSM_PASSWORD"].encode())
+        return session.settings.mode
+
+
+@fips
+def test_is_judged():
+    command = "hsmbridge key generate-asymmetric-pair ec --curve ed25519 --public-label a --private-label b"
+    subprocess.run(command.split())
+
+
+@pytest.mark.parametrize("is_marked", [pytest.param(True, marks=fips), False])
+def test_parameter(is_marked):
+    assert default_home().exists() == is_marked
+
+
+def test_hook():
+    assert mode() == "fips"
+
+
+@fips
+class TestUnittest(unittest.TestCase):
+    def setUp(self):
+        self.mode = mode()
+
+    def test_it(self):
+        assert self.mode == "fips"
+
+
+@pytest.fixture(scope="module")
+def own():
+    with TemporaryHsm(users={"carol": "carols-password"}) as hsm:
+        yield hsm
+
+
+@fips
+def test_own_home_in_the_body(own, monkeypatch):
+    monkeypatch.setenv("HSMBRIDGE_HOME", str(own.home))
+    assert mode() == "non-fips"
+
+
+@pytest.fixture(scope="class")
+def chosen(own):
+    with pytest.MonkeyPatch.context() as environment:
+        environment.setenv("HSMBRIDGE_HOME", str(own.home))
+        yield
+
+
+@fips
+def test_own_home_in_a_wider_scope(chosen):
+    assert mode() == "non-fips"
+
+
+@fips
+def test_the_fixture_overrides_it(chosen, cloudhsm):
+    assert mode() == "fips"
+
+
+@pytest.fixture(scope="class")
+def developers_provider(own):
+    with pytest.MonkeyPatch.context() as environment:
+        environment.setenv("HSMBRIDGE_HOME", str(own.home))
+        jvm.start()
+    yield
+    jvm.stop()
+
+
+@fips
+def test_projects_jvm(developers_provider, own):
+    JClass("java.security.KeyPairGenerator").getInstance("EC", "CloudHSM").generateKeyPair()
+    assert "generate" not in str(own.report()["operations"])
+
+
+@pytest.mark.cloudhsm(mode="fibs")
+def test_mistake():
+    pass
+"""
+
+
+def test_the_marker_alone_gives_an_hsm_unless_the_project_has_chosen_one(machine, tmp_path):
+    (tmp_path / "conftest.py").write_text(CONFTEST)
+
+    output = run(machine, tmp_path, TESTS, "--showlocals")
+
+    assert " 1 failed, 8 passed, 1 error in " in output, output
+    assert "FAILED test_it.py::test_is_judged - Failed: This would fail" in output
+    assert "with a variable, as for test_it.py::test_own_home_in_a_wider_scope." in output
+    assert "carols-password" not in output
