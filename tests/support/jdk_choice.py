@@ -31,6 +31,7 @@ _ON_BOTH_JDKS = (
     "tests/provider/",
     "tests/server/java_client/test_with_daemon.py::test_tls_works_with_this_provider_first",
     "tests/testing/test_java.py",
+    "tests/testing/test_plugin_jvm.py",
     "tests/tools/",
 )
 

@@ -81,7 +81,7 @@ LOGINS = """
 import subprocess
 
 import pytest
-from jpype import JClass
+from jpype import JClass, JPackage
 
 without_file = pytest.mark.cloudhsm(properties="")
 
@@ -121,6 +121,17 @@ def test_login_beside_productions_variables(program):
     program.generate()
     with pytest.raises(Exception, match="remove environment-login"):
         program.login(provider, "orders:orders-password")
+
+
+@pytest.mark.parametrize("is_own", [False, pytest.param(True, marks=without_file)])
+def test_configured_server(cloudhsm, is_own):
+    api = JPackage("com.amazonaws.cloudhsm.jce.provider")
+    port, ca = (cloudhsm.port, str(cloudhsm.ca_file)) if is_own else (9, "/missing.crt")
+    server = api.CloudHsmServer.builder().withHostIP("127.0.0.1").withPort(port).build()
+    cluster = api.CloudHsmCluster.builder().withClusterUniqueIdentifier("main").withHsmCAFilePath(ca).withServer(server)
+    provider = api.CloudHsmProvider(api.CloudHsmProviderConfig.builder().withCluster(cluster.build()).build())
+    JClass("Logins").login(provider, f"{cloudhsm.user}:{cloudhsm.password}")
+    assert "wrong-address" not in str(cloudhsm.report())
 
 
 def test_other_process(cloudhsm):
@@ -184,4 +195,4 @@ def test_a_class_registers_the_provider_and_logs_in(machine, tmp_path, classes):
 
     output = run(machine, tmp_path, LOGINS, "--cloudhsm-classpath=Logins", "--cloudhsm-properties=file")
 
-    assert "= 12 passed in " in output, output
+    assert "= 14 passed in " in output, output

@@ -9,7 +9,6 @@ import io.hsmbridge.locate.LogConfig;
 import io.hsmbridge.locate.Server;
 import io.hsmbridge.locate.Variables;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.Provider;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +29,7 @@ public final class PytestEnvironment implements Environment {
       " Under pytest, a key ends with the test that has created it. If a static field keeps one,"
           + " declare it with `key.LABEL` in the file of --cloudhsm-properties.";
 
+  private static final Set<String> LOOPBACK = Set.of("127.0.0.1", "localhost");
   private static final AtomicLong TESTS = new AtomicLong();
   private static volatile Environment active;
 
@@ -85,24 +85,22 @@ public final class PytestEnvironment implements Environment {
     if (isBypassed()) {
       return findOutsideHost(wanted, logging);
     }
-    if (hasFixtureProvider) {
-      return findInHost(wanted, logging);
+
+    List<Server> own = hasFixtureProvider ? List.of() : ownServersOf(wanted);
+    if (!own.isEmpty()) {
+      return findOutsideHost(wanted.withServers(own), logging);
     }
 
-    Optional<Path> ofCa = Identification.testHomeOf(wanted);
-    if (ofCa.isPresent()) {
-      return TestLocator.findIn(ofCa.get(), wanted, logging);
-    }
-    List<Server> own = OwnServers.in(wanted);
-    return own.isEmpty()
-        ? findInHost(wanted, logging)
-        : findOutsideHost(wanted.withServers(own), logging);
-  }
-
-  private Locator.Result findInHost(ClusterConfig wanted, LogConfig logging)
-      throws IOException, ProviderInitializationException {
     // The file says that the test's HSM stands for production's servers, so they are no finding.
     return Locator.find(hasFile ? wanted.withServers(List.of()) : wanted, logging);
+  }
+
+  /** A test may give its program the CA of its HSM, and leave production's address. */
+  private static List<Server> ownServersOf(ClusterConfig cluster) {
+    if (Identification.testHomeOf(cluster).isEmpty()) {
+      return OwnServers.in(cluster);
+    }
+    return cluster.servers().stream().filter(server -> LOOPBACK.contains(server.host())).toList();
   }
 
   private static Locator.Result findOutsideHost(ClusterConfig wanted, LogConfig logging)
