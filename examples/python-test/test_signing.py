@@ -1,48 +1,53 @@
-"""Tests in Python; the fixtures come with hsmbridge and give each test an HSM of its own."""
+"""keytool and jarsigner sign a jar, and Python checks it as a customer would, with a trust store."""
 
 import subprocess
-from typing import Any
+from base64 import b64encode
+from hashlib import sha256
+from zipfile import ZipFile
 
-import jpype
-import pytest
+import jks
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
+from cryptography.hazmat.primitives.hashes import SHA256
+from pyasn1.codec.der import decoder, encoder  # pyjks brings these
+from pyasn1_modules import rfc5652
 
-from bridge.engine import Attribute, MechanismType
-from bridge.testing.hsm import TemporaryHsm
-
-
-def test_signature_verifies_outside_the_hsm(cloudhsm_provider: Any) -> None:
-    """A key generated in the HSM signs, the JDK's own provider verifies, and the key's bytes stay inside."""
-    generator = jpype.JClass("java.security.KeyPairGenerator").getInstance("EC", cloudhsm_provider)
-    generator.initialize(jpype.JClass("java.security.spec.ECGenParameterSpec")("secp256r1"))
-    pair = generator.generateKeyPair()
-
-    signature_class = jpype.JClass("java.security.Signature")
-    signer = signature_class.getInstance("SHA256withECDSA", cloudhsm_provider)
-    signer.initSign(pair.getPrivate())
-    signer.update(b"the data")
-    signature = signer.sign()
-
-    verifier = signature_class.getInstance("SHA256withECDSA", "SunEC")
-    public = jpype.JClass("java.security.KeyFactory").getInstance("EC", "SunEC").translateKey(pair.getPublic())
-    verifier.initVerify(public)
-    verifier.update(b"the data")
-    assert verifier.verify(signature)  # noqa: S101
-    assert pair.getPrivate().getEncoded() is None  # noqa: S101
+PASSWORD = "-storepass:env HSMBRIDGE_KEYSTORE_PASSWORD"
+KEYPASS = "-keypass:env HSMBRIDGE_KEYSTORE_PASSWORD"
+IN_HSM = f"-keystore keys.p12 -storetype CloudHSM {PASSWORD}"
 
 
-def test_script_makes_a_key(cloudhsm: TemporaryHsm) -> None:
-    """A command that the test runs reaches the same HSM, and the test sees its changes."""
-    subprocess.run(
-        ["hsmbridge", "key", "generate-symmetric", "aes", "--label", "kek", "--key-length-bytes", "32"], check=True
-    )
-    (key,) = cloudhsm.session.find({})
-    assert cloudhsm.session.attributes(key)[Attribute.LABEL] == "kek"  # noqa: S101
+def test_signs_a_jar(cloudhsm, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("HSMBRIDGE_KEYSTORE_PASSWORD", "changeit")
+    with ZipFile("app.jar", "w") as jar:
+        jar.writestr("hello.txt", "Hello")
+
+    hsmbridge(f"keytool -genkeypair -alias signer -keyalg RSA -dname CN=signer {IN_HSM} {KEYPASS}")
+    hsmbridge(f"jarsigner -digestalg SHA-256 -sigalg SHA256withRSA {IN_HSM} app.jar signer")
+    hsmbridge(f"keytool -exportcert -alias signer -file our.crt {IN_HSM}")
+    hsmbridge(f"keytool -importcert -alias ours -file our.crt -noprompt -keystore trust.jks -storetype JKS {PASSWORD}")
+
+    trusted = jks.KeyStore.load("trust.jks", "changeit").certs["ours"]
+    with ZipFile("app.jar") as jar:
+        verify(jar, x509.load_der_x509_certificate(trusted.cert))
+    assert cloudhsm.operations("signer")["sign"] == 1
 
 
-@pytest.mark.cloudhsm(mode="fips", hsms=3, as_aws=True)
-def test_signing_goes_on_when_an_hsm_is_lost(cloudhsm: TemporaryHsm) -> None:
-    """A persistent key must stay on two HSMs, so a cluster that may lose one needs three."""
-    template = {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True, Attribute.SIGN: True}
-    key = cloudhsm.session.generate_key(MechanismType.AES_KEY_GEN, template)
-    outcome = cloudhsm.drill("lose-hsm", lambda: cloudhsm.session.sign(key, MechanismType.AES_CMAC, b"the data"))
-    assert outcome.survived, outcome  # noqa: S101
+def hsmbridge(arguments):
+    subprocess.run(["hsmbridge", *arguments.split()], check=True)
+
+
+def verify(jar, certificate):
+    """Follow the digests from the jar's content to its signature."""
+    manifest = jar.read("META-INF/MANIFEST.MF")
+    signature_file = jar.read("META-INF/SIGNER.SF")
+    assert b64encode(sha256(jar.read("hello.txt")).digest()) in manifest
+    assert b64encode(sha256(manifest).digest()) in signature_file
+
+    block, _ = decoder.decode(jar.read("META-INF/SIGNER.RSA"), rfc5652.ContentInfo())
+    signed, _ = decoder.decode(block["content"], rfc5652.SignedData())
+    (signer,) = signed["signerInfos"]
+    attributes = b"\x31" + encoder.encode(signer["signedAttrs"])[1:]  # they are signed with the tag of a SET
+    assert sha256(signature_file).digest() in attributes
+    certificate.public_key().verify(bytes(signer["signature"]), attributes, PKCS1v15(), SHA256())

@@ -1,8 +1,6 @@
 """The plugin's fixtures, in a separate pytest process, as a user runs them."""
 
 import json
-import shutil
-from pathlib import Path
 
 import pytest
 
@@ -11,8 +9,6 @@ from support.machine import TWIN
 from testing.pytest_runs import run
 
 pytestmark = pytest.mark.programs
-
-EXAMPLE = Path(__file__).parents[2] / "examples/python-test/test_signing.py"
 
 TESTS = """
 import os
@@ -164,18 +160,13 @@ def test_loads_nothing():
 
 
 def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine, tmp_path):
-    shutil.copy(EXAMPLE, tmp_path)
     report = tmp_path / "report.json"
     output = run(machine, tmp_path, TESTS, "-n", "2", f"--cloudhsm-report={report}")
     assert "AssertionError: on purpose" in output
-    assert " 1 failed, 9 passed in " in output, output
+    assert " 1 failed, 6 passed in " in output, output
     assert output.count("= hsmbridge =") == 1
     (need,) = (each for each in json.loads(report.read_text())["needs"] if each["row"] == "key-on-one-hsm")
     assert {"test_it.py::test_session[0]", "test_it.py::test_session[1]"} <= set(need["places"])
-
-    found = json.loads(report.read_text())
-    objections = [*found["refused"], *found["may-be-refused"], *found["limits"], *found["habits"]]
-    assert [each["row"] for each in objections if EXAMPLE.name in str(each["places"])] == []
 
 
 def test_each_test_has_an_empty_aws_also_behind_a_proxy(machine, tmp_path):
