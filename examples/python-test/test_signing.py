@@ -1,8 +1,10 @@
 """keytool and jarsigner sign a jar, and Python checks it as a customer would, with a trust store."""
 
 import subprocess
+import sysconfig
 from base64 import b64encode
 from hashlib import sha256
+from pathlib import Path
 from zipfile import ZipFile
 
 import jks
@@ -12,9 +14,9 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from pyasn1.codec.der import decoder, encoder  # pyjks brings these
 from pyasn1_modules import rfc5652
 
-PASSWORD = "-storepass:env HSMBRIDGE_KEYSTORE_PASSWORD"
-KEYPASS = "-keypass:env HSMBRIDGE_KEYSTORE_PASSWORD"
-IN_HSM = f"-keystore keys.p12 -storetype CloudHSM {PASSWORD}"
+HSMBRIDGE = Path(sysconfig.get_path("scripts"), "hsmbridge")
+IN_HSM = "-keystore keys.p12 -storetype CloudHSM"
+TRUST = "-keystore trust.jks -storetype JKS -storepass:env HSMBRIDGE_KEYSTORE_PASSWORD"
 
 
 def test_signs_a_jar(cloudhsm, tmp_path, monkeypatch):
@@ -23,10 +25,10 @@ def test_signs_a_jar(cloudhsm, tmp_path, monkeypatch):
     with ZipFile("app.jar", "w") as jar:
         jar.writestr("hello.txt", "Hello")
 
-    hsmbridge(f"keytool -genkeypair -alias signer -keyalg RSA -dname CN=signer {IN_HSM} {KEYPASS}")
+    hsmbridge(f"keytool -genkeypair -alias signer -keyalg RSA -dname CN=signer {IN_HSM}")
     hsmbridge(f"jarsigner -digestalg SHA-256 -sigalg SHA256withRSA {IN_HSM} app.jar signer")
     hsmbridge(f"keytool -exportcert -alias signer -file our.crt {IN_HSM}")
-    hsmbridge(f"keytool -importcert -alias ours -file our.crt -noprompt -keystore trust.jks -storetype JKS {PASSWORD}")
+    hsmbridge(f"keytool -importcert -alias ours -file our.crt -noprompt {TRUST}")
 
     trusted = jks.KeyStore.load("trust.jks", "changeit").certs["ours"]
     with ZipFile("app.jar") as jar:
@@ -35,7 +37,7 @@ def test_signs_a_jar(cloudhsm, tmp_path, monkeypatch):
 
 
 def hsmbridge(arguments):
-    subprocess.run(["hsmbridge", *arguments.split()], check=True)
+    subprocess.run([HSMBRIDGE, *arguments.split()], stdin=subprocess.DEVNULL, check=True)
 
 
 def verify(jar, certificate):
