@@ -37,7 +37,11 @@ def refusal_of(kind: str, name: str, provider: object) -> str:
         ("MessageDigest", "SHA3-512", "SHA-512"),
         ("KeyAgreement", "X25519", "ECDH"),
         ("KeyPairGenerator", "X25519", "EC"),
-        ("KeyGenerator", "ChaCha20", "AES"),
+        ("KeyPairGenerator", "ECDSA", "EC"),
+        ("Signature", "RSA", "SHA256withRSA"),
+        ("Signature", "PS384", "SHA384withRSA/PSS"),
+        ("Cipher", "RSA/OAEP/NoPadding", "RSA/ECB/OAEPPadding"),
+        ("Cipher", "AES/SIV/NoPadding", "AES/GCM/NoPadding"),
     ],
 )
 def test_the_jdks_own_words_are_followed_by_the_nearest_name(jvm, kind, name, nearest):
@@ -58,6 +62,15 @@ def test_the_nearest_key_wrap_gives_the_same_bytes(jvm, name, wrap):
     cipher.init(cipher.WRAP_MODE, import_by_unwrap(wrapping))
 
     assert bytes(cipher.wrap(import_by_unwrap(payload))) == wrap(wrapping, payload)
+
+
+@pytest.mark.parametrize(
+    ("kind", "name"), [("Cipher", "Blowfish"), ("SecretKeyFactory", "PBKDF2WithHmacSHA256"), ("Mac", "Poly1305")]
+)
+def test_a_name_without_a_relative_gets_the_whole_list(jvm, kind, name):
+    _, _, listed = refusal_of(kind, name, "CloudHSM").partition("AWS has no name near it, only ")
+
+    assert all(jvm.registered.getService(kind, each) for each in listed.removesuffix(".").split(", "))
 
 
 def test_a_wrong_padding_keeps_its_exception(jvm):

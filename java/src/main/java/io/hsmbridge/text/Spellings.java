@@ -28,6 +28,11 @@ public final class Spellings {
         .orElseThrow();
   }
 
+  /** Returns whether a name ends with a text, or both share three quarters of their letters. */
+  public static boolean isNear(String text, String name) {
+    return text.length() <= MAX_COMPARED && 2 * similarity(plain(text), plain(name)) >= 0.75;
+  }
+
   private static double similarity(String one, String other) {
     if (!one.isEmpty() && other.endsWith(one)) {
       return 1;
