@@ -31,6 +31,7 @@ _ENVIRONMENT = environment(
     "HSM_USER",
     "HSM_PASSWORD",
     "HSMBRIDGE_ADMIN_PASSWORD",
+    "HSMBRIDGE_KEYSTORE_PASSWORD",
 )
 
 _EPILOG = f"""`hsmbridge COMMAND --help` explains a command and its variables.

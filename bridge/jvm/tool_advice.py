@@ -18,8 +18,8 @@ import jpype
 
 from bridge.engine import HsmError, ObjectClass, ReturnCode
 from bridge.jvm.keystore_view import Key, KeystoreView
-from bridge.jvm.keystores import public_key_in, read_certificates
-from bridge.jvm.tool_call import SIGN, ToolCall
+from bridge.jvm.keystores import is_signed_by, public_key_in, read_certificates
+from bridge.jvm.tool_call import NO_FILE, SIGN, ToolCall
 from bridge.jvm.tool_remedies import Remedies
 from bridge.quoting import printable
 from bridge.text import MAX_FILE_BYTES, file_bytes
@@ -43,6 +43,19 @@ class Advice(NamedTuple):
 
     text: str
     when: When = When.ALWAYS
+
+
+def warnings_of(call: ToolCall) -> Iterator[str]:
+    """Yield what the user must know before a tool asks for a password: that it will not see the HSM."""
+    if not call.keystores or call.keystore.is_cloudhsm:
+        return
+
+    if call.command in ("-genkeypair", "-genseckey"):
+        yield "This key is made in software, outside the HSM: -storetype CloudHSM makes it inside."
+    elif call.tool == "keytool" and not {"-storetype", "-srcstoretype"} & call.options.keys():
+        yield "Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM."
+    elif call.command == SIGN and "-storepass" not in call.options and _stand_ins(call.keystore.file):
+        yield f"{printable(call.keystore.file)} is the file of a CloudHSM keystore: add -storetype CloudHSM."
 
 
 def advise(call: ToolCall, remedies: Remedies, if_unopened: Sequence[str]) -> None:
@@ -89,7 +102,7 @@ def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
         )
 
     if keystore.is_cloudhsm and keystore.is_missing and call.command in (*_NEEDS_KEY, "-exportcert", "-list"):
-        rule = f"The keystore file holds only certificates; {remedies.list_keys()} lists the keys of the HSM."
+        rule = f"Check the path. The file holds only certificates; {remedies.list_keys()} lists the keys of the HSM."
         label = "LABEL" if call.command == "-list" else call.alias
         yield Advice(f"{rule} {remedies.certify(label)}")
 
@@ -101,9 +114,7 @@ def _on_copy(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
     source = call.source
     if source.is_cloudhsm and call.keystore.is_cloudhsm:
         yield Advice(f"Both keystores have the same keys, so keytool copies only certificates. {remedies.back_up()}")
-    elif source.is_cloudhsm:
-        yield Advice(remedies.back_up())
-    elif _stand_ins(source.file):
+    elif not source.is_cloudhsm and _stand_ins(source.file):
         yield Advice(
             f"No key of the HSM was copied. {printable(source.file)} has only their certificates, with random keys "
             f"that stand in for them and make wrong signatures. {remedies.back_up()}"
@@ -131,7 +142,7 @@ class _Loaded:
         self._call = call
         self._view = view
         self._remedies = remedies
-        self._file = printable(call.keystore.file)
+        self._file = printable(remedies.file)
 
         self._alias = call.alias
         self._name = _quoted(call.alias)
@@ -155,7 +166,7 @@ class _Loaded:
                 return self._on_rename()
             case "-delete":
                 return self._on_delete()
-            case "-list" if "-alias" not in self._call.options:
+            case "-list" if "-alias" not in self._call.options and self._call.keystore.file != NO_FILE:
                 return self._on_list()
             case "-importkeystore" if not self._call.keystore.is_cloudhsm:
                 return self._on_export()
@@ -170,6 +181,7 @@ class _Loaded:
         elif self._keys:
             if _lacks_certificate(self._keys[0]):
                 yield Advice(f"{self._no_certificate()} {remedies.certify(self._alias, replace=self._is_taken)}")
+                yield from self._on_shared_label()
         elif self._certificate:
             yield Advice(self._certificate_without_key(self._certificate))
         elif self._labelled:
@@ -179,6 +191,17 @@ class _Loaded:
                 f"{remedies.list_keys()} lists the keys of the HSM. An alias is a key's label, in the same letter "
                 f"case, and this user sees none with the label {self._name}."
             )
+
+    def _on_shared_label(self) -> Iterator[Advice]:
+        for key in self._labelled:
+            if key.object_class is ObjectClass.PUBLIC_KEY:
+                rename = self._remedies.relabel(key, f"{self._alias}-public")
+                yield Advice(f"With AWS, the public key also needs a label of its own: {rename}.")
+
+    def _request(self) -> str:
+        if self._keys[0].is_certified:
+            return self._remedies.renew(self._alias)
+        return self._remedies.request(self._alias)
 
     @property
     def _is_taken(self) -> bool:
@@ -217,7 +240,8 @@ class _Loaded:
         reply = read_certificates(_content(self._call.options.get("-file", "")))
         # A chain may be in any order, and the key of its CA may be in the HSM too.
         owners = {key.label: each for each in reply if (key := self._private_key(public_key_in(each)))}
-        waiting = [label for label, each in owners.items() if self._view.certificate(label) != each]
+        issued = {label: each for label, each in owners.items() if not is_signed_by(each, each)}
+        waiting = [label for label, each in issued.items() if self._view.certificate(label) != each]
 
         if waiting and self._alias not in owners:
             label = waiting[0]
@@ -230,7 +254,7 @@ class _Loaded:
             if self._labelled and not self._certificate:
                 yield Advice(f"Nothing was imported. {self._public_key()}")
         elif reply and self._alias not in owners:
-            request = self._remedies.request(self._alias)
+            request = self._request()
             yield Advice(f"No certificate in this file is for the key {self._name}. {request} makes a new request.")
         elif _lacks_certificate(self._keys[0]):
             install = self._remedies.install(file, self._alias, replace=self._is_taken)
@@ -238,7 +262,7 @@ class _Loaded:
         elif len(reply) == 1:
             trust = self._remedies.trust("ca.pem")
             rule = f"The reply has one certificate, so keytool needs those of its CAs in {self._file}."
-            yield Advice(f"{rule} Add each with {trust}, and repeat this command.", When.KEYTOOL_FAILS)
+            yield Advice(f"{rule} First add each, under an alias of its own: {trust}.", When.KEYTOOL_FAILS)
 
     def _on_new_key(self) -> Iterator[Advice]:
         if self._certificate and not self._keys:
@@ -247,7 +271,7 @@ class _Loaded:
             why = f"The HSM has a key with the label {self._name}, which is an alias in every CloudHSM keystore."
             remedy = "Give a new key another alias."
             if any(key.object_class is ObjectClass.PRIVATE_KEY for key in self._keys):
-                remedy += f" To renew only the certificate, make a request with {self._remedies.request(self._alias)}."
+                remedy += f" To renew only the certificate, make a request with {self._request()}."
             yield Advice(f"{why} {remedy}")
 
     def _on_rename(self) -> Iterator[Advice]:
@@ -267,7 +291,7 @@ class _Loaded:
                 yield Advice(f"When the key is gone, repeat this command to remove its certificate from {self._file}.")
             if key.public_key and (public := self._view.half_of(key.public_key, ObjectClass.PUBLIC_KEY)):
                 yield Advice(f"Its public key stays until you run {remedies.delete_key(public)}.", When.KEYTOOL_FAILS)
-        elif self._labelled:
+        elif self._labelled and not self._certificate:
             delete = remedies.delete_key(self._labelled[0])
             yield Advice(f"The public key {self._name} stays, because keytool deletes no key of the HSM. Use {delete}.")
 
@@ -275,8 +299,8 @@ class _Loaded:
         keys = self._view.of_class(ObjectClass.PRIVATE_KEY)
         if bare := [key for key in keys if key.label and not key.is_certified]:
             label = bare[0].label
-            certify = self._remedies.certify(label, replace=self._view.certificate(label) is not None)
-            yield Advice(f"jarsigner cannot use {_named(bare)} without a certificate in {self._file}. {certify}")
+            certify = self._remedies.self_sign(label, replace=self._view.certificate(label) is not None)
+            yield Advice(f"jarsigner cannot use {_named(bare)} without a certificate in this file; {certify} adds one.")
         if unlabelled := [key for key in keys if not key.label]:
             relabel = self._remedies.relabel(unlabelled[0], "NEW")
             yield Advice(f"The list lacks private keys without a label. The first gets one with {relabel}.")
@@ -290,6 +314,8 @@ class _Loaded:
             yield Advice(f"Not copied: {_named(locked)}. A key that is not extractable never leaves the HSM.")
         if others := [key for key in keys if key.is_extractable]:
             yield Advice(f"Extractable: {_named(others)}. {self._remedies.export()}")
+        if keys:
+            yield Advice(self._remedies.back_up())
 
 
 def _lacks_certificate(key: Key) -> bool:

@@ -7,6 +7,7 @@ import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
+from urllib.parse import urlsplit
 
 import jpype
 
@@ -65,8 +66,7 @@ class Keystore(NamedTuple):
     @property
     def is_missing(self) -> bool:
         """Whether it names a file that does not exist. jarsigner also takes a URL."""
-        is_url = self.file.startswith("file:") or "://" in self.file
-        return self.file != NO_FILE and not is_url and not os.path.exists(self.file)
+        return self.file != NO_FILE and "://" not in self.file and not os.path.exists(self.file)
 
 
 @dataclass(frozen=True)
@@ -115,6 +115,10 @@ class ToolCall:
     def _keystore(self, prefix: str) -> Keystore:
         user_home = jpype.JClass("java.lang.System").getProperty("user.home")
         file = self.options.get(f"{prefix}keystore", f"{user_home}/.keystore")
+        if self.tool == "jarsigner" and file.startswith("file:"):
+            from urllib.request import url2pathname  # it loads slowly
+
+            file = url2pathname(urlsplit(file).path)
 
         default_type = str(jpype.JClass("java.security.KeyStore").getDefaultType())
         kind = self.options.get(f"{prefix}storetype", default_type)

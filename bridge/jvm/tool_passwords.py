@@ -14,7 +14,7 @@ from bridge.jvm.keystores import KeyStoreFile, WrongPassword
 from bridge.jvm.tool_call import NO_FILE, VERIFY, WRITING_COMMANDS, Keystore, ToolCall
 from bridge.quoting import printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD
-from bridge.system.streams import is_input_at_end, is_terminal
+from bridge.system.streams import has_typed_input, is_input_at_end, is_terminal
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
 _WITH_NEW_KEY = ("-genkeypair", "-genseckey", "-importpass")
@@ -42,21 +42,24 @@ def supply_passwords(call: ToolCall, origin: str) -> Supplied:
         if not keystore.is_cloudhsm or {option, f"{keystore.prefix}protected"} & call.options.keys():
             continue
 
+        arguments = [f"{option}:env", KEYSTORE_PASSWORD]
+        if call.command in _WITH_NEW_KEY and "-keypass" not in call.options:
+            arguments += ["-keypass:env", KEYSTORE_PASSWORD]
+
         file = printable(keystore.file)
         if call.command != VERIFY and _may_get_piped_password():
-            supplied.if_unopened.append(
+            # With an empty pipe, the tool may wait for ever.
+            notes = supplied.if_unopened if has_typed_input() else supplied.notes
+            notes.append(
                 f"{call.tool} reads the password of {file} from standard input, because that is a pipe or a file. "
-                f"To use the password in {origin}, add `{option}:env {KEYSTORE_PASSWORD}`."
+                f"To use the password in {origin}, add `{' '.join(arguments)}`."
             )
         elif not _accepts(keystore, password):
-            supplied.notes.append(f"The password in {origin} does not open {file}, so it is not used.")
+            supplied.notes.append(f"{file} could not be read with the password in {origin}, so that is not used.")
         else:
-            supplied.arguments += [f"{option}:env", KEYSTORE_PASSWORD]
+            supplied.arguments += arguments
             if _gets_first_password(call, keystore):
                 supplied.notes.append(f"The password for {file} is the one in {origin}.")
-
-    if supplied.arguments and call.command in _WITH_NEW_KEY and "-keypass" not in call.options:
-        supplied.arguments += ["-keypass:env", KEYSTORE_PASSWORD]
     return supplied
 
 

@@ -24,8 +24,12 @@ class Remedies:
         return self._command("keys")
 
     def request(self, label: str) -> str:
-        """Return the command that makes a certificate request."""
+        """Return the command that requests a key's first certificate."""
         return self._command(f"certificate request --label {for_shell(label)} --out request.csr")
+
+    def renew(self, alias: str) -> str:
+        """Return the command that requests a certificate with the subject of the present one."""
+        return self._keytool(f"-certreq -alias {for_shell(alias)} -file request.csr")
 
     def install(self, reply: str, label: str, *, replace: bool = False) -> str:
         """Return the command that gives a key the certificates of a file."""
@@ -34,12 +38,16 @@ class Remedies:
     def certify(self, label: str, *, replace: bool = False) -> str:
         """Return sentences with both ways to a key's first certificate."""
         install = self.install("reply.pem", label, replace=replace)
-        self_signed = self._command(f"certificate self-signed {self._entry(label, replace)}")
         return (
-            f"To give the key a certificate:\n  {self.request(label)} makes a request for your CA, and\n"
+            "To give the key a certificate:\n"
+            f"  {self.request(label)} makes a request for your CA (add your --subject), and\n"
             f"  {install} adds its reply; or\n"
-            f"  {self_signed} needs no CA."
+            f"  {self.self_sign(label, replace=replace)} needs no CA."
         )
+
+    def self_sign(self, label: str, *, replace: bool = False) -> str:
+        """Return the command that gives a key a self-signed certificate."""
+        return self._command(f"certificate self-signed {self._entry(label, replace)}")
 
     def trust(self, certificate: str) -> str:
         """Return the command that adds a CA's certificate."""
@@ -79,7 +87,7 @@ class Remedies:
         """Return sentences on how an extractable key leaves the HSM."""
         allow = self._command("configure --enable-clear-key-extraction-in-software")
         return (
-            f"keytool copies such a key only with -destkeypass, and after {allow}. "
+            f"If keytool has left such a key out, run {allow}, and add -destkeypass. "
             f"Otherwise it leaves the HSM only wrapped: see {self._command('key wrap --help')}."
         )
 

@@ -26,8 +26,8 @@ from bridge.jvm.jdk import NoJdk, find_jdk, program, release
 from bridge.jvm.keytool_output import KeytoolOutput
 from bridge.jvm.launcher import call_main, load_main, show
 from bridge.jvm.signals import jpype_shutdown_hook
-from bridge.jvm.tool_advice import advise
-from bridge.jvm.tool_call import HELP, ToolCall, read_call
+from bridge.jvm.tool_advice import advise, warnings_of
+from bridge.jvm.tool_call import HELP, NO_FILE, ToolCall, read_call
 from bridge.jvm.tool_passwords import supply_passwords
 from bridge.jvm.tool_remedies import Remedies
 from bridge.locate.default_hsm import default_hsm
@@ -151,19 +151,12 @@ def _prepare_tool(call: ToolCall, command: Command, defaults: Defaults) -> bool:
     """Add passwords and advice to a command, and return whether the HSM must be the first provider."""
     passwords = supply_passwords(call, defaults.password_origin)
     command.arguments[:0] = passwords.arguments
-    for note in passwords.notes:
+    for note in [*warnings_of(call), *passwords.notes]:
         _warn(note)
-    advise(call, Remedies(defaults.program, call.keystore.file), passwords.if_unopened)
 
-    generates = call.command in _GENERATE_COMMANDS
-    if call.keystore.is_cloudhsm:
-        return generates
-
-    if generates:
-        _warn("This key is made in software, outside the HSM: -storetype CloudHSM makes it inside.")
-    elif call.tool == "keytool" and call.keystores and call.options.keys().isdisjoint(_STORE_TYPES):
-        _warn("Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM.")
-    return False
+    file = "keys.p12" if call.keystore.file == NO_FILE else call.keystore.file
+    advise(call, Remedies(defaults.program, file), passwords.if_unopened)
+    return call.keystore.is_cloudhsm and call.command in _GENERATE_COMMANDS
 
 
 def _call_tool(tool: str, command: Command) -> int:

@@ -22,8 +22,10 @@ else:
 ATOMIC_WRITE_BYTES: int = getattr(select, "PIPE_BUF", 4096)
 
 
-def is_terminal(stream: TextIO) -> bool:
-    """Return whether a person is at a standard stream."""
+def is_terminal(stream: TextIO | None) -> bool:
+    """Return whether a person is at a standard stream. Python has None for one that was closed at its start."""
+    if stream is None:
+        return False
     if sys.platform == "win32" and stream.isatty():
         # There, `isatty` is true for every character device, including NUL. Python has a class for consoles (PEP 528).
         with open_unbuffered(stream) as raw:
@@ -39,7 +41,7 @@ def open_unbuffered(stream: TextIO) -> io.RawIOBase:
 
 
 def has_typed_input() -> bool:
-    """Return whether input is waiting at the terminal, which must be standard input."""
+    """Return whether input is waiting on standard input. Windows tells that only of a terminal."""
     if sys.platform == "win32":
         return msvcrt.kbhit()
 
@@ -49,6 +51,9 @@ def has_typed_input() -> bool:
 
 def is_input_at_end() -> bool:
     """Return whether standard input, which is no terminal, will bring nothing more. It neither reads nor waits."""
+    if not sys.__stdin__:  # it is closed, and another file may have its number
+        return True
+
     try:
         status = os.fstat(0)
         if stat.S_ISREG(status.st_mode):

@@ -1,5 +1,7 @@
 """keytool, jarsigner and java use the kept login only where nothing else is given."""
 
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -52,7 +54,7 @@ def test_a_file_with_another_password_is_asked_for(kept):
     listing = ["-m", "bridge.cli", "keytool", "-list", *FILE, "-keystore", file]
     code, shown = in_terminal(listing, kept.environment, [("Enter keystore password:", OTHER)])
     assert code == 0
-    assert f"env.sh does not open {file}" in shown
+    assert f"{file} could not be read with the password in" in shown
 
     renewal = ["-m", "bridge.cli", "certificate", "self-signed", "--label=new", "--replace", "--keystore", file]
     code, shown = in_terminal(renewal, kept.environment, [("Password of keys.p12: ", OTHER)])
@@ -67,6 +69,26 @@ def test_a_pipe_with_other_data_gets_a_remedy_that_works(kept, authority):
     remedy = kept.keytool(*command, answers=certificate, code=1).split("`")[1]
 
     assert "Certificate was added" in kept.keytool(*command, *remedy.split(), answers=certificate)
+
+
+def test_a_slow_pipe_is_waited_for_with_a_note(kept):
+    command = [sys.executable, "-m", "bridge.cli", "keytool", *EC_PAIR, *FILE]
+    pipes = {"stdin": subprocess.PIPE, "stderr": subprocess.PIPE}
+    with subprocess.Popen(command, cwd=kept.folder, env=kept.environment, text=True, **pipes) as keytool:
+        note = keytool.stderr.readline()
+        keytool.communicate(f"{OTHER}\n{OTHER}\n\n")
+
+    assert "reads the password of keys.p12 from standard input" in note
+    assert "1 entry" in kept.stock("keytool", "-list", "-keystore", "keys.p12", "-storepass", OTHER)
+
+
+def test_jarsigner_gets_it_for_a_url_and_without_any_input_but_not_without_the_type(kept):
+    kept.keytool(*EC_PAIR, *FILE)
+    signing = ["-keystore", (kept.folder / "keys.p12").as_uri(), kept.make_jar(), "new"]
+
+    closed = ["sh", "-c", '"$@" <&-', "sh", sys.executable, "-m", "bridge.cli", "jarsigner"]
+    assert "jar signed." in kept.run([*closed, "-storetype", "CloudHSM", *signing], 0, "")
+    assert "add -storetype CloudHSM.\nEnter Passphrase" in kept.jarsigner(*signing, code=1)
 
 
 def test_another_type_of_keystore_gets_no_password(kept):

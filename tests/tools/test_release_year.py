@@ -86,7 +86,7 @@ def test_a_key_of_cloudhsm_cli_gets_its_certificate_and_a_new_one(engineer):
 
 def test_a_key_of_keytool_gets_its_certificate_and_is_renamed(engineer):
     engineer.generates_with_keytool()
-    engineer.follows(engineer.generates_with_keytool(1), "certificate request")
+    engineer.follows(engineer.generates_with_keytool(1), "keytool -certreq")
     engineer.gets_reply(with_ca=False)
 
     shutil.copy(engineer.authority.certificate, engineer.tools.folder / "ca.pem")
@@ -127,6 +127,18 @@ def test_each_alias_that_cannot_sign_is_explained(engineer):
     engineer.generates("release")
     engineer.follows(engineer.signs("release", 1).partition("hsmbridge: 2 keys")[2], "key set-attribute")
     assert "jar signed." in engineer.signs("release")
+
+
+def test_a_pair_with_one_label_gets_two_before_its_certificate(engineer):
+    engineer.generates_with_keytool()
+    engineer.types(f"{PAIR} --public-label both --private-label both --private-attributes sign=true")
+
+    advice = engineer.signs("both", 1)
+    engineer.follows(advice, "key set-attribute")
+    engineer.follows(advice, "certificate self-signed")
+
+    assert "jar signed." in engineer.signs("both")
+    assert "one-label-for-a-pair" not in engineer.types("report --verbose")
 
 
 def test_a_signature_gets_a_timestamp(engineer):

@@ -101,7 +101,7 @@ def _load(path: Path, content: bytes | None) -> KeyStoreFile:
 
     home = local_home()
     kept = kept_login(home).get(KEYSTORE_PASSWORD)
-    given = os.environ.get(KEYSTORE_PASSWORD)
+    given = os.environ.get(KEYSTORE_PASSWORD, "")
 
     if content is None:
         if home and kept and not given:
@@ -113,7 +113,7 @@ def _load(path: Path, content: bytes | None) -> KeyStoreFile:
         check = partial(_check_new_password, path)
         return KeyStoreFile(None, ask_secret(KEYSTORE_PASSWORD, f"New password for {path}", new=True, check=check))
 
-    if kept and given in (None, kept):
+    if kept and given in ("", kept):
         try:
             return _open(path, content, Passwords(kept))
         except HsmError as error:

@@ -65,12 +65,13 @@ class Credentials:
             if self.saved_in:
                 variable = PASSWORD_VARIABLES[self.role]
                 login_file.disable_password(self.saved_in, variable)
+                variables = variable if self.role is Role.ADMIN else f"{variable} and {USER}"
                 # The HSM's own remedy is to load that very file.
                 why = error.message.partition(WHICH_HSM)[0]
                 raise HsmError(
                     error.code,
                     f"{why} The password came from {printable(self.saved_in)}, and is not tried again: "
-                    f"set {variable}, or write `export {variable}=…` into that file.",
+                    f"set {variables}, or write `export {variable}=…` into that file.",
                 ) from None
             raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
 
@@ -294,7 +295,10 @@ def kept_credentials(role: Role, home: Path | None) -> Credentials | None:
     name = "admin"
     if role is not Role.ADMIN:
         name = kept.get(USER, "")
-        if setting(USER).lower() not in ("", name.lower()):
+        given = setting(USER)
+        if not given and setting(_ROLE).lower() != Role.ADMIN.value:
+            given = setting(_PIN).partition(":")[0]
+        if given.lower() not in ("", name.lower()):
             return None
 
     if not name or not kept.get(variable):

@@ -28,7 +28,9 @@ def test_the_commands_of_cloudhsm_cli_do_not(cli, line):
     assert "is not set" in cli.usage_error(line)
 
 
-@pytest.mark.parametrize("variables", [{"HSM_USER": "bob"}, {"HSM_PASSWORD": "of-somebody"}])
+@pytest.mark.parametrize(
+    "variables", [{"HSM_USER": "bob"}, {"HSM_PASSWORD": "of-somebody"}, {"CLOUDHSM_PIN": "bob:of-bob"}]
+)
 def test_it_is_not_mixed_with_half_of_another_login(cli, variables):
     assert "is not set" in cli.usage_error("keys", **variables)
 
