@@ -352,18 +352,25 @@ def _add_tests(config: pytest.Config, part: RunReport) -> None:
 
 
 @pytest.fixture
-def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
+def cloudhsm(_cloudhsm_of_test: TemporaryHsm) -> TemporaryHsm:
     """A new, empty HSM for this test, with a crypto user.
 
     ``cloudhsm.session`` is logged in; ``cloudhsm.user`` and ``cloudhsm.password`` log in elsewhere. During the test
     HSMBRIDGE_HOME and the variables of both logins are set, so that programs that it starts use the same HSM.
     With hsmbridge.properties, it has that file's users and keys, and further variables name the machine's files.
     """
+    return _cloudhsm_of_test
+
+
+@pytest.fixture
+def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
+    """The marker asks for this name, because a project may call its own fixture ``cloudhsm``, such as a client."""
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.hsm import JudgedHsm
     from bridge.testing.jvm_loan import JvmLoan
-    from bridge.testing.pytest_marker import kept_logins
+    from bridge.testing.pytest_marker import VARIABLES, kept_logins
 
+    __tracebackhide__ = True  # --showlocals would print passwords
     shape = shape_of(request)
     production = production_of(shape)
     skipped_handles = next(_SKIPPED_HANDLES) if production else 0
@@ -375,11 +382,12 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
 
         for name in OTHER_HSM:
             environment.delenv(name, raising=False)
-        environment.setenv("HSMBRIDGE_HOME", str(hsm.home))
-        environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
         with without_traceback():
             variables = machine_variables(request.config, hsm)
-        for name, value in (hsm.login_variables | variables).items():
+        variables |= {"HSMBRIDGE_HOME": str(hsm.home), "HSMBRIDGE_ADMIN_PASSWORD": hsm.admin_password}
+        variables |= hsm.login_variables
+        request.node.stash[VARIABLES] = variables
+        for name, value in variables.items():
             environment.setenv(name, value)
 
         policy = policy_of(request)

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any, TypedDict
 
 import pytest
 
+from bridge.testing.pytest_settings import shape_of
+
 _CHOOSE_HSM = ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG", "HSMBRIDGE_ENDPOINT")
+_CHOOSE_DATA_FOLDER = ("XDG_DATA_HOME", "HOME", "LOCALAPPDATA")
 _OWN_HSM = "The marker cloudhsm has given no HSM, because the project has chosen one with a variable"
 
+VARIABLES = pytest.StashKey[dict[str, str]]()  # those that the test's HSM has set
 _OF_TERMINAL = pytest.StashKey[dict[str, str]]()
 _IS_ALONE = pytest.StashKey[bool]()  # the test has not asked for the fixture
 
@@ -23,7 +28,7 @@ class Logins(TypedDict, total=False):
 
 
 def _chosen_hsm() -> dict[str, str]:
-    return {name: os.environ[name] for name in _CHOOSE_HSM if os.environ.get(name)}
+    return {name: os.environ[name] for name in (*_CHOOSE_HSM, *_CHOOSE_DATA_FOLDER) if os.environ.get(name)}
 
 
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
@@ -39,28 +44,54 @@ def pytest_configure_node(node: Any) -> None:
 
 
 @pytest.fixture(autouse=True)
-def _cloudhsm_marker(request: pytest.FixtureRequest) -> None:
-    """Runs after the fixtures of wider scopes, and before the project's others.
+def _cloudhsm_marker(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Runs after the fixtures of wider scopes, and before the project's others."""
+    __tracebackhide__ = True  # --showlocals would print passwords
+    before = dict(os.environ)
 
-    A test that names one of our fixtures keeps its order: an earlier one may write the marker's files.
-    """
-    if "aws_endpoint" not in request.fixturenames:
+    # A fixture before `aws_endpoint` may still write these files.
+    waits_for_files = "aws_endpoint" in request.fixturenames and shape_of(request).keys() & {"properties", "twin"}
+    if not waits_for_files:
         give_marked_hsm(request)
+    yield
+
+    # A `monkeypatch` that has outlived the HSM has brought its values back.
+    for name, value in request.node.stash.get(VARIABLES, {}).items():
+        if os.environ.get(name) != value:
+            continue
+        if name in before:
+            os.environ[name] = before[name]
+        else:
+            del os.environ[name]
 
 
 def give_marked_hsm(request: pytest.FixtureRequest) -> None:
-    """Give a marked test the fixture ``cloudhsm``, unless it has that, or the project has chosen an HSM."""
-    if request.node.get_closest_marker("cloudhsm") is None or "cloudhsm" in request.fixturenames:
+    """Give a marked test an HSM, unless it has a fixture for that, or the project has chosen an HSM."""
+    has_fixture = {"_cloudhsm_of_test", "cloudhsm"}.intersection(request.fixturenames)
+    if request.node.get_closest_marker("cloudhsm") is None or has_fixture:
         return
 
     of_controller = getattr(request.config, "workerinput", {})
     of_terminal = of_controller.get("cloudhsm_terminal", request.config.stash[_OF_TERMINAL])
-    if _chosen_hsm().items() - of_terminal.items():
+    if any(_chooses_hsm(name, value) for name, value in _chosen_hsm().items() - of_terminal.items()):
         request.node.add_report_section("setup", "hsmbridge", _OWN_HSM)
         return
 
     request.node.stash[_IS_ALONE] = True
-    request.getfixturevalue("cloudhsm")
+    request.getfixturevalue("_cloudhsm_of_test")
+
+
+def _chooses_hsm(name: str, value: str) -> bool:
+    """Return whether a project's variable leads to an HSM. Many projects set HOME only to isolate their tests."""
+    from bridge.locate.default_hsm import default_hsm, platform_home
+
+    if name in _CHOOSE_HSM:
+        return True
+    if any(os.environ.get(other) for other in _CHOOSE_HSM):
+        return False
+
+    home = platform_home()
+    return home is not None and home.is_relative_to(value) and default_hsm().exists
 
 
 def kept_logins(request: pytest.FixtureRequest, shape: Any) -> Logins:

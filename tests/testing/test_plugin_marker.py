@@ -16,7 +16,7 @@ def pytest_collection_modifyitems(items):
 """
 
 TESTS = """
-import os, subprocess, unittest
+import os, shutil, subprocess, unittest
 from contextlib import closing
 
 import pytest
@@ -44,6 +44,10 @@ def test_is_judged():
     subprocess.run(command.split())
 
 
+def test_leaves_no_variable_to_the_next_test(monkeypatch, cloudhsm):
+    monkeypatch.setenv("HSMBRIDGE_HOME", "elsewhere")
+
+
 @pytest.mark.parametrize("is_marked", [pytest.param(True, marks=fips), False])
 def test_parameter(is_marked):
     assert default_home().exists() == is_marked
@@ -59,6 +63,19 @@ class TestUnittest(unittest.TestCase):
         self.mode = mode()
 
     def test_it(self):
+        assert self.mode == "fips"
+
+
+@fips
+class TestWithAws:
+    @pytest.fixture
+    def cloudhsm(self, aws_endpoint):
+        return aws_endpoint.client("cloudhsmv2")
+
+    def setup_method(self):
+        self.mode = mode()
+
+    def test_it(self, aws_endpoint):
         assert self.mode == "fips"
 
 
@@ -84,6 +101,23 @@ def chosen(own):
 @fips
 def test_own_home_in_a_wider_scope(chosen):
     assert mode() == "non-fips"
+
+
+@pytest.fixture(scope="class", params=[True, False])
+def has_own_default_home(request, own, tmp_path_factory):
+    with pytest.MonkeyPatch.context() as environment:
+        for name in ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG"):
+            environment.delenv(name, raising=False)
+        for name in ("XDG_DATA_HOME", "LOCALAPPDATA"):
+            environment.setenv(name, str(tmp_path_factory.mktemp("data")))
+        if request.param:
+            shutil.copytree(own.home, default_home())
+        yield request.param
+
+
+@fips
+def test_own_data_folder(has_own_default_home):
+    assert ("HSMBRIDGE_HOME" not in os.environ) == has_own_default_home
 
 
 @fips
@@ -117,7 +151,7 @@ def test_the_marker_alone_gives_an_hsm_unless_the_project_has_chosen_one(machine
 
     output = run(machine, tmp_path, TESTS, "--showlocals")
 
-    assert " 1 failed, 8 passed, 1 error in " in output, output
+    assert " 1 failed, 12 passed, 1 error in " in output, output
     assert "FAILED test_it.py::test_is_judged - Failed: This would fail" in output
     assert "with a variable, as for test_it.py::test_own_home_in_a_wider_scope." in output
     assert "carols-password" not in output
