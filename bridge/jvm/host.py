@@ -85,10 +85,12 @@ def start(
     refuse_lost_jvm()
     named_home = Path(home) if home else None
     folder = named_home or default_hsm().home
+    is_provisional = False
     if user is None and loans and loans[-1].home == folder.resolve():
         # The JVM has the variables of its start, and not those of this test.
         user = os.environ.get("HSM_USER")
         password = os.environ.get("HSM_PASSWORD")
+        is_provisional = bool(user) and user == os.environ.get("HSMBRIDGE_FIXTURE_USER")
 
     _end_loan_without_provider()
     if jpype.isJVMStarted():
@@ -114,6 +116,8 @@ def start(
         except HsmError:
             jpype.JClass("java.security.Security").removeProvider(provider.getName())
             raise
+    if is_provisional:
+        _make_login_provisional()
 
     _running[:] = [Served(folder.resolve(), user, clusters, hsms.close, is_named=named_home is not None)]
     return provider
@@ -333,6 +337,14 @@ def _login(provider: Any, user: str, password: str) -> None:
         provider.login(None, jpype.JProxy(callbacks, dict={"handle": handle}))
     except jpype.JException as error:
         raise _hsm_error(error) from None
+
+
+def _make_login_provisional() -> None:
+    """Let the program's own login replace that of the provider which :func:`register` has just returned."""
+    connections = jpype.JClass("io.hsmbridge.connection.Connection")
+    connection = connections.lendToNextProvider(None)
+    connection.makeLoginProvisional()
+    connections.lendToNextProvider(connection)
 
 
 def _pickle_exception(error: jpype.JException) -> tuple[object, ...]:

@@ -12,6 +12,7 @@ import jpype
 
 from bridge.client.machine_files import property_of
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
+from bridge.engine import HsmError
 from bridge.jvm import host
 from bridge.jvm.signals import handle_signals
 from bridge.testing.hsm import TemporaryHsm
@@ -99,7 +100,13 @@ class JvmLoan(AbstractContextManager["JvmLoan"]):
         if has_named_home or os.environ.get("HSMBRIDGE_HOME") != str(self._hsm.home):
             return
 
-        host.prepare_jvm(self._class_path)
+        try:
+            host.prepare_jvm(self._class_path)
+        except HsmError:
+            if self._is_marked:
+                raise
+            return  # the JVM has AWS's jar, but this test may need only the variables
+
         if jpype.JClass("io.hsmbridge.run.PytestEnvironment").hasChosenAnother():
             return
 

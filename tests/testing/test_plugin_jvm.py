@@ -42,8 +42,9 @@ def test_new_provider_gets_the_hsm(cloudhsm, turn):
 
 @pytest.mark.parametrize("turn", range(2))
 def test_may_call_start(cloudhsm, turn):
-    jvm.start()
+    provider = jvm.start()
     JClass("Logins").generate()
+    JClass("Logins").login(provider, f"{cloudhsm.user}:{cloudhsm.password}")
 
 
 @pytest.fixture(scope="class")
@@ -68,6 +69,19 @@ def test_signal(cloudhsm_provider):
 
 
 def test_does_not_run():
+    pass
+"""
+
+WITH_JAR_OF_AWS = """
+import jpype, pytest
+
+jpype.startJVM("--enable-native-access=ALL-UNNAMED", classpath=["aws"])
+
+def test_needs_no_provider(cloudhsm):
+    pass
+
+@pytest.mark.cloudhsm
+def test_marked():
     pass
 """
 
@@ -186,6 +200,17 @@ def test_all_works_in_the_projects_jvm(machine, tmp_path, classes, start, signal
     assert " 5 passed in " in output, output
     assert {"SIGINT": "KeyboardInterrupt", "SIGTERM": "Interrupted: SIGTERM"}[signal] in output
     assert "At exit: True" in output
+
+
+def test_the_jar_of_aws_stops_only_tests_that_would_get_a_provider(machine, tmp_path):
+    source = tmp_path / "CloudHsmProvider.java"
+    source.write_text("package com.amazonaws.cloudhsm.jce.provider; public class CloudHsmProvider {}")
+    subprocess.run([find_jdk() / "bin/javac", "-d", tmp_path / "aws", source], check=True)
+
+    output = run(machine, tmp_path, WITH_JAR_OF_AWS)
+
+    assert " 1 passed, 1 error in " in output, output
+    assert "ERROR test_it.py::test_marked" in output
 
 
 def test_a_class_registers_the_provider_and_logs_in(machine, tmp_path, classes):
