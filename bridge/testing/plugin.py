@@ -368,7 +368,7 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.hsm import JudgedHsm
     from bridge.testing.jvm_loan import JvmLoan
-    from bridge.testing.pytest_marker import VARIABLES, kept_logins
+    from bridge.testing.pytest_marker import VARIABLES, kept_logins, kept_variables
 
     __tracebackhide__ = True  # --showlocals would print passwords
     shape = shape_of(request)
@@ -380,7 +380,7 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
 
-        for name in OTHER_HSM:
+        for name in set(OTHER_HSM) - kept_variables(request):
             environment.delenv(name, raising=False)
         with without_traceback():
             variables = machine_variables(request.config, hsm)

@@ -13,6 +13,7 @@ from bridge.testing.pytest_settings import shape_of
 
 _CHOOSE_HSM = ("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG", "HSMBRIDGE_ENDPOINT")
 _CHOOSE_DATA_FOLDER = ("XDG_DATA_HOME", "HOME", "LOCALAPPDATA")
+_FOR_OWN_HOME = ("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSMBRIDGE_CLUSTERS")
 _OWN_HSM = "The marker cloudhsm has given no HSM, because the project has chosen one with a variable"
 
 VARIABLES = pytest.StashKey[dict[str, str]]()  # those that the test's HSM has set
@@ -34,7 +35,13 @@ def _chosen_hsm() -> dict[str, str]:
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
     """Note the developer's own HSM. This hook runs as the plugin loads, and so before any conftest.py."""
     config: Any = pluginmanager.get_plugin("pytestconfig")
-    config.stash[_OF_TERMINAL] = _chosen_hsm()
+    # Of these, only the names: one has a password.
+    config.stash[_OF_TERMINAL] = _chosen_hsm() | {name: "" for name in _FOR_OWN_HOME if name in os.environ}
+
+
+def _of_terminal(config: pytest.Config) -> dict[str, str]:
+    of_controller = getattr(config, "workerinput", {})
+    return dict(of_controller.get("cloudhsm_terminal", config.stash[_OF_TERMINAL]))
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -71,8 +78,7 @@ def give_marked_hsm(request: pytest.FixtureRequest) -> None:
     if request.node.get_closest_marker("cloudhsm") is None or has_fixture:
         return
 
-    of_controller = getattr(request.config, "workerinput", {})
-    of_terminal = of_controller.get("cloudhsm_terminal", request.config.stash[_OF_TERMINAL])
+    of_terminal = _of_terminal(request.config)
     if any(_chooses_hsm(name, value) for name, value in _chosen_hsm().items() - of_terminal.items()):
         request.node.add_report_section("setup", "hsmbridge", _OWN_HSM)
         return
@@ -92,6 +98,13 @@ def _chooses_hsm(name: str, value: str) -> bool:
 
     home = platform_home()
     return home is not None and home.is_relative_to(value) and default_hsm().exists
+
+
+def kept_variables(request: pytest.FixtureRequest) -> set[str]:
+    """Return the variables that the marker alone leaves to the project, which may have set them for its own home."""
+    if _IS_ALONE not in request.node.stash:
+        return set()
+    return set(_FOR_OWN_HOME) - _of_terminal(request.config).keys()
 
 
 def kept_logins(request: pytest.FixtureRequest, shape: Any) -> Logins:

@@ -103,6 +103,20 @@ def test_own_home_in_a_wider_scope(chosen):
     assert mode() == "non-fips"
 
 
+@pytest.fixture(scope="class")
+def own_pin(own):
+    with pytest.MonkeyPatch.context() as environment:
+        environment.setenv("CLOUDHSM_ROLE", "admin")
+        environment.setenv("CLOUDHSM_PIN", f"admin:{own.admin_password}")
+        yield
+
+
+@fips
+def test_own_home_by_option(own, own_pin):
+    create = "hsmbridge user create --username dave --role crypto-user --password daves-password --home"
+    subprocess.run([*create.split(), own.home], check=True)
+
+
 @pytest.fixture(scope="class", params=[True, False])
 def has_own_default_home(request, own, tmp_path_factory):
     with pytest.MonkeyPatch.context() as environment:
@@ -151,7 +165,7 @@ def test_the_marker_alone_gives_an_hsm_unless_the_project_has_chosen_one(machine
 
     output = run(machine, tmp_path, TESTS, "--showlocals")
 
-    assert " 1 failed, 12 passed, 1 error in " in output, output
+    assert " 1 failed, 13 passed, 1 error in " in output, output
     assert "FAILED test_it.py::test_is_judged - Failed: This would fail" in output
     assert "with a variable, as for test_it.py::test_own_home_in_a_wider_scope." in output
     assert "carols-password" not in output
