@@ -21,7 +21,7 @@ from bridge.ca.key_certificates import KEYWORDS
 from bridge.cli.formats.json import reference
 from bridge.cli.formats.keystore_file import stage_certificates
 from bridge.cli.formats.mechanisms.signing import RAW, SIGNINGS
-from bridge.cli.session.login import login_session
+from bridge.cli.session.login import local_home, login_session
 from bridge.cli.session.selection import connection_options
 from bridge.cli.terminal.files import write
 from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
@@ -129,7 +129,7 @@ def self_signed(
 
         certificate = Certificate(signed.public_bytes(Encoding.DER))
         entry = SourceKey(label, Attribute.PUBLIC_KEY_INFO, certificate.public_key, (certificate,))
-        with stage_certificates(keystore, Source([entry], {}), replace=replace) as publish:
+        with stage_certificates(keystore, Source([entry], {}), replace=replace, home=local_home()) as publish:
             if out is not None:
                 _write_pem(signed, out)
             publish()

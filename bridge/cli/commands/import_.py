@@ -18,7 +18,7 @@ import click
 
 from bridge.cli.formats.keystore_file import stage_certificates
 from bridge.cli.session.file_passwords import AskedPasswords
-from bridge.cli.session.login import login_session
+from bridge.cli.session.login import local_home, login_session
 from bridge.cli.session.selection import connection, connection_options
 from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
 from bridge.cli.terminal.options import file_option
@@ -87,7 +87,7 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
         batch_size = MAX_ENTRIES if connection().endpoint else len(source.keys)
 
         handles: list[int] = []
-        with stage_certificates(keystore, source, replace=renew) as publish:
+        with stage_certificates(keystore, source, replace=renew, home=local_home()) as publish:
             try:
                 for first in range(0, len(missing), batch_size):
                     handles += _import_keys(session, missing[first : first + batch_size], extractable, progress)

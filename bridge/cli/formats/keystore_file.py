@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 import click
 
 from bridge.cli.session.file_passwords import AskedPasswords
-from bridge.cli.session.login import local_home
 from bridge.cli.session.login_file import kept_login
 from bridge.cli.session.prompts import ask_secret
 from bridge.cli.terminal import files
@@ -35,13 +34,16 @@ _MIN_PASSWORD_LENGTH = 6  # as keytool requires
 
 
 @contextmanager
-def stage_certificates(path: Path, source: Source, *, replace: bool) -> Iterator[Callable[[], None]]:
+def stage_certificates(
+    path: Path, source: Source, *, replace: bool, home: Path | None = None
+) -> Iterator[Callable[[], None]]:
     """Write the updated keystore file under a temporary name, and yield a function that puts it in place.
 
     The file need not exist. Without certificates, nothing is written and no password is needed.
 
     Args:
         replace: new certificates replace those of the same alias.
+        home: the one whose kept login may have the password.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if the file cannot be read, or has an alias already; ``PIN_INCORRECT`` for a wrong
@@ -55,7 +57,7 @@ def stage_certificates(path: Path, source: Source, *, replace: bool) -> Iterator
     target = Path(os.path.realpath(path))
     before = _content(path)
     try:
-        content = _merge(path, before, source, replace)
+        content = _merge(path, _load(path, before, home), source, replace)
     except ValueError as error:
         raise _keystore_error(path, str(error)) from None
 
@@ -79,8 +81,7 @@ def _content(path: Path) -> bytes | None:
     return files.read(path, MAX_FILE_BYTES)
 
 
-def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> bytes:
-    file = _load(path, content)
+def _merge(path: Path, file: KeyStoreFile, source: Source, replace: bool) -> bytes:
     for alias, found in source.chains.items():
         chain = [certificate.der for certificate in found]
         present = file.chain(alias)
@@ -96,10 +97,9 @@ def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> 
     return file.content()
 
 
-def _load(path: Path, content: bytes | None) -> KeyStoreFile:
+def _load(path: Path, content: bytes | None, home: Path | None) -> KeyStoreFile:
     from bridge.jvm.keystores import KeyStoreFile  # JPype is slow to load
 
-    home = local_home()
     kept = kept_login(home).get(KEYSTORE_PASSWORD)
     given = os.environ.get(KEYSTORE_PASSWORD, "")
 

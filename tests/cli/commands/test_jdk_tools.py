@@ -25,11 +25,12 @@ LISTING = ["keytool", "-list", "-keystore", "NONE", "-storetype", "CloudHSM", "-
 @pytest.mark.parametrize("tool", ["keytool", "jarsigner", "java"])
 @pytest.mark.parametrize("arguments", UNTOUCHED, ids=" ".join)
 def test_arguments_reach_the_tool(tmp_path, monkeypatch, tool, arguments):
-    def check(given: Sequence[str], passphrase: Callable, login: Callable, home: Path) -> NoReturn:
+    def check(given: Sequence[str], passphrase: Callable, login: Callable, home: Path, defaults) -> NoReturn:
         assert list(given) == arguments
         assert passphrase() == "a passphrase"
         assert login() is None
         assert home == tmp_path
+        assert defaults.login is None
         raise SystemExit(7)
 
     monkeypatch.setattr(bridge.jvm, f"run_{tool}", check)
