@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from bridge.system.ci_logs import escape_ci_commands
 from bridge.system.shells import SHELL
 
 _MAX_MESSAGE_LENGTH = 2000
+_MAX_LABELS = 5
 
 
 def printable(value: object) -> str:
@@ -48,6 +49,14 @@ def one_of(choices: Iterable[object]) -> str:
     if others:
         return f"{', '.join(others)} or {last}"
     return last
+
+
+def some_labels(labels: Sequence[str]) -> str:
+    """List the first few labels for a message, as in ``'a', 'b' and 7 more``."""
+    listed = ", ".join(map(repr, labels[:_MAX_LABELS]))
+    if len(labels) > _MAX_LABELS:
+        listed += f" and {len(labels) - _MAX_LABELS} more"
+    return printable(listed)
 
 
 def _escape_as_json(char: str) -> str:

@@ -11,7 +11,15 @@ from bridge.engine.model.passwords import password_is_right
 from bridge.engine.model.users import FIRST_ADMIN
 from bridge.quoting import for_shell
 from bridge.store import open_home
-from bridge.store.disk.layout import CERTIFICATE, CLUSTERS, CUSTOMER_CA, IDENTITY, LOGIN, clusters_in, options_for_hsm
+from bridge.store.disk.layout import (
+    CERTIFICATE,
+    CUSTOMER_CA,
+    IDENTITY,
+    LOGIN,
+    clusters_in,
+    options_for_hsm,
+    outer_home,
+)
 from bridge.store.disk.sqlite import DATABASE
 from bridge.system.shells import SHELL
 
@@ -114,9 +122,7 @@ def _home_with_password(homes: Sequence[Path], role: Role, name: str, password: 
 
 
 def _neighbours(home: Path) -> list[Path]:
-    top = home
-    if home.parent.name == CLUSTERS:
-        top = home.parent.parent
+    top = outer_home(home)
 
     folders = []
     if (top / DATABASE).exists():

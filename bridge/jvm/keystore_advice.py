@@ -14,11 +14,10 @@ from bridge.jvm.keystore_view import Key, KeystoreView
 from bridge.jvm.keystores import is_signed_by, public_key_in, read_certificates
 from bridge.jvm.tool_call import NO_FILE, SIGN, ToolCall
 from bridge.jvm.tool_remedies import Remedies
-from bridge.quoting import printable
+from bridge.quoting import printable, some_labels
 from bridge.text import MAX_FILE_BYTES, file_bytes
 
 NEEDS_KEY = (SIGN, "-certreq", "-selfcert", "-gencert", "-gencrl")
-_MAX_NAMED = 5
 
 
 class When(Enum):
@@ -237,7 +236,4 @@ def _quoted(label: str) -> str:
 
 
 def _named(keys: Sequence[Key]) -> str:
-    names = ", ".join(_quoted(key.label) for key in keys[:_MAX_NAMED])
-    if len(keys) > _MAX_NAMED:
-        names += f" and {len(keys) - _MAX_NAMED:,} more"
-    return names
+    return some_labels([key.label for key in keys])

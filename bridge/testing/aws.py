@@ -13,9 +13,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
 
 from bridge.store.home.accepted_findings import set_accepted
+from bridge.system.proxies import no_proxy_variables
 
 _SIGKILL = 9  # the module signal lacks it on Windows
 _KILLED = " Its process was killed, as the system does when memory runs out: give the tests more, or use fewer workers."
@@ -85,7 +85,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
     @property
     def variables(self) -> Mapping[str, str]:
         """The environment variables that lead AWS's clients here, past any proxy."""
-        return {**self._variables, **_no_proxy_variables(urlsplit(self.url).hostname or "")}
+        return {**self._variables, **no_proxy_variables(self.url)}
 
     def _send(self, request: str, **shape: Any) -> Any:
         for name, given in (self.shape | shape).items():
@@ -164,15 +164,3 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
 
     def __exit__(self, *_: object) -> None:
         self.close()
-
-
-def _no_proxy_variables(host: str) -> dict[str, str]:
-    """Add a host to both spellings of the variable: clients differ in which one they prefer."""
-    variables = {}
-    for name in ("no_proxy", "NO_PROXY"):
-        hosts = os.environ.get(name) or os.environ.get(name.swapcase()) or host
-        # A star means all hosts only if it stands alone.
-        if hosts != "*" and host not in hosts.split(","):
-            hosts += f",{host}"
-        variables[name] = hosts
-    return variables

@@ -14,7 +14,7 @@ import click
 from bridge.cli.cloudhsm_cli.cluster_hsms import chosen_home, new_home
 from bridge.cli.cloudhsm_cli.command_classes import HomeCommand
 from bridge.cli.session.explanation import warn_if_hsm_changes
-from bridge.cli.session.known_clusters import cluster_in, outer_home
+from bridge.cli.session.known_clusters import cluster_in
 from bridge.cli.session.login import open_cluster
 from bridge.cli.session.login_file import write_command
 from bridge.cli.session.new_home import new_passphrase, passphrase_option
@@ -29,7 +29,7 @@ from bridge.engine.model.profiles import HsmType, Mode
 from bridge.quoting import printable
 from bridge.store import require_no_home
 from bridge.store.backup import MAX_BYTES, Backup, seal, unseal
-from bridge.store.disk.layout import MASTER_KEY, option_for_home
+from bridge.store.disk.layout import MASTER_KEY, option_for_home, outer_home
 from bridge.store.disk.private_files import require_private
 from bridge.store.home.master_key import needs_passphrase
 from bridge.text import strip_bom_and_newline

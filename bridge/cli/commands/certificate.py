@@ -33,7 +33,7 @@ from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
 from bridge.engine.model.objects import describe
 from bridge.importing.certificates import Certificate
 from bridge.importing.entries import Source, SourceKey
-from bridge.quoting import for_shell, printable
+from bridge.quoting import for_shell, printable, some_labels
 
 _Hash = SHA256 | SHA384 | SHA512 | None
 
@@ -207,10 +207,7 @@ def _private_key(session: Session, user: str, label: str) -> KeyInfo:
         )
 
     labels = sorted({str(session.info(handle).attributes[Attribute.LABEL]) for handle in others})
-    listed = ", ".join(map(repr, labels[:_MAX_LISTED]))
-    if len(labels) > _MAX_LISTED:
-        listed += f" and {len(labels) - _MAX_LISTED} more"
-    why = f"No private key of crypto user {user!r} has the label {label!r}; there are {listed}."
+    why = f"No private key of crypto user {user!r} has the label {label!r}; there are {some_labels(labels)}."
     raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, why)
 
 

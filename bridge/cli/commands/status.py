@@ -16,7 +16,7 @@ from bridge.cli.session.cluster_addresses import has_only_a_socket
 from bridge.cli.session.cluster_home import warn_of_lost_cluster
 from bridge.cli.session.envelope import print_envelope
 from bridge.cli.session.explanation import hsms_in_use, sentences
-from bridge.cli.session.known_clusters import KnownCluster, cluster_in, known_clusters, outer_home
+from bridge.cli.session.known_clusters import KnownCluster, cluster_in, known_clusters
 from bridge.cli.session.selection import daemon_home, hsm_options
 from bridge.cli.terminal.help import environment
 from bridge.cluster.cluster_lookup import clusters_from_environment
@@ -32,7 +32,7 @@ from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
 from bridge.store.disk.errors import translate_errors
-from bridge.store.disk.layout import AS_AWS, home_strictness, options_for_hsm
+from bridge.store.disk.layout import AS_AWS, home_strictness, options_for_hsm, outer_home
 
 # The same as systemctl's.
 _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}

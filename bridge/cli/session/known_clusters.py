@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import HsmError
 from bridge.locate.default_hsm import clusters_in
-from bridge.store.disk.layout import CLUSTERS, SERVICE
+from bridge.store.disk.layout import SERVICE, outer_home
 
 if TYPE_CHECKING:  # importing this package would load the whole service
     from bridge.aws.cloudhsm.model import ClusterRecord
@@ -24,13 +24,6 @@ class KnownCluster(NamedTuple):
     home: Path | None  # None while it has no HSM
     region: str | None = None  # None until AWS's API has seen it
     name: str | None = None  # its tag Name
-
-
-def outer_home(home: Path) -> Path:
-    """Return the home whose ``hsmbridge aws`` manages the cluster in ``home``."""
-    if home.parent.name == CLUSTERS:
-        return home.parent.parent
-    return home
 
 
 def known_clusters(home: Path) -> list[KnownCluster]:

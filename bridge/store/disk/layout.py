@@ -60,6 +60,13 @@ Passphrase = Callable[[], str | None]
 """Asks for the passphrase of a home; returns None if it cannot ask."""
 
 
+def outer_home(home: Path) -> Path:
+    """Return the home that a named cluster lies in; any other home itself."""
+    if home.parent.name == CLUSTERS:
+        return home.parent.parent
+    return home
+
+
 def option_for_home(home: Path) -> str:
     """Return `` --home PATH`` for a command in a message, or nothing for the platform's default home.
 

@@ -11,7 +11,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from configparser import ConfigParser
 from pathlib import Path
 from typing import NamedTuple
-from urllib.parse import urlsplit
 
 from bridge.aws.core.names import SERVICES, endpoint_variables
 from bridge.aws.core.records import Records
@@ -39,6 +38,7 @@ from bridge.server.endpoint import CA_DATA
 from bridge.server.hsm_listeners import PORT
 from bridge.server.listeners import Address
 from bridge.store.disk.layout import CUSTOMER_CA
+from bridge.system.proxies import no_proxy_variables
 from bridge.system.shells import POSIX, POWERSHELL, SHELL, Shell
 
 _log = logging.getLogger(__name__)
@@ -75,22 +75,18 @@ def for_this_machine(info: ServerInfo, services: Iterable[str], *, with_key: boo
         if name in os.environ:
             yield SHELL.unset_variables(name)
 
-    wanted |= _no_proxy_variables(url)
+    wanted |= _past_proxy(url)
     if with_key:
         wanted |= _access_key(info)
     yield from _exports(SHELL, wanted)
 
 
-def _no_proxy_variables(url: str) -> dict[str, str]:
-    """Return the variables that make clients bypass an HTTP proxy for the server's address."""
-    host = urlsplit(url).hostname or ""
-    hosts = os.environ.get("no_proxy") or os.environ.get("NO_PROXY") or ""
-    proxy = os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")
-    if not proxy or host in hosts.split(","):
+def _past_proxy(url: str) -> dict[str, str]:
+    """Return the variables that a terminal with an HTTP proxy needs for the server's address."""
+    if not (os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")):
         return {}
-
-    hosts = ",".join(filter(None, (hosts, host)))
-    return {"no_proxy": hosts, "NO_PROXY": hosts}
+    present = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
+    return {name: hosts for name, hosts in no_proxy_variables(url).items() if hosts != present}
 
 
 def _profile(info: ServerInfo) -> Mapping[str, str]:
