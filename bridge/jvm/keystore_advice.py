@@ -75,7 +75,7 @@ class KeystoreAdviser:
                 return self._on_rename()
             case "-delete":
                 return self._on_delete()
-            case "-list" if "-alias" not in self._call.options and self._call.keystore.file != NO_FILE:
+            case "-list" if not self._alias and self._call.keystore.file != NO_FILE:
                 return self._on_list()
             case "-importkeystore" if not self._call.keystore.is_cloudhsm:
                 return self._on_export()
@@ -184,13 +184,17 @@ class KeystoreAdviser:
             yield Advice(f"{why} {remedy}")
 
     def _on_rename(self) -> Iterator[Advice]:
-        if self._keys and self._keys[0].is_certified and self._certificate:
-            label = self._call.options.get("-destalias", "NEW")
-            steps = self._remedies.rename(self._keys[0], self._alias, label)
+        label = self._call.options.get("-destalias", "NEW")
+        # keytool says rightly that an alias is taken. The steps would give two keys one label, and lose a certificate.
+        if len(self._keys) != 1 or self._view.certificate(label) or self._view.with_label(label):
+            return
+
+        (key,) = self._keys
+        if key.is_certified and self._certificate:
+            steps = self._remedies.rename(key, self._alias, label)
             yield Advice(f"A new label alone leaves the certificates under the old alias. To move both, run:{steps}")
-        elif self._keys and _lacks_certificate(self._keys[0]):
-            rename = self._remedies.relabel(self._keys[0], self._call.options.get("-destalias", "NEW"))
-            yield Advice(f"keytool cannot change the label of a key. Use {rename}.")
+        elif _lacks_certificate(key):
+            yield Advice(f"keytool cannot change the label of a key. Use {self._remedies.relabel(key, label)}.")
 
     def _on_delete(self) -> Iterator[Advice]:
         remedies = self._remedies
@@ -216,7 +220,7 @@ class KeystoreAdviser:
 
     def _on_export(self) -> Iterator[Advice]:
         keys = self._keys
-        if "-alias" not in self._call.options:
+        if not self._alias:
             keys = self._view.of_class(ObjectClass.PRIVATE_KEY) + self._view.of_class(ObjectClass.SECRET_KEY)
 
         if locked := [key for key in keys if not key.is_extractable]:

@@ -1,4 +1,4 @@
-"""What a tool finds in the CloudHSM keystore that it has loaded. Looking at it leaves no trace in the report."""
+"""What a tool finds in the CloudHSM keystore that it has loaded. Looking at it records no finding."""
 
 from __future__ import annotations
 

@@ -81,7 +81,7 @@ def _from_arguments(call: ToolCall, remedies: Remedies) -> Iterator[Advice]:
 
     if keystore.is_cloudhsm and keystore.is_missing and call.command in (*NEEDS_KEY, "-exportcert", "-list"):
         rule = f"Check the path. The file holds only certificates; {remedies.list_keys()} lists the keys of the HSM."
-        label = "LABEL" if call.command == "-list" else call.alias
+        label = call.alias or "LABEL"
         yield Advice(f"{rule} {remedies.certify(label)}")
 
     if call.command == "-importkeystore":

@@ -86,7 +86,9 @@ class ToolCall:
 
     @property
     def alias(self) -> str:
-        """The alias of the command, with keytool's default."""
+        """The alias of the command, with keytool's default; empty if the command is for all entries."""
+        if self.command in ("-list", "-importkeystore"):
+            return self.options.get("-alias", "")
         if self.tool == "keytool":
             return self.options.get("-alias", "mykey")
         return self.operands[1] if len(self.operands) > 1 else ""

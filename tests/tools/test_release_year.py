@@ -93,6 +93,7 @@ def test_a_key_of_keytool_gets_its_certificate_and_is_renamed(engineer):
     engineer.follows(engineer.imports_reply("signer", 1), "keytool -importcert")
     assert "hsmbridge:" not in engineer.imports_reply("signer")
 
+    assert "hsmbridge" not in engineer.types(f"keytool -changealias -alias signer -destalias ca {FILE}", 1)
     advice = engineer.types(f"keytool -changealias -alias signer -destalias 'last year' {FILE}", 1)
     for step in re.findall(r"(?m)^  `hsmbridge (.*)`$", advice):
         engineer.types(step)
