@@ -1,5 +1,6 @@
 """keytool, jarsigner and java use the kept login only where nothing else is given."""
 
+import ssl
 import subprocess
 import sys
 from pathlib import Path
@@ -7,9 +8,10 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import jar_path
+from bridge.twin.keystore_file import trust_store
 from support.cli.command import ALICE, BOB, Cli, process
 from support.cli.pseudo_terminal import in_terminal
-from support.jvm.tools import EC_PAIR, STORE
+from support.jvm.tools import EC_PAIR, STORE, STOREPASS
 from support.short_lived import compile_java_once
 
 FILE = STORE[:4]
@@ -59,6 +61,19 @@ def test_a_file_with_another_password_is_asked_for(kept):
     renewal = ["-m", "bridge.cli", "certificate", "self-signed", "--label=new", "--replace", "--keystore", file]
     code, shown = in_terminal(renewal, kept.environment, [("Password of keys.p12: ", OTHER)])
     assert code == 0, shown
+
+
+@pytest.mark.parametrize(("given", "password"), [("", ""), (None, STOREPASS)])
+def test_a_file_without_a_password_never_gets_the_kept_one_in_silence(kept, authority, given, password):
+    kept.make_signer(authority)
+    root = ssl.PEM_cert_to_DER_cert(authority.certificate.read_text())
+    (kept.folder / "open.p12").write_bytes(trust_store({"root": root}, ""))
+
+    tools = kept.changed(HSMBRIDGE_KEYSTORE_PASSWORD=given)
+    output = tools.hosted("import", "crt", "--keystore", "open.p12", quick=False)
+
+    assert ("The password for open.p12 is the one in" in output) == bool(password)
+    assert "2 entries" in kept.stock("keytool", "-list", "-keystore", "open.p12", "-storepass", password)
 
 
 def test_a_pipe_with_other_data_gets_a_remedy_that_works(kept, authority):

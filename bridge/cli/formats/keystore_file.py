@@ -25,7 +25,7 @@ from bridge.quoting import printable
 from bridge.store.disk.layout import KEYSTORE_PASSWORD, LOGIN
 from bridge.store.disk.private_files import staged_replacement
 from bridge.system.streams import is_terminal
-from bridge.text import MAX_FILE_BYTES
+from bridge.text import MAX_FILE_BYTES, strip_bom_and_newline
 
 if TYPE_CHECKING:
     from bridge.jvm.keystores import KeyStoreFile
@@ -100,29 +100,42 @@ def _merge(path: Path, file: KeyStoreFile, source: Source, replace: bool) -> byt
 def _load(path: Path, content: bytes | None, home: Path | None) -> KeyStoreFile:
     from bridge.jvm.keystores import KeyStoreFile  # JPype is slow to load
 
+    if home and (file := _load_with_kept_password(path, content, home)):
+        return file
+    if content is not None:
+        return _open(path, content, AskedPasswords(path, KEYSTORE_PASSWORD))
+
+    check = partial(_check_new_password, path)
+    return KeyStoreFile(None, ask_secret(KEYSTORE_PASSWORD, f"New password for {path}", new=True, check=check))
+
+
+def _load_with_kept_password(path: Path, content: bytes | None, home: Path) -> KeyStoreFile | None:
+    """Return None if the variable has another password, even an empty one, or if the file has."""
+    from bridge.jvm.keystores import KeyStoreFile
+
     kept = kept_login(home).get(KEYSTORE_PASSWORD)
-    given = os.environ.get(KEYSTORE_PASSWORD, "")
+    if not kept or os.environ.get(KEYSTORE_PASSWORD, kept) != kept:
+        return None
 
     if content is None:
-        if home and kept and not given:
-            _check_new_password(path, kept)
-            click.echo(
-                f"hsmbridge: The password for {printable(path)} is the one in {printable(home / LOGIN)}.", err=True
-            )
-            return KeyStoreFile(None, kept)
-        check = partial(_check_new_password, path)
-        return KeyStoreFile(None, ask_secret(KEYSTORE_PASSWORD, f"New password for {path}", new=True, check=check))
-
-    if kept and given in ("", kept):
+        password = strip_bom_and_newline(kept)
+        _check_new_password(path, password)
+        file = KeyStoreFile(None, password)
+    else:
         try:
-            return _open(path, content, Passwords(kept))
+            file = _open(path, content, Passwords(kept))
         except HsmError as error:
             if error.code is not ReturnCode.PIN_INCORRECT:
                 raise
-        # The file has a password of its own, so ask for it, also in a terminal that has loaded the kept login.
-        if is_terminal(sys.stdin):
-            os.environ.pop(KEYSTORE_PASSWORD, None)
-    return _open(path, content, AskedPasswords(path, KEYSTORE_PASSWORD))
+            # Ask for the file's own password, also in a terminal that has loaded the kept login.
+            if is_terminal(sys.stdin):
+                os.environ.pop(KEYSTORE_PASSWORD, None)
+            return None
+
+    # A file without a password opens with any, and has this one afterwards.
+    if KEYSTORE_PASSWORD not in os.environ:
+        click.echo(f"hsmbridge: The password for {printable(path)} is the one in {printable(home / LOGIN)}.", err=True)
+    return file
 
 
 def _open(path: Path, content: bytes, passwords: Passwords) -> KeyStoreFile:
