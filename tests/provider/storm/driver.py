@@ -4,11 +4,13 @@ import gc
 import re
 import sys
 import time
+import zipfile
 from collections import Counter
 from collections.abc import Callable
 
 import jpype
 
+from bridge.jvm import jar_path
 from provider.drivers import count_sessions, finish, start_provider
 from provider.jca import HSM, java
 from provider.maps import all_keys
@@ -18,6 +20,14 @@ from support.waiting import PATIENCE
 KEYS = "bridge.engine.model.objects.HsmObject"
 CONNECTION_PARTS = ("io.hsmbridge.engine.Message", "io.hsmbridge.socket.")
 CLEAN_UPS = "io.hsmbridge.engine.Janitor$$Lambda"
+
+
+def initialize_classes() -> None:
+    """Create the constants of all classes in the jar. Some would otherwise appear only after a rare race."""
+    with zipfile.ZipFile(jar_path()) as jar:
+        files = [name for name in jar.namelist() if name.startswith("io/") and name.endswith(".class")]
+    for file in files:
+        java(file.removesuffix(".class").replace("/", "."))
 
 
 def count_objects() -> Counter[str]:
@@ -60,6 +70,7 @@ def main(classes: str, seconds: str, seed: str, threads: str) -> None:
     start_provider(classes)
     storm = java("Storm")(int(seed), [private_info(software_rsa(bits)) for bits in (2048, 2304)])
     # Objects that are created on first use and then cached are not a leak.
+    initialize_classes()
     storm.runEachOnce()
     before = count_when(lambda previous, latest: previous == latest and not latest[KEYS])
     storm.run(int(threads), float(seconds), 12)
