@@ -28,8 +28,11 @@ LOGIN_VARIABLES = (ADMIN_PASSWORD, USER, PASSWORD)
 
 PASSWORD_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
 
-_VALUE = r"""((?:'[^']*'|"[^"]*"|[^\s'"])*)$"""
+_LINE_END = r"(?=[ \t]*$|[ \t]+#)"
+_VALUE = rf"""((?:'[^']*'|"[^"]*"|[^\s'"])*){_LINE_END}"""
 """The quoted value after ``export NAME=``."""
+_LITERAL = rf"""(?:'[^']*'|"[^"$`]*"|[^\s'"$`;])*{_LINE_END}"""
+"""Such a value without variables and commands."""
 _UNLESS_SET = r"\[ -n \S+ \] \|\| "
 """What :meth:`Shell.export_default` puts before that."""
 
@@ -59,29 +62,46 @@ def _update_powershell(file: Path) -> None:
     """Copy a saved login for PowerShell, on Windows and in a home that was made there."""
     copy = POWERSHELL.script(file)
     if SHELL is POWERSHELL or copy.exists():
-        replace_file(copy, _script(POWERSHELL, _exports(file), _exports(file, _UNLESS_SET)))
+        text = _text(file)
+        replace_file(copy, _script(POWERSHELL, _exports(text), _exports(text, _UNLESS_SET)))
 
 
 def read_login(path: Path) -> dict[str, str]:
     """Return the variables that :func:`write_login` wrote; none if there is no such file."""
-    return _exports(path, _UNLESS_SET) | _exports(path)
+    return _variables(_text(path))
 
 
-def _exports(path: Path, condition: str = "") -> dict[str, str]:
+def _text(path: Path) -> str:
     if not path.exists():
-        return {}
+        return ""
+    return read(path).decode("utf-8", "surrogateescape")
 
-    text = read(path).decode("utf-8", "surrogateescape")
+
+def _variables(text: str) -> dict[str, str]:
+    return _exports(text, _UNLESS_SET) | _exports(text)
+
+
+def _exports(text: str, condition: str = "") -> dict[str, str]:
     found = re.findall(rf"^{condition}export (\w+)={_VALUE}", text, re.MULTILINE)
     return {name: "".join(shlex.split(value)) for name, value in found}
 
 
 def kept_login(home: Path | None) -> dict[str, str]:
-    """Return the variables that a local home keeps; none if its file cannot be read, so that commands ask instead."""
-    if home is not None:
-        with suppress(HsmError, OSError, ValueError):
-            return read_login(home / LOGIN)
-    return {}
+    """Return the variables that a local home keeps, except those that only a shell can compute, as with ``$(…)``.
+
+    There are none if the file cannot be read, so that commands ask instead.
+    """
+    if home is None:
+        return {}
+
+    try:
+        text = _text(home / LOGIN)
+        variables = _variables(text)
+    except (HsmError, OSError, ValueError):
+        return {}
+
+    computed = re.findall(rf"^(?:{_UNLESS_SET})?export (\w+)=(?!{_LITERAL})", text, re.MULTILINE)
+    return {name: value for name, value in variables.items() if name not in computed}
 
 
 def first_login(home: Path | None = None) -> dict[str, str]:

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from bridge.cli.session.login_file import read_login
+from bridge.cli.session.login_file import kept_login, read_login, write_login
 from support.cli.command import ADMIN, ALICE, Cli
 
 KEYSTORE = "HSMBRIDGE_KEYSTORE_PASSWORD"
@@ -52,13 +52,44 @@ def test_a_refused_password_is_tried_once_and_comes_back_with_the_next_change(cl
     assert cli.run("keys").exit_code == 0
 
 
+def add_line(home, line):
+    with (home / "env.sh").open("a") as file:
+        file.write(f"{line}\n")
+
+
+@pytest.mark.parametrize("typed", ["secret ", "secret # costs $5", "se#cret", "'$ecret'\t", '"a; # b"'])
+def test_a_typed_password_is_read_as_the_shell_reads_it(cli, typed):
+    add_line(cli.home, f"export {KEYSTORE}={typed}")
+
+    script = f'. "$0"; printf %s "${KEYSTORE}"'
+    of_shell = subprocess.check_output(["/bin/sh", "-c", script, cli.home / "env.sh"], env={}, text=True)
+    assert kept_login(cli.home)[KEYSTORE] == of_shell
+
+
+@pytest.mark.parametrize("typed", ['"$SECRET"', "pa$word", '"$(cat secret)"', "$(cat secret)", "`secret`", "secret;"])
+def test_a_password_that_needs_a_shell_is_not_used(cli, typed):
+    add_line(cli.home, f"export HSM_PASSWORD={typed}")
+    add_line(cli.home, f"export {KEYSTORE}={typed}")
+    before = (cli.home / "env.sh").read_text()
+
+    assert KEYSTORE not in kept_login(cli.home)
+    assert "sets the login" in cli.usage_error("keys")
+    assert (cli.home / "env.sh").read_text() == before
+
+
+def test_a_written_password_may_have_the_signs_of_a_shell(tmp_path):
+    password = 'it\'s "$HOME"; `a` # \\'
+    write_login(tmp_path / "env.sh", {"HSM_PASSWORD": password}, {KEYSTORE: password})
+
+    assert kept_login(tmp_path) == {"HSM_PASSWORD": password, KEYSTORE: password}
+
+
 def test_a_kept_passphrase_opens_the_home(tmp_path):
     cli = Cli(tmp_path / "home", {})
     cli.run("init --keep-login", **ALICE, **ADMIN, HSMBRIDGE_PASSPHRASE="a long passphrase")
     assert "HSMBRIDGE_PASSPHRASE is not set" in cli.usage_error("keys")
 
-    with (cli.home / "env.sh").open("a") as file:
-        file.write("export HSMBRIDGE_PASSPHRASE='a long passphrase'\n")
+    add_line(cli.home, "export HSMBRIDGE_PASSPHRASE='a long passphrase'")
     assert cli.run("keys").exit_code == 0
 
 
