@@ -368,19 +368,19 @@ def _cloudhsm_of_test(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     from bridge.store.home.accepted_findings import set_accepted
     from bridge.testing.hsm import JudgedHsm
     from bridge.testing.jvm_loan import JvmLoan
-    from bridge.testing.pytest_marker import VARIABLES, kept_logins, kept_variables
+    from bridge.testing.pytest_marker import VARIABLES, environment_logins, project_variables
 
     __tracebackhide__ = True  # --showlocals would print passwords
     shape = shape_of(request)
     production = production_of(shape)
     skipped_handles = next(_SKIPPED_HANDLES) if production else 0
     with without_traceback():
-        hsm = JudgedHsm(skipped_handles=skipped_handles, **kept_logins(request, shape), **shape)
+        hsm = JudgedHsm(skipped_handles=skipped_handles, **environment_logins(request, shape), **shape)
 
     with hsm, pytest.MonkeyPatch.context() as environment:
         _record_twin(request.config, hsm.twin_summary)
 
-        for name in set(OTHER_HSM) - kept_variables(request):
+        for name in set(OTHER_HSM) - project_variables(request):
             environment.delenv(name, raising=False)
         with without_traceback():
             variables = machine_variables(request.config, hsm)

@@ -100,14 +100,14 @@ def _chooses_hsm(name: str, value: str) -> bool:
     return home is not None and home.is_relative_to(value) and default_hsm().exists
 
 
-def kept_variables(request: pytest.FixtureRequest) -> set[str]:
+def project_variables(request: pytest.FixtureRequest) -> set[str]:
     """Return the variables that the marker alone leaves to the project, which may have set them for its own home."""
     if _IS_ALONE not in request.node.stash:
         return set()
     return set(_FOR_OWN_HOME) - _of_terminal(request.config).keys()
 
 
-def kept_logins(request: pytest.FixtureRequest, shape: Any) -> Logins:
+def environment_logins(request: pytest.FixtureRequest, shape: Any) -> Logins:
     """Return the logins of the environment if the marker stands alone: the test's own home may need those variables."""
     from bridge.engine.errors import HsmError
     from bridge.engine.model.passwords import require_password
