@@ -49,6 +49,7 @@ class ForwardingSession(Session, ABC):
     record_finding = forward(Session.record_finding)
     use_addition = Session.use_addition
     record_refusal = forward(Session.record_refusal)
+    record_failure = forward(Session.record_failure)
     withdraw_addition = forward(Session.withdraw_addition)
     note_request = forward(Session.note_request)
     hsm_info = forward(Session.hsm_info)

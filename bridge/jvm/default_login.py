@@ -9,7 +9,15 @@ from pathlib import Path
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Session
 
-_BEFORE_LOGIN = ("info", "strictness", "useAddition", "recordRefusal", "noteRequest", "checkGeneration")
+_BEFORE_LOGIN = (
+    "info",
+    "strictness",
+    "useAddition",
+    "recordRefusal",
+    "recordFailure",
+    "noteRequest",
+    "checkGeneration",
+)
 """The requests that the provider may send before a program logs in. All others need the login."""
 
 

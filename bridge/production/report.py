@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from bridge.engine.findings.observations import AVAILABILITY_CHECK, PROBED, TESTED, Observation
+from bridge.engine.findings.observations import AVAILABILITY_CHECK, DRILL, FAILED, PROBED, TESTED, Observation
 from bridge.engine.findings.rules.table import DEPRECATED, FINDINGS, needs_hsm2m, needs_non_fips
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType
@@ -17,7 +17,7 @@ from bridge.production.twin_cluster import ALLOWED_BY_PROBE, TWIN, TWIN_KEYS, Pr
 Report = dict[str, Any]  # as in JSON; docs/production.md explains the fields
 
 _ONLY_DEPRECATED = frozenset({"hsm1", "sdk3"})
-_NOT_OPERATIONS = frozenset({ALLOWED_BY_PROBE, AVAILABILITY_CHECK, PROBED, TESTED, TWIN, TWIN_KEYS})
+_NOT_OPERATIONS = frozenset({ALLOWED_BY_PROBE, AVAILABILITY_CHECK, DRILL, FAILED, PROBED, TESTED, TWIN, TWIN_KEYS})
 
 
 def report_of(observations: Mapping[Observation, int], rate: int | None = None) -> Report:

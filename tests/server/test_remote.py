@@ -113,6 +113,7 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "sign": lambda s: s.sign(NOBODYS, M.ECDSA, bytes(32), approval=NO_APPROVAL),
     "strictness": lambda s: s.strictness,
     "record_finding": lambda s: s.record_finding("no-such-row"),
+    "record_failure": lambda s: s.record_failure("C_Sign", "CKR_DATA_INVALID", ""),
     "record_refusal": lambda s: s.record_refusal("no-such-row", "", "", None),
     "use_addition": lambda s: s.use_addition("no-such-row"),
     "withdraw_addition": lambda s: s.withdraw_addition("hkdf", "", ""),

@@ -21,6 +21,12 @@ SET_UP = "set up"
 PROBED = "probed"
 """The name for a finding, which is the detail, that the probe has seen refused on a twin's cluster."""
 
+FAILED = "failed"
+"""The name for a call that has failed. The detail is the operation, and after a colon the error."""
+
+DRILL = "drill"
+"""The name for a drill that has run, which is the detail."""
+
 LOST = "lost-observations"
 """The finding for observations that had no room."""
 

@@ -8,7 +8,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
-from bridge.engine.findings.observations import ObservationCounts, Outcome
+from bridge.engine.findings.observations import FAILED, Observation, ObservationCounts, Outcome
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules import pkcs11
 from bridge.engine.findings.strict_mode import observation_of, short_place
@@ -62,6 +62,16 @@ class ProgramRequests(Part):
             HsmError: ``ARGUMENTS_BAD`` if there is no such finding.
         """
         self._context.observe(observation_of(name, detail, place, Outcome.REFUSED), work)
+
+    @operation(quick=True)
+    def record_failure(self, call: str, error: str, place: str) -> None:
+        """Record that a call of the program has failed. The report lists it, and the verdict stays.
+
+        Args:
+            call: such as ``Cipher.doFinal`` or ``C_Sign``.
+            error: the class of an exception, or a return code; never a message, which may have a label.
+        """
+        self._context.observations_for_findings.add(Observation(FAILED, f"{call}: {error}", short_place(place)))
 
     @operation(quick=True)
     def note_request(self, request: Request, subject: int, path: int, place: str) -> None:

@@ -397,6 +397,11 @@ public abstract class Engine {
     call(Method.RECORD_REFUSAL, MessageReader::nil, name, detail, callSite, work.asMap());
   }
 
+  /** Records that a call of the program has failed, for any reason. Needs no login. */
+  public void recordFailure(String call, String error, String callSite) {
+    call(Method.RECORD_FAILURE, MessageReader::nil, call, error, callSite);
+  }
+
   /**
    * Notes a request of the program, for the report.
    *

@@ -35,6 +35,7 @@ public enum Method {
   STRICTNESS("strictness", true),
   RECORD_FINDING("useAddition", true),
   RECORD_REFUSAL("recordRefusal", false),
+  RECORD_FAILURE("recordFailure", false),
   NOTE_REQUEST("noteRequest", false);
 
   /** Whether it may be sent again if the first answer is lost. */
