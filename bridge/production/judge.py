@@ -9,6 +9,7 @@ from typing import NamedTuple, NotRequired, TypedDict
 
 from bridge.engine.findings.ivs import HAS_NO_IV
 from bridge.engine.findings.observations import PROBED, SET_UP, Observation, Outcome
+from bridge.engine.findings.rules.libraries import remedy_at
 from bridge.engine.findings.rules.pkcs11 import RETRIED_READ
 from bridge.engine.findings.rules.rule import Effect, Evidence
 from bridge.engine.findings.rules.table import FINDINGS, FORBIDDEN
@@ -230,7 +231,8 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
     """Describe a finding, with its details and places."""
     rule = FINDINGS[name]
     refusals = sum(count for each, count in conclusions.items() if each.outcome != Outcome.DONE)
-    remedy = rule.remedy
+    places = sorted({each.place for each in conclusions} - {""})
+    remedy = remedy_at(rule, places)
     if rule.unless_refused and not refusals:
         remedy += f". {rule.unless_refused}"
 
@@ -243,6 +245,6 @@ def finding_for(name: str, conclusions: Mapping[Observation, int]) -> Finding:
         "at-aws": rule.at_aws,
         "remedy": remedy,
         "details": sorted({each.detail for each in conclusions} - {""}),
-        "places": sorted({each.place for each in conclusions} - {""}),
+        "places": places,
         "refusals": refusals,
     }

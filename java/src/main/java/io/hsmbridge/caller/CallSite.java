@@ -4,6 +4,8 @@ import java.lang.StackWalker.Option;
 import java.lang.StackWalker.StackFrame;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.net.URL;
+import java.security.CodeSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -69,7 +71,10 @@ public final class CallSite {
     return programFrames().toString();
   }
 
-  /** Returns the program's nearest frame, and the test that called it from another file. */
+  /**
+   * Returns the program's nearest frame, the team's own if that is a library's, and the test that
+   * called them from another file.
+   */
   public String place() {
     List<StackFrame> program = programFrames();
     if (program.isEmpty()) {
@@ -78,19 +83,48 @@ public final class CallSite {
 
     StackFrame nearest = program.get(0);
     StackFrame last = program.get(program.size() - 1);
+    StackFrame own =
+        program.stream().filter(frame -> isOfTeam(frame, last)).findFirst().orElse(last);
+    boolean hasTest = !Objects.equals(last.getFileName(), own.getFileName());
+
     String place = nearest.toStackTraceElement().toString();
     place = place.substring(place.lastIndexOf('/') + 1);
-    if (Objects.equals(last.getFileName(), nearest.getFileName())) {
-      return place;
+    if (own == nearest) {
+      return hasTest ? place + from(last) : place;
     }
-    return place
-        + " from "
-        + last.getMethodName()
-        + "("
-        + last.getFileName()
-        + ":"
-        + last.getLineNumber()
-        + ")";
+    // Without the test's method: the engine keeps only the beginning of a long place.
+    return place + from(own) + (hasTest ? ", " + lineOf(last) : "");
+  }
+
+  private static String from(StackFrame frame) {
+    return " from " + frame.getMethodName() + "(" + lineOf(frame) + ")";
+  }
+
+  private static String lineOf(StackFrame frame) {
+    return frame.getFileName() + ":" + frame.getLineNumber();
+  }
+
+  /**
+   * A build has the team's classes in folders. In a jar, they are those with the same domain as the
+   * test or the main class.
+   */
+  private static boolean isOfTeam(StackFrame frame, StackFrame last) {
+    return domainOf(frame).equals(domainOf(last)) || isInFolder(frame.getDeclaringClass());
+  }
+
+  /** Returns the beginning of a frame's package, such as {@code com.example}. */
+  private static String domainOf(StackFrame frame) {
+    String name = frame.getDeclaringClass().getPackageName();
+    int end = name.indexOf('.', name.indexOf('.') + 1);
+    return end < 0 ? name : name.substring(0, end);
+  }
+
+  private static boolean isInFolder(Class<?> type) {
+    CodeSource source = type.getProtectionDomain().getCodeSource();
+    URL location = source == null ? null : source.getLocation();
+    return location != null
+        && location.getProtocol().equals("file")
+        && location.getPath().endsWith("/");
   }
 
   /**

@@ -1,0 +1,39 @@
+"""Remedies for findings inside libraries, where a team cannot change the call that the rule's own remedy is about."""
+
+from collections.abc import Mapping, Sequence
+
+from bridge.engine.findings.rules.rule import FindingRule
+
+_REMEDIES: Mapping[str, Mapping[str, str]] = {
+    "algorithm-parameters": {
+        "org.bouncycastle.jcajce.util.": (
+            "BouncyCastle asks the provider that you give it. In its CMS, leave out `setProvider` and "
+            "`setContentProvider`, and call `Security.addProvider`: the JDK then chooses CloudHSM by the key"
+        ),
+    },
+    "session-keys-never-destroyed": {
+        "org.bouncycastle.cms.jcajce.JceCMSContentEncryptorBuilder": (
+            "In BouncyCastle's CMS, encrypt without `setProvider`: a sender needs only the public key"
+        ),
+        "org.bouncycastle.operator.jcajce.JceAsymmetricKeyUnwrapper": (
+            "In BouncyCastle's CMS, override the recipient's `extractSecretKey`: "
+            "keep the key that it returns, and call `destroy` on it after you have read the content"
+        ),
+    },
+    "gcm-iv-not-read": {
+        "com.amazonaws.encryptionsdk.": (
+            "The AWS Encryption SDK stores its own IV, so it cannot use an AES key of the HSM. "
+            "Give `JceMasterKey` an RSA pair, and `RSA/ECB/OAEPWithSHA-256AndMGF1Padding`"
+        ),
+    },
+}
+"""For a finding, the remedy for each beginning of a place."""
+
+
+def remedy_at(rule: FindingRule, places: Sequence[str]) -> str:
+    """Return the remedies that work at these places, each once."""
+    of_libraries = _REMEDIES.get(rule.name, {}).items()
+    remedies = [
+        next((remedy for library, remedy in of_libraries if place.startswith(library)), rule.remedy) for place in places
+    ]
+    return ". ".join(dict.fromkeys(remedies)) or rule.remedy
