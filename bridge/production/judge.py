@@ -173,6 +173,7 @@ def _conclusions(observations: Mapping[Observation, int]) -> Iterator[tuple[Obse
         yield subject._replace(outcome=Outcome.REFUSED), refused - handled
 
         done = seen[Outcome.DONE] + seen[Outcome.ASKED] - seen[Outcome.IV_READ] - max(0, withdrawn - handled)
+        done -= seen[Outcome.STORED]
         if (subject.name, subject.detail) in probed:
             yield subject._replace(name=TESTED_ALGORITHM), done
         elif seen[Outcome.IV_READ]:

@@ -5,10 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from bridge.engine.findings.observations import AVAILABILITY_CHECK, DRILL, FAILED, PROBED, TESTED, Observation
+from bridge.engine.findings.observations import (
+    AVAILABILITY_CHECK,
+    DRILL,
+    FAILED,
+    INPUT,
+    PROBED,
+    REPETITIONS,
+    TESTED,
+    Observation,
+)
 from bridge.engine.findings.rules.table import DEPRECATED, FINDINGS, needs_hsm2m, needs_non_fips
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.model.profiles import HsmType
+from bridge.production.blind_spots import blind_spots_of
 from bridge.production.declarations import EXPECTED, TOO_FEW_HSMS
 from bridge.production.judge import HANDLED, SECTIONS, SETTLED_SECTIONS, WITH_KEYS, finding_for, judge
 from bridge.production.sizing import SOURCE, Size, is_sized, size_for
@@ -17,7 +27,9 @@ from bridge.production.twin_cluster import ALLOWED_BY_PROBE, TWIN, TWIN_KEYS, Pr
 Report = dict[str, Any]  # as in JSON; docs/production.md explains the fields
 
 _ONLY_DEPRECATED = frozenset({"hsm1", "sdk3"})
-_NOT_OPERATIONS = frozenset({ALLOWED_BY_PROBE, AVAILABILITY_CHECK, DRILL, FAILED, PROBED, TESTED, TWIN, TWIN_KEYS})
+_NOT_OPERATIONS = frozenset(
+    {ALLOWED_BY_PROBE, AVAILABILITY_CHECK, DRILL, FAILED, INPUT, PROBED, REPETITIONS, TESTED, TWIN, TWIN_KEYS}
+)
 
 
 def report_of(observations: Mapping[Observation, int], rate: int | None = None) -> Report:
@@ -54,6 +66,7 @@ def report_of(observations: Mapping[Observation, int], rate: int | None = None) 
         "verdict": judgement.verdict,
         **sections,
         "tested": _tested(observations),
+        "blind-spots": blind_spots_of(observations),
         "twin-keys": _twin_keys(observations),
         "allowed-by-probe": sorted({each.detail for each in observations if each.name == ALLOWED_BY_PROBE}),
         "hsm-type": _needed_type(used),

@@ -6,11 +6,11 @@ import textwrap
 from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import NamedTuple
 
-from bridge.engine.findings.observations import (
-    SET_UP,
-)
+from bridge.engine.findings.habits import LOOP
+from bridge.engine.findings.observations import SET_UP
 from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
 from bridge.engine.limits import MAX_HSMS
+from bridge.production.blind_spots import BlindSpots, FailedCall
 from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, WITH_KEYS, Finding
 from bridge.production.report import Report
 from bridge.production.sizing import SOURCE
@@ -22,10 +22,14 @@ VERDICTS = {
     "fails": "This would fail in production.",
     "may-fail": "This may fail in production.",
     "passes": "Nothing was used that AWS is known to refuse.",
-    "empty": "No key was used, so there is nothing to judge: run your tests first.",
+    "empty": "No key was used, so there is nothing to judge.",
     "unfinished": "The run is unfinished: one of its processes was killed, or is still working.",
 }
 
+FAILURES = "Operations that failed"
+BLIND_SPOTS = "This run has not shown"
+
+MAX_FAILURES = 20
 _MAX_SHOWN = 3
 _MAX_KINDS = 4
 
@@ -50,7 +54,7 @@ _OF_COMMAND = Spelling()
 def lines(
     report: Report, *, verbose: bool = False, spelling: Spelling = _OF_COMMAND, explained: Collection[str] = ()
 ) -> Iterator[str]:
-    """Return the report as lines of text: at most six if it has no finding about the program, unless ``verbose``.
+    """Return the report as lines of text: at most ten if the program has no finding or failure, unless ``verbose``.
 
     Args:
         explained: the findings whose remedy the reader has seen in a failed test.
@@ -118,11 +122,15 @@ def _lines(report: Report, verbose: bool, spelling: Spelling, explained: Collect
     if verbose or any(report[section] for section in ("deprecated", *SETTLED_SECTIONS)) or any(shown.values()):
         yield from _findings(report, shown, spelling, explained)
         yield from _operations(report, spelling)
+        for block in _unjudged(report, verbose):
+            yield from ("", *block)
         yield ""
-    elif report["verdict"] not in ("empty", "unfinished"):
-        yield from _summary(report)
     else:
-        return
+        yield from _summary(report)
+        for block in _unjudged(report, verbose):
+            yield from (f"  {line}" for line in block)
+        if report["verdict"] in ("empty", "unfinished"):
+            return
 
     if verbose:
         yield "`hsmbridge report --table` prints all that hsmbridge can find."
@@ -132,7 +140,54 @@ def _lines(report: Report, verbose: bool, spelling: Spelling, explained: Collect
         yield f"  Use {spelling.verbose} for more notes."
 
 
+def _unjudged(report: Report, verbose: bool) -> Iterator[list[str]]:
+    """Yield the lines about failed calls, and then those about the other blind spots."""
+    if failures := report["blind-spots"]["failures"]:
+        shown = failures if verbose else failures[:MAX_FAILURES]
+        block = [FAILURES, *(f"  {describe_failure(each)}" for each in shown)]
+        if len(failures) > len(shown):
+            block.append(f"  and {len(failures) - len(shown):,} more, which the verbose report lists")
+        yield block
+
+    if phrases := list(not_shown(report)):
+        yield [BLIND_SPOTS, *(f"  {phrase}" for phrase in phrases)]
+
+
+def describe_failure(failure: FailedCall) -> str:
+    """Say which call has failed, how, and where."""
+    text = f"{failure['call']}: {failure['error']}"
+    if failure["count"] > 1:
+        text += f", {_times(failure['count'])}"
+    if failure["place"]:
+        text += f", at {failure['place']}"
+    return text
+
+
+def not_shown(report: Report) -> Iterator[str]:
+    """Yield what a pass says nothing about, as phrases that continue :data:`BLIND_SPOTS`."""
+    if report["verdict"] != "passes":
+        return
+
+    spots: BlindSpots = report["blind-spots"]
+    if inputs := spots["largest-inputs"]:
+        sizes = [f"{each['algorithm']} got {each['bytes']:,} of at most {each['limit']:,} bytes" for each in inputs]
+        yield f"larger inputs: {', '.join(sizes)}."
+    if repeats := spots["too-few-repeats"]:
+        yield f"habits: too few repeats ({repeats}). Call your code {LOOP} times in one test or program."
+    if spots["no-drill"]:
+        yield "restarts, or lost and busy HSMs: no drill has run."
+
+
+def _times(count: int) -> str:
+    return "once" if count == 1 else f"{count:,} times"
+
+
 def _summary(report: Report) -> Iterator[str]:
+    if report["verdict"] == "empty" and not report["blind-spots"]["failures"]:
+        yield "  Either no program has run, or it has ended before it used a key of this HSM."
+    if report["verdict"] in ("empty", "unfinished"):
+        return
+
     kinds = [f"{each['count']:,} {each['operation']} {each['key']}".rstrip() for each in report["operations"]]
     yield f"  Operations: {_first_few(kinds, _MAX_KINDS)}."
     yield f"  Production needs {needed_cluster(report)}."
@@ -166,8 +221,7 @@ def how_to_expect(finding: Finding, spelling: Spelling = _OF_COMMAND) -> str:
 
 def why_settled(finding: Finding) -> str:
     """Return the team's reason for a finding, or what the program has done about it."""
-    times = "once" if finding["refusals"] == 1 else f"{finding['refusals']:,} times"
-    return finding.get("reason", f"refused {times}, and then done in another way")
+    return finding.get("reason", f"refused {_times(finding['refusals'])}, and then done in another way")
 
 
 def needed_cluster(report: Report) -> str:

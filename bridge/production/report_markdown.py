@@ -8,10 +8,15 @@ from collections.abc import Iterator, Sequence
 from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, Finding
 from bridge.production.report import Report
 from bridge.production.report_formats import (
+    BLIND_SPOTS,
+    FAILURES,
+    MAX_FAILURES,
     VERDICTS,
     coverage,
+    describe_failure,
     how_to_expect,
     needed_cluster,
+    not_shown,
     rate_sentence,
     shown_findings,
     why_settled,
@@ -42,6 +47,7 @@ def markdown_lines(report: Report, *, verbose: bool = False, warning: str = "") 
 
     for section, title in SETTLED_SECTIONS.items():
         yield from _settled(title, report[section])
+    yield from _blind_spots(report, verbose)
     if report["verdict"] != "empty":
         yield from ("", " ".join(_closing_sentences(report, named)))
     if "written" in report:
@@ -71,6 +77,19 @@ def _settled(title: str, findings: Sequence[Finding]) -> Iterator[str]:
         yield from _places(finding)
     if len(findings) > _MAX_SETTLED:
         yield f"- and {len(findings) - _MAX_SETTLED} more"
+
+
+def _blind_spots(report: Report, verbose: bool) -> Iterator[str]:
+    if failures := report["blind-spots"]["failures"]:
+        shown = failures if verbose else failures[:MAX_FAILURES]
+        yield from ("", f"#### {FAILURES}", "")
+        yield from (f"- {_code(describe_failure(each))}" for each in shown)
+        if len(failures) > len(shown):
+            yield f"- and {len(failures) - len(shown)} more"
+
+    if phrases := list(not_shown(report)):
+        yield from ("", f"#### {BLIND_SPOTS}", "")
+        yield from (f"- {printable(phrase)}" for phrase in phrases)
 
 
 def _places(finding: Finding) -> Iterator[str]:

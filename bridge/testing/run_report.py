@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.engine.errors import HsmError
-from bridge.engine.findings.observations import Observation
+from bridge.engine.findings.observations import FAILED, Observation
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.locate.runs import named_run
 from bridge.production.code_versions import Code
@@ -35,7 +35,7 @@ STOPPED_PYTEST = "a pytest that has not run all tests"
 IN_TESTS = Spelling(verbose=f"{VERBOSE}=true", rate="HSMBRIDGE_RATE")
 
 _CHOSEN_BY_FIXTURES = frozenset({"test-login", "no-configuration"})
-_PLACED_IN_TESTS = FINDINGS.keys() - {"other-system", "other-jdk"}
+_PLACED_IN_TESTS = {*FINDINGS, FAILED} - {"other-system", "other-jdk"}
 _MAX_RATE_DIGITS = 19
 _COMPILED = ("target/classes", "target/test-classes", "build/classes/*/main", "build/classes/*/test")
 
@@ -46,7 +46,7 @@ def observations_in(home: Path, *, take: bool = False) -> Counter[Observation]:
 
 
 def of_test(test: str, observations: Mapping[Observation, int]) -> Counter[Observation]:
-    """Make a test the place of the findings that have none, and leave out those about what the fixtures choose."""
+    """Make a test the place of findings and failures that have none, and leave out what the fixtures choose."""
     placed = Counter[Observation]()
     for each, count in observations.items():
         if not each.place and each.name in _PLACED_IN_TESTS:

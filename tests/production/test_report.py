@@ -141,7 +141,9 @@ def test_check_fails_for_a_refused_row_and_for_no_run_at_all(home):
     run_program(home, ("keytool-ec",))
     assert run(home, {}, "report", "--check").exit_code == 3
     assert run(home, {}, "report", "--clear").stdout == ""
-    assert run(home, {}, "report").stdout == f"hsmbridge: {VERDICTS['empty']}\n"
+    verdict, reason = run(home, {}, "report").stdout.splitlines()
+    assert verdict == f"hsmbridge: {VERDICTS['empty']}"
+    assert "or it has ended before it used a key" in reason
 
 
 def test_there_is_no_report_of_a_folder_without_an_hsm(tmp_path):

@@ -147,6 +147,10 @@ def run_in_c(program, step):
             program.wrap(key("rsa"), M.RSA_PKCS_OAEP, key(label), Oaep(Ckm.SHA256, Ckm.SHA256, b""))
         case ["secret", label, size]:
             program.generate_key(M.GENERIC_SECRET_KEY_GEN, {A.LABEL: label.encode(), A.VALUE_LEN: int(size)})
+        case ["find-or-create", label]:
+            program.find({A.LABEL: label.encode()})
+            new = program.generate_key(M.AES_KEY_GEN, {A.LABEL: label.encode(), A.VALUE_LEN: 32, A.ENCRYPT: True})
+            program.encrypt(new, M.AES_ECB, bytes(16))
         case ["rsa", bits]:
             program.generate_key_pair(M.RSA_PKCS_KEY_PAIR_GEN, {**RSA, A.MODULUS_BITS: int(bits)}, {})
         case ["destroy", label]:
@@ -245,6 +249,21 @@ def test_what_the_engine_observes_gets_its_line_in_java(daemon, java, story):
     (finding,) = findings_in(observe(daemon, java, story))
     (place,) = finding["places"]
     assert "(Stories.java:" in place
+
+
+@pytest.mark.parametrize(
+    ("client", "story", "name", "where"),
+    [
+        ("java", "find-or-create master", "data-under-session-key", "(Stories.java:"),
+        ("hosted_java", "find-or-create master", "data-under-session-key", "(Stories.java:"),
+        ("c", "find-or-create master", "data-under-session-key", "C_GenerateKey"),
+    ],
+)
+def test_a_note_about_data_has_its_place_and_leaves_the_verdict(request, daemon, client, story, name, where):
+    judgement = judge(observe(daemon, request.getfixturevalue(client), story))
+    (place,) = {each["row"]: each["places"] for each in judgement.findings}[name]
+    assert where in place
+    assert judgement.verdict == "passes"
 
 
 @pytest.mark.parametrize("finding", ["ecdsa-p1363", "software-key-in-init", "oaep-two-hashes", "rsa-without-exponent"])

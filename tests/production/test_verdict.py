@@ -156,9 +156,9 @@ def test_a_refusal_counts_without_a_key():
     assert report_of({Observation("ecdsa-p1363"): 1})["verdict"] == "fails"
 
 
-def test_a_clean_run_prints_six_lines_that_say_nothing_of_the_machine():
+def test_a_clean_run_prints_a_few_lines_that_say_nothing_of_the_machine():
     text = list(lines(report_of(USUAL, 2000)))
-    assert len(text) == 6
+    assert len(text) == 8
     assert text[0].startswith("hsmbridge: ")
     assert not [name for name in ABOUT_THE_MACHINE if name in "\n".join(text)]
 

@@ -12,7 +12,15 @@ from bridge.engine.limits import MAX_HSMS
 from bridge.production.collection import collect, folders_of
 from bridge.production.judge import SECTIONS, SETTLED_SECTIONS
 from bridge.production.report import report_of
-from bridge.production.report_formats import VERDICTS, coverage, how_to_expect
+from bridge.production.report_formats import (
+    BLIND_SPOTS,
+    FAILURES,
+    VERDICTS,
+    coverage,
+    describe_failure,
+    how_to_expect,
+    not_shown,
+)
 from bridge.server.home_lock import record_older_daemons
 from bridge.store.disk.errors import translate_errors
 
@@ -50,6 +58,10 @@ def _content(visit: Visit, home: Path) -> Mapping[str, Any]:
         "report": report,
         "verdict": VERDICTS[report["verdict"]],
         "coverage": coverage(report),
+        "blind_spots": {
+            FAILURES: [describe_failure(each) for each in report["blind-spots"]["failures"]],
+            BLIND_SPOTS: list(not_shown(report)),
+        },
         "titles": SECTIONS | SETTLED_SECTIONS,
         "how_to_expect": how_to_expect,
         "max_hsms": MAX_HSMS,

@@ -11,13 +11,32 @@ from collections import Counter
 from dataclasses import dataclass
 
 from bridge.engine.findings.callers import CALLER, Recent
-from bridge.engine.findings.observations import Observation, ObservationCounts, Outcome
+from bridge.engine.findings.observations import REPETITIONS, Observation, ObservationCounts, Outcome
 
 FEW = 10
 """The resolution of these observations: so few repeats, keys or operations are not told from none."""
 
+LOOP = 100
+"""The length of the loop that the manual advises. More repetitions are not told from these."""
+
 _HANDED_OVER = 2
 _REUSES = 3
+
+
+class Repetitions:
+    """How often one program has done its most frequent operation."""
+
+    def __init__(self, observations: ObservationCounts, *, is_counting: bool) -> None:
+        self.is_counting = is_counting
+        self._observations = observations
+        self._counts = Counter[str]()
+
+    def count(self, operation: str) -> None:
+        """Observe an operation with a key."""
+        if self.is_counting:
+            self._counts[operation] += 1
+            self._observations.reach(REPETITIONS, "", self._counts[operation])
+            self.is_counting = self._counts[operation] < LOOP
 
 
 class _Path:

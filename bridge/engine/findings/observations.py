@@ -27,6 +27,12 @@ FAILED = "failed"
 DRILL = "drill"
 """The name for a drill that has run, which is the detail."""
 
+INPUT = "input"
+"""The name for the maximum of bytes in one operation. The detail is the algorithm, and after a space its limit."""
+
+REPETITIONS = "repetitions"
+"""The name for the maximum of times that a Java or C program has done one operation, in one round."""
+
 LOST = "lost-observations"
 """The finding for observations that had no room."""
 
@@ -46,6 +52,8 @@ class Outcome(StrEnum):
     ASKED = "asked"  # The program has got an algorithm from the provider, and may never use it.
     WENT_ON = "went-on"  # After asking, the program has used an algorithm for the same kind of key.
     IV_READ = "iv-read"  # The program has read the IV that the HSM generated.
+    STORED = "stored"  # The program has made the key persistent.
+    MAXIMUM = "maximum"  # Only in the folder: see ObservationCounts.reach.
     WITHDRAWN = "withdrawn"  # A jar up to 0.5.0 reports a fallback or a read IV by withdrawing its finding.
 
     # The next three are about a call path that makes a request, such as a search. The detail names the path.
@@ -111,6 +119,15 @@ class ObservationCounts:
     def add(self, observation: Observation, times: int = 1) -> None:
         """Count an observation."""
         self.counter(observation)[0] += times
+
+    def reach(self, name: str, detail: str, number: int) -> None:
+        """Keep the maximum of a number, in one counter.
+
+        Maximums do not add up. So a reader gets each as one observation, whose detail ends with a space and the number.
+        """
+        counter = self.counter(Observation(name, detail, "", Outcome.MAXIMUM))
+        if counter[0] < number:
+            counter[0] = number
 
     def of_run(self, run: str) -> ObservationCounts:
         """Return the counts of a named run, which other named runs neither see nor clear; without a name, these."""

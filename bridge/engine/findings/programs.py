@@ -8,7 +8,8 @@ from typing import Self
 
 from bridge.engine.findings.callers import CALLER, Recent
 from bridge.engine.findings.fallbacks import Fallbacks, Work, fingerprint
-from bridge.engine.findings.habits import Repeats, SessionKeys
+from bridge.engine.findings.habits import Repeats, Repetitions, SessionKeys
+from bridge.engine.findings.missing_keys import MissingKeys
 from bridge.engine.findings.observations import ObservationCounts
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
 from bridge.typing_override import override
@@ -39,11 +40,15 @@ class Program(Locking):
 
     Attributes:
         operations: the number of its operations with keys.
+        missing_keys: the only part that outlasts a round, because tests use the keys of the start-up code.
+        causes: for a thread, the finding that explains why its latest call fails.
         is_watched: false if :meth:`used` has nothing to do, as in most programs.
     """
 
-    def __init__(self, observations: ObservationCounts) -> None:
+    def __init__(self, observations: ObservationCounts, *, notes_requests: bool = False) -> None:
         self.observations = observations
+        self.missing_keys = MissingKeys(observations)
+        self._notes_requests = notes_requests
         self.operations = 0
         self.is_watched = False
         self._begin(observations.round())
@@ -57,6 +62,8 @@ class Program(Locking):
         self._round = counting_round
         self.fallbacks = Fallbacks(self.observations)
         self.repeats = Repeats(self.observations)
+        self.repetitions = Repetitions(self.observations, is_counting=self._notes_requests)
+        self.causes = Recent[int, str]()
         self.session_keys = SessionKeys(self.observations)
 
     def __enter__(self) -> Self:
@@ -69,11 +76,15 @@ class Program(Locking):
     def __exit__(self, *_: object) -> None:
         fallbacks = self.fallbacks
         self.is_watched = bool(fallbacks.threads or fallbacks.messages or self.repeats.threads or self.repeats.keys)
-        self.is_watched |= self.session_keys.has_many()
+        self.is_watched |= self.session_keys.has_many() or self.repetitions.is_counting
         self._lock.release()
 
     def used(self, operation: str, key: int, data: bytes) -> None:
         """Note that the calling thread has signed, verified, encrypted or decrypted. This takes the lock itself."""
+        if self.repetitions.is_counting:
+            with self:
+                self.repetitions.count(operation)
+
         thread = CALLER.thread
         if thread in self.fallbacks.threads or thread in self.fallbacks.messages:
             with self:
@@ -105,6 +116,5 @@ class Programs(Locking):
         if name is None:
             return Program(observations)
         with self._lock:
-            return self._programs.keep(
-                (name, observations), self._programs.get((name, observations)) or Program(observations)
-            )
+            program = self._programs.get((name, observations)) or Program(observations, notes_requests=True)
+            return self._programs.keep((name, observations), program)

@@ -68,6 +68,11 @@ def strictness_from_env() -> Strictness:
     return strictness_of(setting(VARIABLE))
 
 
+def short_detail(detail: str) -> str:
+    """Return as much of a client's detail as is recorded."""
+    return detail[:_MAX_DETAIL]
+
+
 def short_place(place: str) -> str:
     """Return as much of a client's place as is recorded."""
     return place[:_MAX_PLACE]
@@ -81,7 +86,7 @@ def observation_of(name: str, detail: str, place: str, outcome: Outcome) -> Obse
     """
     if name not in FINDINGS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}: update hsmbridge.")
-    detail = "" if name in _WITH_LABELS else detail[:_MAX_DETAIL]
+    detail = "" if name in _WITH_LABELS else short_detail(detail)
     return Observation(name, detail, short_place(place), outcome)
 
 

@@ -11,7 +11,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
 from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.limits import MAX_ED25519_MESSAGE_BYTES
-from bridge.engine.mechanisms.numbers import Mechanism, MechanismType, check_signature_length
+from bridge.engine.mechanisms.numbers import DataLimit, Mechanism, MechanismType, check_signature_length
 from bridge.engine.mechanisms.parameters import Eddsa
 from bridge.engine.model.profiles import FIPS_KEY_BANS
 
@@ -107,9 +107,13 @@ def _check_input(parameter: Eddsa, data: bytes) -> None:
         )
 
 
+def _data_limit(parameter: Eddsa) -> DataLimit | None:
+    return None if parameter.prehashed else DataLimit("Ed25519", MAX_ED25519_MESSAGE_BYTES)
+
+
 MECHANISMS = (
     Mechanism(
         MechanismType.EC_EDWARDS_KEY_PAIR_GEN, _KEYS, fips_ban=_BAN, check=_check_curve, generate_pair=_generate_pair
     ),
-    Mechanism(MechanismType.EDDSA, _KEYS, Eddsa, fips_ban=_BAN, sign=_sign, verify=_verify),
+    Mechanism(MechanismType.EDDSA, _KEYS, Eddsa, fips_ban=_BAN, data_limit=_data_limit, sign=_sign, verify=_verify),
 )

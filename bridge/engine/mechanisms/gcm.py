@@ -11,7 +11,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import KeyType
-from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
+from bridge.engine.mechanisms.numbers import DataLimit, Mechanism, MechanismType
 from bridge.engine.mechanisms.parameters import Gcm
 from bridge.quoting import one_of
 
@@ -108,11 +108,14 @@ def _check_length(length: int, parameter: Gcm) -> None:
         )
 
 
-def _entry(number: MechanismType, encrypt: Callable[..., bytes], decrypt: Callable[..., bytes]) -> Mechanism:
+def _entry(
+    number: MechanismType, encrypt: Callable[..., bytes], decrypt: Callable[..., bytes], iv_bytes: int
+) -> Mechanism:
     return Mechanism(
         number,
         _KEYS,
         Gcm,
+        data_limit=lambda parameter: DataLimit("AES-GCM", parameter.max_length, iv_bytes + parameter.tag_bits // 8),
         encrypt=partial(encrypt, GCM_TAG_BITS),
         decrypt=partial(decrypt, GCM_TAG_BITS),
         wrap=partial(_seal, GCM_WRAP_TAG_BITS),
@@ -121,6 +124,6 @@ def _entry(number: MechanismType, encrypt: Callable[..., bytes], decrypt: Callab
 
 
 MECHANISMS = (
-    _entry(MechanismType.AES_GCM, _seal_with, _open),
-    _entry(MechanismType.CLOUDHSM_AES_GCM, _seal, _open_with_iv),
+    _entry(MechanismType.AES_GCM, _seal_with, _open, 0),
+    _entry(MechanismType.CLOUDHSM_AES_GCM, _seal, _open_with_iv, IV_BYTES),
 )

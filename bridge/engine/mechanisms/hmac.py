@@ -5,12 +5,13 @@ from __future__ import annotations
 import hmac
 import secrets
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MAX_HMAC_BYTES, MIN_GENERIC_SECRET_BYTES_FIPS
-from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
+from bridge.engine.mechanisms.numbers import DataLimit, Mechanism, MechanismType
 
 _KEYS = frozenset({KeyType.GENERIC_SECRET, KeyType.AES})
 
@@ -52,7 +53,9 @@ def mac_entry(number: MechanismType, keys: frozenset[KeyType], sign: Callable[..
 
 
 def _entry(number: MechanismType, digest: str) -> Mechanism:
-    return mac_entry(number, _KEYS, partial(_hmac, digest, MAX_HMAC_BYTES[digest]))
+    limit = DataLimit("HMAC", MAX_HMAC_BYTES[digest])
+    entry = mac_entry(number, _KEYS, partial(_hmac, digest, limit.length))
+    return replace(entry, data_limit=lambda _: limit)
 
 
 MECHANISMS = (

@@ -72,6 +72,15 @@ OPERATIONS = frozenset(
 
 
 @dataclass(frozen=True)
+class DataLimit:
+    """The most bytes that CloudHSM gives an algorithm at once. A ciphertext is longer by ``overhead``."""
+
+    algorithm: str
+    length: int
+    overhead: int = 0
+
+
+@dataclass(frozen=True)
 class Mechanism:
     """One entry of the table; a function is None if the mechanism lacks that operation.
 
@@ -83,6 +92,7 @@ class Mechanism:
         fips_ban_covers: the forbidden operations.
         fips_ban_on: limits the ban to some inputs: a new key's template, or a key's attributes and the data.
         key_types_of: the key types for one parameter, if they depend on it.
+        data_limit: for one parameter, the limit that a software provider lacks; None if there is none.
         check: checks a template's size, curve or parameter set without generating a key.
         generate_pair: returns the private key for a public template.
         verify: raises InvalidSignature or HsmError.
@@ -98,6 +108,7 @@ class Mechanism:
     fips_ban_covers: frozenset[str] = OPERATIONS
     fips_ban_on: Callable[..., bool] | None = None
     key_types_of: Callable[[Any], frozenset[KeyType]] | None = None
+    data_limit: Callable[[Any], DataLimit | None] | None = None
     check: Callable[[Attributes], object] | None = None
     generate: Callable[[Attributes], bytes] | None = None
     generate_pair: Callable[[Attributes], PrivateKey] | None = None

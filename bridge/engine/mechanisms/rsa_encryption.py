@@ -10,9 +10,9 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPubl
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import AES_KEY_BITS
 from bridge.engine.mechanisms.aes_keywrap import SEMIBLOCK, integrity_error, unwrap_zero_padded, wrap_zero_padded
-from bridge.engine.mechanisms.numbers import check_data_length
+from bridge.engine.mechanisms.numbers import MechanismType, check_data_length
 from bridge.engine.mechanisms.parameter_hashes import hash_of
-from bridge.engine.mechanisms.parameters import Oaep, RsaAesKeyWrap
+from bridge.engine.mechanisms.parameters import Oaep, Parameter, RsaAesKeyWrap
 from bridge.quoting import one_of
 
 _PKCS1 = PKCS1v15()
@@ -63,6 +63,20 @@ def decrypt_oaep(key: RSAPrivateKey, parameter: Oaep, data: bytes) -> bytes:
         HsmError: ``ENCRYPTED_DATA_INVALID`` if it was made with another key or parameter, or was changed.
     """
     return _decrypt(key, _oaep(parameter), data)
+
+
+def decrypts_with_mgf1_sha1(key: object, parameter: Parameter | None, data: bytes) -> bool:
+    """Return whether data begin with a ciphertext of OAEP that differs from the parameter only by SHA-1 for MGF1."""
+    if not isinstance(key, RSAPrivateKey) or not isinstance(parameter, Oaep | RsaAesKeyWrap):
+        return False
+    if parameter.mgf_hash == MechanismType.SHA_1:
+        return False
+
+    try:
+        decrypt_oaep(key, Oaep(parameter.hash, MechanismType.SHA_1, parameter.label), data[: key.key_size // 8])
+    except HsmError:
+        return False
+    return True
 
 
 def _decrypt(key: RSAPrivateKey, padding: OAEP | PKCS1v15, data: bytes) -> bytes:

@@ -71,3 +71,5 @@ class KeyChanges(Part):
                 require_free_label(changed, self._hsm.keys_with_label(changed.label))
             put_keys(self._context, transaction, [changed])
         session.remove(own.handle)
+        with session.program as program:
+            program.missing_keys.stored(own.handle)

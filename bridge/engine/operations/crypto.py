@@ -36,6 +36,7 @@ class _CachedUse:
     Attributes:
         parameter: the class of the parameter that it covers.
         shortest: the length of the shortest data that it covers, because FIPS mode forbids short digests.
+        longest: the length of the longest. For a mechanism with a limit, the checks record each new maximum.
         generation: the HSM's generation when the checks ran.
         version: the session's version then.
         cleared: the value of the counts' ``clearings`` then. The checks record their findings again after a clearing.
@@ -45,6 +46,7 @@ class _CachedUse:
     function: Function
     parameter: type
     shortest: int
+    longest: int
     counter: memoryview
     generation: int
     version: int
@@ -209,7 +211,7 @@ class Crypto(Part):
         """
         hsm = self._hsm
         length = len(data)
-        counter = None
+        obj = counter = None
         try:
             cached = self._cache.get((operation, handle, number))
             if (
@@ -219,7 +221,7 @@ class Crypto(Part):
                 and self._context.session.version == cached.version
                 and hsm.is_current(cached.generation)
                 and cached.clearings[0] == cached.cleared
-                and length >= cached.shortest
+                and cached.shortest <= length <= cached.longest
             ):
                 function = cached.function
                 counter = cached.counter
@@ -256,6 +258,8 @@ class Crypto(Part):
         except HsmError as error:
             if counter is not None and operation in ("verify", "decrypt") and not finding_of(error):
                 counter[0] += 1  # the HSM has worked, and found the data wrong
+            if error.code is ReturnCode.ENCRYPTED_DATA_INVALID and obj is not None:
+                self._context.explain_ciphertext(obj, parameter, bytes(data))
             # The digests of two hashes do not show whether they are of the same message.
             is_comparable = not check_only and error.finding != "ecdsa-weak-hash"
             self._context.observe_error(error, Work(operation, handle, fingerprint(data) if is_comparable else 0))
@@ -295,6 +299,11 @@ class Crypto(Part):
         if entry.fips_ban_on and operation in entry.fips_ban_covers:
             shortest = len(data)
 
+        longest = MAX_DATA_BYTES
+        if entry.data_limit is not None:
+            limit = entry.data_limit(parameter)
+            longest = len(data) if limit is None else self._context.measure_input(operation, limit, len(data))
+
         cache = self._cache
         if len(cache) >= _MAX_CACHED_USES:
             cache.clear()
@@ -303,6 +312,6 @@ class Crypto(Part):
         # The entry is removed when the key is freed.
         key = ref(obj, lambda _: cache.pop(use, None))
         cache[use] = _CachedUse(
-            key, function, type(parameter), shortest, counter, generation, version, clearings, cleared
+            key, function, type(parameter), shortest, longest, counter, generation, version, clearings, cleared
         )
         return obj, function, counter

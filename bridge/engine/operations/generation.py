@@ -84,7 +84,7 @@ class KeyGeneration(Part):
 
             new = with_access(self._context, new, shared_with, quorum)
             add_keys(self._context, user, [new], entry)
-            self._context.count("generate", new)
+            self._context.count_generated(new)
             return new.handle
 
     @operation(later=2)
@@ -120,5 +120,5 @@ class KeyGeneration(Part):
             private_key = with_access(self._context, private_key, shared_with, quorum)
 
             add_keys(self._context, user, [public_key, private_key], entry)
-            self._context.count("generate", private_key)
+            self._context.count_generated(private_key, public_key)
             return public_key.handle, private_key.handle

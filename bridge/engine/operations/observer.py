@@ -6,10 +6,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from bridge.engine.errors import NO_FINDING, HsmError
+from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import GET_INSTANCE, GET_SERVICE, Work
 from bridge.engine.findings.ivs import UNREAD_IV
 from bridge.engine.findings.observations import (
     COMPLETE,
+    INPUT,
     NO_COUNTS,
     TESTED,
     Observation,
@@ -23,11 +25,16 @@ from bridge.engine.findings.strict_mode import observation_of, outcome_of, stric
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
 from bridge.engine.limits import MIN_RSA_BITS
+from bridge.engine.mechanisms.numbers import DataLimit
+from bridge.engine.mechanisms.parameters import Parameter
+from bridge.engine.mechanisms.rsa_encryption import decrypts_with_mgf1_sha1
 from bridge.engine.model.objects import HsmObject
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.operations.session_rules import SessionRules
 from bridge.engine.state.hsm import State
 from bridge.engine.state.session import SessionState
+
+_OAEP_OF_THE_JDK = "oaep-of-the-jdk"
 
 
 class Observer:
@@ -95,6 +102,28 @@ class Observer:
         with self.session.program as program:
             program.fallbacks.succeeded(work)
 
+    def explain_ciphertext(self, obj: HsmObject, parameter: Parameter | None, ciphertext: bytes) -> None:
+        """Record the cause of a failed decryption, if the key reveals it. The caller's error must not tell."""
+        if decrypts_with_mgf1_sha1(obj.key, parameter, ciphertext):
+            self.record_finding(_OAEP_OF_THE_JDK)
+            with self.session.program as program:
+                program.causes.keep(CALLER.thread, _OAEP_OF_THE_JDK)
+
+    def measure_input(self, operation: str, limit: DataLimit, length: int) -> int:
+        """Observe the length of an operation's data and return it; return 0 if the mechanism will refuse them."""
+        content = length - limit.overhead if operation == "decrypt" else length
+        if content > limit.length:
+            return 0
+        self.observations.reach(INPUT, f"{limit.algorithm} {limit.length}", content)
+        return length
+
+    def count_generated(self, key: HsmObject, *public: HsmObject) -> None:
+        """Count the generation of a secret key, or of a private key with its public key."""
+        self.count("generate", key)
+        if Attribute.TOKEN not in key.allowed:
+            with self.session.program as program:
+                program.missing_keys.generated(key.handle, {each.handle: each.label for each in (key, *public)})
+
     def count_iv(self) -> None:
         """Count an IV that the HSM has made, and that the program has yet to read from its client."""
         if self.rules.notes_ivs:
@@ -115,6 +144,7 @@ class Observer:
         if obj is not None:
             with self.session.program as program:
                 program.operations += 1
+                program.repetitions.count(operation)
                 program.repeats.used(obj.handle)
                 program.session_keys.used(obj.handle)
 
@@ -125,6 +155,8 @@ class Observer:
             return self.observations.counter(Observation(operation))
 
         self.record_key_kind(obj.attributes)
+        with self.session.program as program:
+            program.missing_keys.used(operation, obj.handle)
 
         kind = obj.key_type.title
         if obj.key_type in (KeyType.RSA, KeyType.EC):

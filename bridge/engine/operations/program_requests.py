@@ -11,7 +11,7 @@ from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
 from bridge.engine.findings.observations import FAILED, Observation, ObservationCounts, Outcome
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules import pkcs11
-from bridge.engine.findings.strict_mode import observation_of, short_place
+from bridge.engine.findings.strict_mode import observation_of, short_detail, short_place
 from bridge.engine.operations.context import Part
 from bridge.engine.operations.marks import operation
 
@@ -71,7 +71,12 @@ class ProgramRequests(Part):
             call: such as ``Cipher.doFinal`` or ``C_Sign``.
             error: the class of an exception, or a return code; never a message, which may have a label.
         """
-        self._context.observations_for_findings.add(Observation(FAILED, f"{call}: {error}", short_place(place)))
+        context = self._context
+        context.observations_for_findings.add(Observation(FAILED, short_detail(f"{call}: {error}"), short_place(place)))
+        with context.session.program as program:
+            cause = program.causes.pop(CALLER.thread, None)
+        if cause is not None:
+            context.record_finding(cause, "", place)
 
     @operation(quick=True)
     def note_request(self, request: Request, subject: int, path: int, place: str) -> None:
@@ -105,8 +110,10 @@ class ProgramRequests(Part):
                     program.fallbacks.messages.keep(CALLER.thread, subject)
                 case Request.ABANDONED_KEY:
                     program.session_keys.ended(subject, by_program=False)
-                case Request.SESSION_KEY if path and context.session.get(subject) is not None:
-                    program.session_keys.made(subject, path, place)
+                case Request.SESSION_KEY if context.session.get(subject) is not None:
+                    program.missing_keys.locate(subject, place)
+                    if path:
+                        program.session_keys.made(subject, path, place)
                 case _ if path and request in _HABITS:
                     program.repeats.requested(_HABITS[request], subject, path, place, program.operations)
 

@@ -54,6 +54,9 @@ class KeySearch(Part):
             if not isinstance(label, str):
                 label = None
             found = self._search(user, lambda obj: template.items() <= obj.attributes.items(), label)
+            if label and not found:
+                with self._context.session.program as program:
+                    program.missing_keys.not_found(label)
             return sorted(obj.handle for obj in found)
 
     @operation(quick=True)

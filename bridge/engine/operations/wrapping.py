@@ -145,8 +145,12 @@ class Wrapping(Part):
             new_handle = self._hsm.next_handle()
 
             def make(transaction: Transaction | None) -> HsmObject:
-                with _translate_codes(_UNWRAP):
-                    value = unwrap(obj.key, parameter, wrapped)
+                try:
+                    with _translate_codes(_UNWRAP):
+                        value = unwrap(obj.key, parameter, wrapped)
+                except HsmError:
+                    self._context.explain_ciphertext(obj, parameter, wrapped)
+                    raise
 
                 key = parse_unwrapped(attributes, value)
                 new = new_key(self._context, user, key, attributes, UNWRAPPED, key_type_of(attributes), new_handle)

@@ -367,4 +367,9 @@ def _slots(content: bytes | mmap.mmap) -> Iterator[tuple[int, Observation, int]]
     for at in _used_slots(content):
         key = content[at + _COUNT : at + _SLOT]
         parts = key.rstrip(b"\0").decode(errors="ignore").split("\t")
-        yield at, Observation(*parts[:4]), _count(content[at : at + _COUNT])
+        observation = Observation(*parts[:4])
+        count = _count(content[at : at + _COUNT])
+        if observation.outcome == Outcome.MAXIMUM:
+            yield at, Observation(observation.name, f"{observation.detail} {count}"), 1
+        else:
+            yield at, observation, count

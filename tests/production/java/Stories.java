@@ -80,6 +80,15 @@ public final class Stories {
                 .build());
         generator.generateKey();
       }
+      case "find-or-create" -> {
+        keys.getKey(step[1], null);
+        KeyGenerator generator = KeyGenerator.getInstance("AES", hsm);
+        var label = new KeyAttributesMapBuilder().put(KeyAttribute.LABEL, step[1]);
+        generator.init(label.put(KeyAttribute.SIZE, 256).build());
+        Cipher cipher = Cipher.getInstance("AES/ECB/NoPadding", hsm);
+        cipher.init(Cipher.ENCRYPT_MODE, generator.generateKey());
+        cipher.doFinal(new byte[16]);
+      }
       case "rsa" -> KeyPairGenerator.getInstance("RSA", hsm).initialize(Integer.parseInt(step[1]));
       case "destroy" -> ((SecretKey) keys.getKey(step[1], null)).destroy();
       default -> runOnlyInJava(step);
@@ -101,6 +110,14 @@ public final class Stories {
       }
       case "encrypt" -> gcm.doFinal(new byte[Integer.parseInt(step[1])]);
       case "short-buffer" -> gcm.doFinal(new byte[1], 0);
+      case "open-oaep-of-the-jdk" -> {
+        var pair = KeyPairGenerator.getInstance("RSA", hsm).generateKeyPair();
+        Cipher sender = Cipher.getInstance("RSA/ECB/OAEPWithSHA-256AndMGF1Padding", "SunJCE");
+        sender.init(Cipher.ENCRYPT_MODE, pair.getPublic());
+        Cipher receiver = Cipher.getInstance(sender.getAlgorithm(), hsm);
+        receiver.init(Cipher.DECRYPT_MODE, pair.getPrivate());
+        receiver.doFinal(sender.doFinal(new byte[1]));
+      }
       case "iv" -> gcm.getIV();
       case "delete-entry" -> keys.deleteEntry("one");
       case "cbc" -> {

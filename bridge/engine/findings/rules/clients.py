@@ -197,4 +197,22 @@ RULES = (
         remedy="Run HSMs of the type hsm2m.medium",
         source=guide("limits"),
     ),
+    FindingRule(
+        name="data-under-session-key",
+        effect=Effect.TELL,
+        evidence=Evidence.DOCUMENTED,
+        use="finds no key with a label, generates a session key with that label, and encrypts or decrypts with it",
+        at_aws="the key ends with the program, so nobody can decrypt the data after a restart",
+        remedy="If the data must last, generate the key with `TOKEN` true, and test that with the drill `RESTART`",
+        source=guide("java-lib-attributes_5"),
+    ),
+    FindingRule(
+        name="oaep-of-the-jdk",
+        effect=Effect.TELL,
+        evidence=Evidence.INFERRED,
+        use="fails to decrypt a ciphertext of OAEP that was made with SHA-1 for MGF1, which is the JDK's default",
+        at_aws="it fails too, because MGF1 has the same hash as OAEP",
+        remedy="Have the sender pass an `OAEPParameterSpec` that names the same hash for OAEP and MGF1",
+        source=guide("pkcs11-mechanisms"),
+    ),
 )
