@@ -211,7 +211,7 @@ public final class Shell {
         case "String" -> in.text();
         case "byte[]" -> in.bytes();
         case "Map" -> in.template();
-        case "Work" -> new io.hsmbridge.engine.Work("sign", 1);
+        case "Work" -> new io.hsmbridge.finding.Work("sign", 1);
         default -> approval(in);
       };
       boolean isNoParameter = arguments.size() == 2 && argument instanceof byte[] bytes && bytes.length == 0;

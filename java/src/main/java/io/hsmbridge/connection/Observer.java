@@ -5,7 +5,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.util.Arrays;
 import java.util.Map;

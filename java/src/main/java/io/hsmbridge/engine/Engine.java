@@ -1,5 +1,6 @@
 package io.hsmbridge.engine;
 
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.quorum.Approval;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.Software;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;

@@ -12,7 +12,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Method;
 import io.hsmbridge.engine.Values;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;

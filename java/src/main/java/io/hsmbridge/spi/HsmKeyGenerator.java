@@ -5,7 +5,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.text.Quoting;
 import java.security.InvalidAlgorithmParameterException;

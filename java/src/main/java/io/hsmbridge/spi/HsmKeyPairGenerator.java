@@ -5,7 +5,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.KeyObjects;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.KeyPair;

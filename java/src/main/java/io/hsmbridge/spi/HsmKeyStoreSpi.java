@@ -4,7 +4,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Text;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.SoftwareKeys;
 import java.io.ByteArrayOutputStream;

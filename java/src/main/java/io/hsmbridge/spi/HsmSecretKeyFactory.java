@@ -9,7 +9,7 @@ import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.DerivationSpec;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;

@@ -5,7 +5,7 @@ import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.SoftwareKeys;
 import java.nio.ByteBuffer;
 import java.security.AlgorithmParameters;

@@ -6,7 +6,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Janitor;
 import io.hsmbridge.engine.ReturnCodes;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.SoftwareKeys;
 import java.lang.ref.Cleaner;

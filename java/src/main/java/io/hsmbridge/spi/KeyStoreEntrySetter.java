@@ -8,7 +8,7 @@ import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.HsmPublicKey;
 import io.hsmbridge.key.SoftwareKeys;

@@ -6,7 +6,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.connection.Observer;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.quorum.ApprovalHandler;
 import io.hsmbridge.quorum.AsksForApprovals;

@@ -4,7 +4,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
-import io.hsmbridge.engine.Work;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
 import java.security.AlgorithmParameters;

@@ -1,4 +1,4 @@
-package io.hsmbridge.engine;
+package io.hsmbridge.finding;
 
 import java.util.Map;
 
@@ -24,7 +24,8 @@ public record Work(String operation, long key, long data) {
     this(operation, key, 0);
   }
 
-  Map<String, Object> asMap() {
+  /** Returns the form that the protocol has. */
+  public Map<String, Object> asMap() {
     return Map.of("operation", operation, "key", key, "data", data);
   }
 }
