@@ -49,6 +49,7 @@ def recording(home: Path) -> Iterator[list[Observation]]:
     yield found
     left_out = (Effect.NEED, Effect.HABIT, Effect.LOSS)
     names = {name for name, rule in FINDINGS.items() if rule.effect not in left_out} - SURROUNDINGS
+    names.remove("keystore-never-stored")  # most tests have no reason to store; report/test_caught.py proves it
     found += sorted(
         Observation(each["row"], detail, " ".join(each["places"]))
         for each in judge(read_uses(home) - before).findings

@@ -154,7 +154,7 @@ def test_java_uses_the_names_of_the_table_of_findings():
     """Each text with the form of a name counts, in the files that notice findings."""
     # These have the keys and values of hsmbridge.properties.
     files = [file for file in SOURCES.rglob("*.java") if file.stem not in ("TestProperties", "Failure")]
-    sources = [file.read_text(encoding="utf-8") for file in files]
+    sources = [re.sub(r"(?s)/\*\*.*?\*/", "", file.read_text(encoding="utf-8")) for file in files]
     texts = {
         name
         for source in sources
@@ -167,6 +167,7 @@ def test_java_uses_the_names_of_the_table_of_findings():
         "cbc-unwrap-zero-iv",
         "clear-keys",
         "ecdh-plain-key",
+        "keystore-never-stored",
         "ml-dsa-import",
         "ml-dsa-in-clear",
         "tested-algorithm",

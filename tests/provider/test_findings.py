@@ -138,7 +138,7 @@ def test_documented_names_and_uses_are_no_findings(jvm, providers):
         pair = instance("KeyPairGenerator", "EdDSA", provider).generateKeyPair()
         sign("EdDSA", pair.getPrivate(), provider=provider)
         lattice = instance("KeyPairGenerator", "ML-DSA", provider)
-        given = attributes(MLDSA_ALGORITHM=choice("MldsaAlgorithm", "MlDsa44"))
+        given = attributes(MLDSA_ALGORITHM=java("com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm").valueOf("MlDsa44"))
         lattice.initialize(pair_attributes(given, given))
         for name, key in (("EdDSA", pair.getPublic()), ("ML-DSA", lattice.generateKeyPair().getPublic())):
             instance("KeyFactory", name, provider).getKeySpec(key, java("java.security.spec.X509EncodedKeySpec"))

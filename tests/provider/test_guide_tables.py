@@ -79,7 +79,7 @@ def provider(jvm: Jvm, account: Account) -> Iterator[Any]:
 def new_pair(provider: Any, algorithm: str, parameter_set: str = "MlDsa44") -> Any:
     generator = instance("KeyPairGenerator", algorithm, provider)
     if algorithm == "ML-DSA":
-        given = attributes(MLDSA_ALGORITHM=choice("MldsaAlgorithm", parameter_set))
+        given = attributes(MLDSA_ALGORITHM=java("com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm").valueOf(parameter_set))
         generator.initialize(pair_attributes(given, given))
     return generator.generateKeyPair()
 

@@ -52,7 +52,7 @@ class Outcome(StrEnum):
     ASKED = "asked"  # The program has got an algorithm from the provider, and may never use it.
     WENT_ON = "went-on"  # After asking, the program has used an algorithm for the same kind of key.
     IV_READ = "iv-read"  # The program has read the IV that the HSM generated.
-    STORED = "stored"  # The program has made the key persistent.
+    STORED = "stored"  # The program has made the key persistent, or has destroyed that of a keystore entry.
     MAXIMUM = "maximum"  # Only in the folder: see ObservationCounts.reach.
     WITHDRAWN = "withdrawn"  # A jar up to 0.5.0 reports a fallback or a read IV by withdrawing its finding.
 

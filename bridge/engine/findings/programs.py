@@ -28,6 +28,8 @@ class Request(StrEnum):
     REFUSAL = "refusal"  # the thread's last call has failed, at this place
     REFUSED_MESSAGE = "refused-message"  # the subject is the fingerprint of that call's message
     MESSAGE = "message"  # or of the message of the thread's next call
+    NEW_ENTRY = "new-entry"  # a keystore has got a session key, at this place
+    SETTLED_ENTRY = "settled-entry"  # that key is now stored or destroyed; with the same place
     NEW_IV = "new-iv"  # the HSM has just made an IV, for this place; the subject is 1 if the program has no other
     IV = "iv"  # the program reads that IV; with the same subject and place
 

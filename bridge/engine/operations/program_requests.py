@@ -8,6 +8,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
+from bridge.engine.findings.keystore_entries import add_entry, settle_entry
 from bridge.engine.findings.observations import FAILED, Observation, ObservationCounts, Outcome
 from bridge.engine.findings.programs import Request
 from bridge.engine.findings.rules import pkcs11
@@ -25,6 +26,11 @@ _HABITS: Mapping[Request, str] = {
 _ABOUT_IVS: Mapping[Request, Callable[[ObservationCounts, str, str], None]] = {
     Request.NEW_IV: locate_iv,
     Request.IV: read_iv,
+}
+
+_ABOUT_ENTRIES: Mapping[Request, Callable[[ObservationCounts, str], None]] = {
+    Request.NEW_ENTRY: add_entry,
+    Request.SETTLED_ENTRY: settle_entry,
 }
 
 _WITHDRAWABLE = {"ecdh-plain-key", "ecdsa-p1363", "gcm-iv-not-read", "names-by-oid"}
@@ -94,6 +100,9 @@ class ProgramRequests(Part):
             context.count("find")
 
         place = short_place(place)
+        if request in _ABOUT_ENTRIES:
+            _ABOUT_ENTRIES[request](context.observations, place)
+            return
         if request in _ABOUT_IVS:
             _ABOUT_IVS[request](context.observations, HAS_NO_IV if subject else "", place)
             return

@@ -92,6 +92,23 @@ RULES = (
         fact="java/ParametersOfAlgorithms.java",
     ),
     FindingRule(
+        name="missing-service",
+        effect=Effect.TELL,
+        evidence=Evidence.SEEN,
+        use="asks CloudHSM for a service that it lacks, such as a `CertificateFactory`",
+        at_aws="`getInstance` fails, as here",
+        remedy="Name no provider for it, unless the code falls back to the JDK by itself",
+        source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/54",
+    ),
+    FindingRule(
+        name="provider-rule",
+        effect=Effect.TELL,
+        evidence=Evidence.UNKNOWN,
+        use="makes a call that hsmbridge refuses, though other providers may take it",
+        at_aws="may be refused too",
+        remedy="Do what the exception's message says",
+    ),
+    FindingRule(
         name="ecdh-plain-key",
         effect=Effect.REFUSE,
         evidence=Evidence.SEEN,
@@ -177,9 +194,10 @@ RULES = (
         name="extra-members",
         effect=Effect.TELL,
         evidence=Evidence.INFERRED,
-        use="uses getters, constants or constructors that AWS does not document",
-        at_aws="NoSuchMethodError, NoSuchFieldError",
-        remedy="Compile once with AWS's jar",
+        use="calls an undocumented getter of a configuration, specification or login, or `new KeyAttributesMap(map)`; "
+        "or passes `EC_EDWARDS`, `ADMIN`, P-224's `EcParams` or `attributes.MldsaAlgorithm`",
+        at_aws="NoSuchMethodError, NoSuchFieldError, NoClassDefFoundError",
+        remedy="Compile once with AWS's jar, which also finds other members. Its `MldsaAlgorithm` is in `jce.jni`",
         fact="java/EdwardsKeyType.java",
     ),
     FindingRule(
@@ -208,6 +226,15 @@ RULES = (
         use="asks for the bytes of a key that stays in the HSM",
         at_aws="`getEncoded()` is null, as here",
         remedy="Make sure that the program does not need them",
+        source=guide("java-lib-configs-getencoded"),
+    ),
+    FindingRule(
+        name="key-in-other-provider",
+        effect=Effect.TELL,
+        evidence=Evidence.DOCUMENTED,
+        use="gives another provider a key that stays in the HSM",
+        at_aws="that provider gets no bytes of the key, and fails, as here",
+        remedy="Pass CloudHSM to `getInstance`; or register it, name no provider, and set the key before parameters",
         source=guide("java-lib-configs-getencoded"),
     ),
     FindingRule(

@@ -58,6 +58,15 @@ RULES = (
         remedy="Save it in ASCII, without a byte-order mark, and write other characters as Unicode escapes",
     ),
     FindingRule(
+        name="login-beside-credentials",
+        effect=Effect.TELL,
+        evidence=Evidence.SEEN,
+        use="calls `login` or `logout` while `HSM_USER` and `HSM_PASSWORD` are set",
+        at_aws="IllegalStateException, as here; the user of `HSM_USER` stays logged in",
+        remedy="Leave out the call, or do not set the two",
+        source="https://github.com/aws-samples/aws-cloudhsm-jce-examples/issues/26",
+    ),
+    FindingRule(
         name="default-callback-handler",
         effect=Effect.TELL,
         evidence=Evidence.UNKNOWN,
@@ -125,6 +134,15 @@ RULES = (
         remedy="Set it once",
         source=guide("alternative-keystore_5"),
         fact="java/EntryTwice.java",
+    ),
+    FindingRule(
+        name="keystore-never-stored",
+        effect=Effect.TELL,
+        evidence=Evidence.DOCUMENTED,
+        use="puts a key into a keystore, and never calls `store`",
+        at_aws="it stays a session key, and is gone when the program ends",
+        remedy="Call `store` after `setKeyEntry`, if the key is needed after a restart",
+        source=guide("alternative-keystore_5"),
     ),
     FindingRule(
         name="keytool-ec",

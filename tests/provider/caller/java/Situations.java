@@ -73,6 +73,7 @@ public final class Situations {
     at("getService Mac", "getService", () -> witness.getService("Mac", "HmacSHA256"));
     at("getService Mac", "unnamed look-up", () -> Mac.getInstance("HmacSHA256"));
     at("getService Mac", "look-up by name", () -> Mac.getInstance("HmacSHA256", "Witness"));
+    at("getService Mac", "own look-up", witness::lookUp);
     at("getService Cipher", "look-up by provider", () -> Cipher.getInstance("AES", witness));
 
     witness.offer("Mac", "HmacSHA256");

@@ -29,6 +29,8 @@ public final class Witness extends Provider {
           entry("CallSite.current", () -> CallSite.current().place().replaceAll(":\\d+", "")),
           entry("CallSite.isCalledByProgram", CallSite::isCalledByProgram),
           entry("Calls.ofApi", () -> Calls.ofApi().orElse("none")),
+          entry("Calls.ofProgramTo", () -> Calls.ofProgramTo(Key.class).orElse("none")),
+          entry("Calls.isByHsmbridge", Calls::isByHsmbridge),
           entry("Calls.isInInsertionOfProvider", Calls::isInInsertionOfProvider),
           entry("Calls.isInNewSecureRandom", Calls::isInNewSecureRandom),
           entry("Calls.isInCipherOutputStream", Calls::isInCipherOutputStream),
@@ -41,11 +43,13 @@ public final class Witness extends Provider {
           entry("JdkTools.isRefusingAlias", JdkTools::isRefusingAlias),
           entry("JdkTools.isInKeytool", () -> JdkTools.isInKeytool(MAIN)),
           entry("KeyRead.ofOtherProvider", () -> KeyRead.ofOtherProvider().map(Witness::describe).orElse("none")),
+          entry("KeyRead.ofChosenProvider", () -> KeyRead.ofChosenProvider().orElse("none")),
           entry("Runners.isCalling", Runners::isCalling),
           entry("ServiceRequest.isDirect", ServiceRequest::isDirect),
           entry("ServiceRequest.isPutToAllProviders", ServiceRequest::isPutToAllProviders),
           entry("ServiceRequest.hasProgramNamedProvider", ServiceRequest::hasProgramNamedProvider),
           entry("ServiceRequest.isForThisProvider", ServiceRequest::isForThisProvider),
+          entry("ServiceRequest.isChoiceByKey", ServiceRequest::isChoiceByKey),
           entry("ServiceRequest.isForTheJdk", ServiceRequest::isForTheJdk),
           entry("ServiceRequest.isByXmlSignature", ServiceRequest::isByXmlSignature),
           entry("ServiceRequest.isTrial", ServiceRequest::isTrial),
@@ -82,6 +86,10 @@ public final class Witness extends Provider {
   public String getName() {
     reach("getName");
     return super.getName();
+  }
+
+  public void lookUp() throws NoSuchAlgorithmException {
+    javax.crypto.Mac.getInstance("HmacSHA256", this);
   }
 
   /** Adds a service that refuses to work, so that JCA goes on to another provider. */

@@ -28,6 +28,23 @@ public final class Calls {
         .map(frame -> frame.getClassName().replaceFirst(".*\\.", "") + "." + frame.getMethodName());
   }
 
+  /** Returns the running method of a class, if neither hsmbridge nor the JDK has called it. */
+  public static Optional<String> ofProgramTo(Class<?> type) {
+    List<StackFrame> call =
+        Frames.walk(
+            frames ->
+                frames.dropWhile(frame -> frame.getDeclaringClass() != type).limit(2).toList());
+    boolean isByProgram =
+        call.stream().skip(1).noneMatch(frame -> Frames.isOwn(frame) || Frames.isOfJdk(frame));
+    return call.stream().findFirst().filter(frame -> isByProgram).map(StackFrame::getMethodName);
+  }
+
+  /** Returns whether hsmbridge's own code has called the provider through JCA. */
+  public static boolean isByHsmbridge() {
+    return Frames.walkFromCaller(
+        frames -> frames.dropWhile(Frames::isOfJca).limit(1).anyMatch(Frames::isOwn));
+  }
+
   private static boolean isOfApi(StackFrame frame) {
     return Frames.startsWithAny(frame.getClassName(), API);
   }

@@ -1,12 +1,17 @@
 package io.hsmbridge.caller;
 
 import java.lang.StackWalker.StackFrame;
+import java.security.KeyStoreSpi;
+import java.security.SignatureSpi;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.crypto.CipherSpi;
+import javax.crypto.KeyAgreementSpi;
+import javax.crypto.MacSpi;
 
 /**
  * Another provider's read of a key, while JCA looks for a provider that accepts the key.
@@ -27,6 +32,15 @@ public record KeyRead(
   /** JCA's loop is not far above another provider's initialisation. */
   private static final int FOREIGN_FRAMES = 14;
 
+  /** Not the key factories: JCA goes on to the next one at any call. */
+  private static final List<Class<?>> NEED_THE_KEY =
+      List.of(
+          SignatureSpi.class,
+          CipherSpi.class,
+          MacSpi.class,
+          KeyAgreementSpi.class,
+          KeyStoreSpi.class);
+
   private static final Pattern WITH_KEY =
       Pattern.compile("javax\\.crypto\\.(Cipher|Mac|KeyAgreement)|java\\.security\\.Signature.*");
 
@@ -42,6 +56,26 @@ public record KeyRead(
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns the type of another provider's service that has got the key for good: JCA will try no
+   * further one.
+   */
+  public static Optional<String> ofChosenProvider() {
+    if (Frames.contains(Frames::isChoiceByKey)) {
+      return Optional.empty();
+    }
+    return Frames.walk(frames -> frames.filter(frame -> serviceOf(frame).isPresent()).findFirst())
+        .filter(frame -> !Frames.isOwn(frame))
+        .flatMap(KeyRead::serviceOf);
+  }
+
+  private static Optional<String> serviceOf(StackFrame frame) {
+    return NEED_THE_KEY.stream()
+        .filter(spi -> spi.isAssignableFrom(frame.getDeclaringClass()) && !Frames.isOfJca(frame))
+        .map(spi -> spi.getSimpleName().replace("Spi", ""))
+        .findFirst();
   }
 
   /** Returns the frames of the key, and a fixed number above them. */

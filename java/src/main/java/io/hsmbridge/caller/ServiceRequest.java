@@ -65,6 +65,12 @@ public final class ServiceRequest {
                 .anyMatch(frame -> Frames.isChoiceByKey(frame) || namesProvider(frame)));
   }
 
+  /** Returns whether JCA is giving a key to one provider after the other. */
+  public static boolean isChoiceByKey() {
+    return Frames.walkFromCaller(
+        frames -> frames.takeWhile(Frames::isOfJca).anyMatch(Frames::isChoiceByKey));
+  }
+
   private static boolean namesProvider(StackFrame frame) {
     return frame.getMethodName().equals("getInstance")
         && WITH_PROVIDER.matcher(frame.getDescriptor()).matches();

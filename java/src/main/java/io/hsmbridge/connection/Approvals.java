@@ -66,11 +66,13 @@ public final class Approvals {
     }
 
     if (configured == null && file == null) {
-      throw new HsmException(
-          refusal.code(),
-          refusal.getMessage()
-              + " From Java, that is done by a handler (io.hsmbridge.quorum.QuorumApprovals), and with"
-              + " tools such as jarsigner by a file: -J-Dhsmbridge.approval.file=FILE, or HSMBRIDGE_APPROVAL_FILE.");
+      throw ExceptionMapping.withCause(
+          new HsmException(
+              refusal.code(),
+              refusal.getMessage()
+                  + " From Java, that is done by a handler (io.hsmbridge.quorum.QuorumApprovals), and with"
+                  + " tools such as jarsigner by a file: -J-Dhsmbridge.approval.file=FILE, or HSMBRIDGE_APPROVAL_FILE."),
+          refusal);
     }
     return configured == null ? new TokenFileHandler(file) : configured;
   }

@@ -7,6 +7,8 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.environment.Environment.Problem;
+import io.hsmbridge.finding.Notice;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.Locator;
@@ -165,7 +167,7 @@ public final class Connection {
         return connection;
       }
     } catch (LoginException | InternalException e) {
-      connection.release();
+      connection.failCreation(e);
       LENT.compareAndSet(null, lent);
       throw e;
     }
@@ -195,9 +197,10 @@ public final class Connection {
     }
     // Before the lock: the thread that holds it may be waiting for the JDK's list of providers.
     if (!deferred.isPossible()) {
-      throw new HsmException(
-          ReturnCodes.DEVICE_REMOVED,
-          "The provider CloudHSM cannot connect while the JDK is loading providers. Use it later.");
+      throw Refusal.malfunction(
+          new HsmException(
+              ReturnCodes.DEVICE_REMOVED,
+              "The provider CloudHSM cannot connect while the JDK is loading providers. Use it later."));
     }
     openDeferred();
   }
@@ -213,6 +216,12 @@ public final class Connection {
     provisionalUser = opened.provisionalUser;
     session = opened.session;
     Connections.add(this);
+  }
+
+  /** Records that a new provider cannot log in, while there still is a session to say so. */
+  private void failCreation(Exception failure) {
+    observer.offer(Notice.failure("new CloudHsmProvider", failure));
+    release();
   }
 
   /** Ends the session unless other providers share it. */
@@ -238,7 +247,7 @@ public final class Connection {
     try {
       loginWithSystemCredentials(found);
     } catch (LoginException | InternalException e) {
-      release();
+      failCreation(e);
       throw e;
     }
   }
@@ -355,7 +364,10 @@ public final class Connection {
       boolean isWrong = e.code() == ReturnCodes.PIN_INCORRECT;
       throw ExceptionMapping.login(
           isWrong
-              ? new HsmException(e.code(), e.getMessage() + " The password came from HSM_PASSWORD.")
+              ? ExceptionMapping.withCause(
+                  new HsmException(
+                      e.code(), e.getMessage() + " The password came from HSM_PASSWORD."),
+                  e)
               : e);
     }
   }
@@ -375,16 +387,19 @@ public final class Connection {
    *
    * @throws LoginException if a deferred connection cannot be opened
    */
-  public void requireExplicitLogin() throws LoginException {
+  public void requireExplicitLogin(String method) throws LoginException {
     try {
       requireOpen();
     } catch (HsmException e) {
       throw ExceptionMapping.withCause(new LoginException(e.getMessage()), e);
     }
     if (systemUser != null && provisionalUser == null) {
-      throw new IllegalStateException(
-          "Explict login unavailable using system credentials."
-              + Environments.current().adviceAfter(Problem.LOGIN_BESIDE_SYSTEM_LOGIN));
+      throw Refusal.noted(
+          "login-beside-credentials",
+          method,
+          new IllegalStateException(
+              "Explict login unavailable using system credentials."
+                  + Environments.current().adviceAfter(Problem.LOGIN_BESIDE_SYSTEM_LOGIN)));
     }
   }
 
@@ -449,7 +464,7 @@ public final class Connection {
         other.close();
       }
     } catch (IOException | ProviderInitializationException e) {
-      throw new LoginException(e.getMessage());
+      throw ExceptionMapping.withCause(new LoginException(e.getMessage()), e);
     } catch (HsmException e) {
       throw ExceptionMapping.login(e);
     }
@@ -470,7 +485,7 @@ public final class Connection {
         engine().logout();
       }
     } catch (IOException | ProviderInitializationException e) {
-      throw new LoginException(e.getMessage());
+      throw ExceptionMapping.withCause(new LoginException(e.getMessage()), e);
     } catch (HsmException e) {
       throw ExceptionMapping.login(e);
     }

@@ -1,21 +1,33 @@
 package io.hsmbridge.connection;
 
+import io.hsmbridge.finding.Notice;
+import io.hsmbridge.finding.Outbox;
 import java.io.File;
 import java.nio.file.Path;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.WeakHashMap;
 
 /** All connections of this JVM, because a provider may outlive its HSM. */
 public final class Connections {
 
-  private static final Set<Connection> ALL = Collections.newSetFromMap(new WeakHashMap<>());
+  /** Each with its number; a newer one has a higher number. */
+  private static final Map<Connection, Long> ALL = new WeakHashMap<>();
+
+  private static long count;
 
   private Connections() {}
 
-  static synchronized void add(Connection connection) {
-    ALL.add(connection);
+  static void add(Connection connection) {
+    synchronized (Connections.class) {
+      ALL.put(connection, count++);
+    }
+    Outbox.sendWith(Connections::offerToNewest);
+  }
+
+  private static boolean offerToNewest(Notice notice) {
+    return all().stream().anyMatch(connection -> connection.observer().offer(notice));
   }
 
   /** Ends the sessions with the HSMs in a folder; their further calls fail with this message. */
@@ -27,7 +39,8 @@ public final class Connections {
     }
   }
 
+  /** Returns the connections, the newest first. */
   private static synchronized List<Connection> all() {
-    return List.copyOf(ALL);
+    return ALL.keySet().stream().sorted(Comparator.comparing(ALL::get).reversed()).toList();
   }
 }

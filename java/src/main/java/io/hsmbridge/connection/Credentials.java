@@ -2,6 +2,7 @@ package io.hsmbridge.connection;
 
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
 import java.nio.ByteBuffer;
@@ -140,8 +141,9 @@ public final class Credentials implements AutoCloseable {
    */
   void passTo(BiConsumer<String, byte[]> receiver) {
     if (password == null) {
-      throw new HsmException(
-          ReturnCodes.ARGUMENTS_BAD, SystemText.remedy("The password of " + user));
+      throw Refusal.malfunction(
+          new HsmException(
+              ReturnCodes.ARGUMENTS_BAD, SystemText.remedy("The password of " + user)));
     }
     receiver.accept(user, password);
   }

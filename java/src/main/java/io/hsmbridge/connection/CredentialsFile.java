@@ -1,6 +1,7 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.engine.Log;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Text;
 import java.io.IOException;
@@ -45,7 +46,7 @@ record CredentialsFile(Properties asSaved, Properties asLatin1) {
   private static CredentialsFile parse(byte[] content) throws IOException {
     Properties asSaved = load(Text.decodeOrLatin1(content));
     if (loginNames().anyMatch(name -> asSaved.getProperty(name, "").isEmpty())) {
-      throw new IOException("it needs both HSM_USER and HSM_PASSWORD");
+      throw Refusal.malfunction(new IOException("it needs both HSM_USER and HSM_PASSWORD"));
     }
     return new CredentialsFile(asSaved, load(new String(content, StandardCharsets.ISO_8859_1)));
   }

@@ -6,6 +6,7 @@ import io.hsmbridge.caller.JdkProviderLoader;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Refusal;
 import java.io.IOException;
 import java.security.Provider;
 import java.security.Security;
@@ -58,7 +59,7 @@ final class DeferredOpening {
    */
   Connection open() {
     if (failure != null) {
-      throw new HsmException(ReturnCodes.DEVICE_REMOVED, failure);
+      throw Refusal.malfunction(new HsmException(ReturnCodes.DEVICE_REMOVED, failure));
     }
 
     opener = Thread.currentThread();
@@ -69,7 +70,7 @@ final class DeferredOpening {
     } catch (IOException | ProviderInitializationException | LoginException | InternalException e) {
       failure = "There is no provider CloudHSM: " + e.getMessage();
       withdraw();
-      throw new HsmException(ReturnCodes.DEVICE_REMOVED, failure);
+      throw Refusal.malfunction(new HsmException(ReturnCodes.DEVICE_REMOVED, failure));
     } finally {
       ofProperties.ifPresent(Credentials::close);
       opener = null;

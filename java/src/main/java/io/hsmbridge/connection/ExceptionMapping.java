@@ -12,6 +12,8 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.environment.Environment.Problem;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import java.io.IOException;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
@@ -106,10 +108,14 @@ public final class ExceptionMapping {
 
   /** Returns the exception for {@code getKeySpec} of a key that stays in the HSM. */
   public static InvalidKeySpecException notExtractable() {
-    return new InvalidKeySpecException(
-        "The HSM does not return this key in clear. It does so only while clear extraction is on (`hsmbridge"
-            + " configure --enable-clear-key-extraction-in-software`, or that option of configure-jce), and for keys"
-            + " with EXTRACTABLE true and WRAP_WITH_TRUSTED false.");
+    return Refusal.of(
+        "key-not-extractable",
+        "getKeySpec",
+        Work.NONE,
+        new InvalidKeySpecException(
+            "The HSM does not return this key in clear. It does so only while clear extraction is on (`hsmbridge"
+                + " configure --enable-clear-key-extraction-in-software`, or that option of configure-jce), and for keys"
+                + " with EXTRACTABLE true and WRAP_WITH_TRUSTED false."));
   }
 
   /** Maps a refusal to return the raw secret of a key agreement. */

@@ -3,6 +3,8 @@ package io.hsmbridge.connection;
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import com.amazonaws.cloudhsm.jce.jni.UserType;
 import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
 import java.security.AuthProvider;
@@ -32,9 +34,10 @@ public final class LoginCallbacks {
   public static CallbackHandler defaultHandler(Connection connection) throws LoginException {
     String name = Objects.requireNonNullElse(Security.getProperty(DEFAULT_HANDLER), "").strip();
     if (name.isEmpty()) {
-      throw new LoginException(
-          "No callback handler: give login() one, call setCallbackHandler before, or set HSM_USER and HSM_PASSWORD"
-              + " before the provider is made.");
+      throw Refusal.ofAnyProvider(
+          new LoginException(
+              "No callback handler: give login() one, call setCallbackHandler before, or set HSM_USER and HSM_PASSWORD"
+                  + " before the provider is made."));
     }
 
     connection.recordFinding("default-callback-handler", "");
@@ -96,24 +99,31 @@ public final class LoginCallbacks {
 
   private static Credentials of(AuthenticationStrategy strategy) throws LoginException {
     if (strategy.getUserType() != UserType.CRYPTO_USER) {
-      throw new LoginException(
-          "The provider logs in crypto users only, not "
-              + strategy.getUserType()
-              + " \""
-              + strategy.getUserName()
-              + "\". Manage users with `hsmbridge user`.");
+      throw Refusal.of(
+          "not-permitted",
+          "UserType.ADMIN",
+          Work.NONE,
+          new LoginException(
+              "The provider logs in crypto users only, not "
+                  + strategy.getUserType()
+                  + " \""
+                  + strategy.getUserName()
+                  + "\". Manage users with `hsmbridge user`."));
     }
     return new Credentials(strategy.getUserName(), strategy.getPassword());
   }
 
   private static Credentials of(char[] pin) throws LoginException {
     if (pin == null) {
-      throw new LoginException("The callback handler gave no credentials." + HOW_TO);
+      throw Refusal.ofAnyProvider(
+          new LoginException("The callback handler gave no credentials." + HOW_TO));
     }
     try {
       return Credentials.split(pin)
           .orElseThrow(
-              () -> new LoginException("The PasswordCallback's answer has no colon." + HOW_TO));
+              () ->
+                  Refusal.ofAnyProvider(
+                      new LoginException("The PasswordCallback's answer has no colon." + HOW_TO)));
     } finally {
       Arrays.fill(pin, '\0');
     }

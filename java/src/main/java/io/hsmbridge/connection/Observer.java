@@ -1,14 +1,18 @@
 package io.hsmbridge.connection;
 
 import io.hsmbridge.caller.CallSite;
+import io.hsmbridge.caller.KeyRead;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.RefusalTexts;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Notice;
+import io.hsmbridge.finding.Outbox;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +50,9 @@ public final class Observer {
   /** What to record when the program next uses a key, by the key's handle. */
   private final Map<Long, Runnable> atNextUse = new ConcurrentHashMap<>();
 
+  /** The places of {@code setKeyEntry}, by the handles of the keys that wait for {@code store}. */
+  private final Map<Long, String> unstored = new ConcurrentHashMap<>();
+
   Observer(Connection connection) {
     this.connection = connection;
   }
@@ -78,9 +85,40 @@ public final class Observer {
     }
   }
 
-  /** Records that the provider itself refuses a call because of a rule of CloudHSM. */
+  /**
+   * Records that the provider itself refuses a call because of a rule of CloudHSM. An exception of
+   * its own says so with a {@code Refusal} instead.
+   */
   public void refused(String name, String detail, Work work) {
     sendOrRecordOlderDaemon(engine -> engine.recordRefusal(name, detail, place(), work));
+  }
+
+  /** Records a finding whose effect is a note. It does not open a deferred connection. */
+  public void noted(String name, String detail) {
+    Notice notice = Notice.note(name, detail);
+    if (connection.isOpen()) {
+      offer(notice);
+    } else {
+      Outbox.send(notice);
+    }
+  }
+
+  /** Sends a notice if there is a connection, and returns whether it has arrived. Never throws. */
+  boolean offer(Notice notice) {
+    if (!connection.isOpen() || SoftwareOnlyThreads.isMarked()) {
+      return false;
+    }
+    try {
+      if (notice.isFailure()) {
+        connection.engine().recordFailure(notice.name(), notice.detail(), notice.place());
+      } else {
+        connection.engine().recordNote(notice.name(), notice.detail(), notice.place());
+      }
+      return true;
+    } catch (RuntimeException e) {
+      // The daemon is older or gone, or the host is ending. The program must get its own exception.
+      return false;
+    }
   }
 
   /** Gives the engine the place of a call that it may have recorded as a refusal. */
@@ -161,8 +199,27 @@ public final class Observer {
 
   /** Notes that such a read has got null. */
   public void readNoEncoding() {
-    if (CallSite.isCalledByProgram()) {
+    Optional<String> service = KeyRead.ofChosenProvider();
+    if (service.isPresent()) {
+      noted("key-in-other-provider", service.get());
+    } else if (CallSite.isCalledByProgram()) {
       connection.recordFinding("null-encoding", "");
+    }
+  }
+
+  /** Notes that a keystore has got a key that only {@code store} will make persistent. */
+  public void addedEntry(long handle) {
+    String place = place();
+    if (unstored.putIfAbsent(handle, place) == null) {
+      tell(engine -> engine.noteRequest("new-entry", 0, 0, place));
+    }
+  }
+
+  /** Notes that a key waits for {@code store} no longer: it is persistent, or destroyed. */
+  public void settledEntry(long handle) {
+    String place = unstored.remove(handle);
+    if (place != null) {
+      tell(engine -> engine.noteRequest("settled-entry", 0, 0, place));
     }
   }
 

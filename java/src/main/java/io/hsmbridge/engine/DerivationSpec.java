@@ -1,6 +1,7 @@
 package io.hsmbridge.engine;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import io.hsmbridge.finding.ExtraMembers;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.KeySpec;
 import java.util.Map;
@@ -32,6 +33,7 @@ public abstract class DerivationSpec implements KeySpec {
    * @return a copy, never null
    */
   public KeyAttributesMap getKeyAttributes() {
+    ExtraMembers.called(DerivationSpec.class);
     return new KeyAttributesMap(keyAttributes);
   }
 
@@ -41,6 +43,7 @@ public abstract class DerivationSpec implements KeySpec {
    * @return the key, never null
    */
   public SecretKey getBaseKey() {
+    ExtraMembers.called(DerivationSpec.class);
     return baseKey;
   }
 

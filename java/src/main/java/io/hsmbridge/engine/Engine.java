@@ -1,5 +1,6 @@
 package io.hsmbridge.engine;
 
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.quorum.Approval;
 import java.nio.ByteBuffer;
@@ -75,13 +76,15 @@ public abstract class Engine {
   /** Refuses an argument that is longer than {@link #MAX_DATA}. */
   public static void requireLength(int length) {
     if (length > MAX_DATA) {
-      throw new HsmException(
-          ReturnCodes.DATA_LEN_RANGE,
-          "One operation takes at most "
-              + MAX_DATA
-              + " bytes, not "
-              + length
-              + ". Give longer data in pieces, or hash it first.");
+      throw Refusal.ofThisProvider(
+          "more than a megabyte in one call",
+          new HsmException(
+              ReturnCodes.DATA_LEN_RANGE,
+              "One operation takes at most "
+                  + MAX_DATA
+                  + " bytes, not "
+                  + length
+                  + ". Give longer data in pieces, or hash it first."));
     }
   }
 
@@ -400,7 +403,17 @@ public abstract class Engine {
 
   /** Records that a call of the program has failed, for any reason. Needs no login. */
   public void recordFailure(String call, String error, String callSite) {
-    call(Method.RECORD_FAILURE, MessageReader::nil, call, error, callSite);
+    tellOnce(Method.RECORD_FAILURE, call, error, callSite);
+  }
+
+  /** Records a finding whose effect is a note. Needs no login. */
+  public void recordNote(String name, String detail, String callSite) {
+    tellOnce(Method.RECORD_FINDING, name, detail, callSite);
+  }
+
+  /** Runs an operation that has no result, without connecting or trying again. */
+  protected void tellOnce(Method method, Object... arguments) {
+    call(method, MessageReader::nil, arguments);
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.hsmbridge.engine;
 
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.Software;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.MessageDigest;
@@ -69,8 +71,14 @@ public enum Hash {
         return hash;
       }
     }
-    throw new InvalidAlgorithmParameterException(
-        "The HSM has no hash " + name + ". It has SHA-1, SHA-224, SHA-256, SHA-384 and SHA-512.");
+    throw Refusal.of(
+        "unsupported-algorithm",
+        String.valueOf(name),
+        Work.NONE,
+        new InvalidAlgorithmParameterException(
+            "The HSM has no hash "
+                + name
+                + ". It has SHA-1, SHA-224, SHA-256, SHA-384 and SHA-512."));
   }
 
   /** Returns another provider's digest, never one of this provider. */

@@ -1,5 +1,6 @@
 package io.hsmbridge.engine;
 
+import io.hsmbridge.finding.Refusal;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
@@ -201,6 +202,6 @@ public final class MessageReader {
   }
 
   private static IOException malformed(String problem) {
-    return new ProtocolException("the daemon's answer " + problem);
+    return Refusal.malfunction(new ProtocolException("the daemon's answer " + problem));
   }
 }

@@ -1,5 +1,6 @@
 package io.hsmbridge.engine;
 
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.Quoting;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -109,11 +110,12 @@ public final class MessageWriter {
             write(entry);
           });
     } else {
-      throw new HsmException(
-          ReturnCodes.ATTRIBUTE_VALUE_INVALID,
-          "Attributes are booleans, long integers, texts, bytes or templates, not "
-              + Quoting.type(value)
-              + ".");
+      throw Refusal.malfunction(
+          new HsmException(
+              ReturnCodes.ATTRIBUTE_VALUE_INVALID,
+              "Attributes are booleans, long integers, texts, bytes or templates, not "
+                  + Quoting.type(value)
+                  + "."));
     }
   }
 
@@ -126,9 +128,11 @@ public final class MessageWriter {
     try {
       return StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(value));
     } catch (CharacterCodingException e) {
-      throw new HsmException(
-          ReturnCodes.ATTRIBUTE_VALUE_INVALID,
-          "An attribute is not valid Unicode: it has half a surrogate pair.");
+      throw Refusal.ofThisProvider(
+          "text that is not Unicode",
+          new HsmException(
+              ReturnCodes.ATTRIBUTE_VALUE_INVALID,
+              "An attribute is not valid Unicode: it has half a surrogate pair."));
     }
   }
 
@@ -138,11 +142,13 @@ public final class MessageWriter {
     }
     int frame = buffer.position() - HEADER + bytes;
     if (frame > MAX_FRAME) {
-      throw new HsmException(
-          ReturnCodes.DATA_LEN_RANGE,
-          "The arguments of an operation can have "
-              + MAX_FRAME
-              + " bytes together. Give longer data in pieces.");
+      throw Refusal.ofThisProvider(
+          "more than a megabyte in one call",
+          new HsmException(
+              ReturnCodes.DATA_LEN_RANGE,
+              "The arguments of an operation can have "
+                  + MAX_FRAME
+                  + " bytes together. Give longer data in pieces."));
     }
     ensureRoomFor(frame).limit(buffer.capacity());
   }

@@ -1,6 +1,7 @@
 package io.hsmbridge.engine;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.Quoting;
 import java.math.BigInteger;
 import java.util.Map;
@@ -35,15 +36,16 @@ public final class Values {
   private static <T> T require(Map<String, Object> attributes, String name, Class<T> type) {
     Object value = attributes.get(name);
     if (!type.isInstance(value)) {
-      throw new InternalException(
-          "The engine returned "
-              + Quoting.type(value)
-              + " for the attribute "
-              + name
-              + ", not "
-              + type.getSimpleName()
-              + ".",
-          null);
+      throw Refusal.malfunction(
+          new InternalException(
+              "The engine returned "
+                  + Quoting.type(value)
+                  + " for the attribute "
+                  + name
+                  + ", not "
+                  + type.getSimpleName()
+                  + ".",
+              null));
     }
     return type.cast(value);
   }

@@ -16,6 +16,7 @@ public record Work(String operation, long key, long data) {
   /** A call that has no other way. */
   public static final Work NONE = new Work("", 0);
 
+  public static final Work IMPORT = new Work("import", 0);
   public static final Work GENERATE = new Work("generate", 0, NO_LABEL);
   public static final Work GENERATE_PAIR = new Work("generate_pair", 0, NO_LABEL);
 

@@ -1,6 +1,7 @@
 package io.hsmbridge.key;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.software.Software;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -90,8 +91,9 @@ public enum Curve {
     return ofEncoding(oid)
         .orElseThrow(
             () ->
-                new InternalException(
-                    "The engine named a curve that the provider does not know.", null));
+                Refusal.malfunction(
+                    new InternalException(
+                        "The engine named a curve that the provider does not know.", null)));
   }
 
   /** Returns the DER object identifier that names the curve. */
@@ -128,8 +130,9 @@ public enum Curve {
    */
   public byte[] publicKey(ECPoint point) throws InvalidKeySpecException {
     if (!fits(point.getAffineX()) || !fits(point.getAffineY())) {
-      throw new InvalidKeySpecException(
-          "EC_POINT: a coordinate does not fit the field of " + standardName + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeySpecException(
+              "EC_POINT: a coordinate does not fit the field of " + standardName + "."));
     }
     String coordinate = "%0" + (bits + 7) / 8 * 2 + "x";
     String key =

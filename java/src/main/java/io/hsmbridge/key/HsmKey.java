@@ -3,10 +3,12 @@ package io.hsmbridge.key;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Values;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
 import java.io.NotSerializableException;
@@ -133,7 +135,7 @@ public abstract class HsmKey implements Key, Destroyable {
         connection.observer().readNoEncoding();
         return null;
       }
-      throw ExceptionMapping.unchecked(e);
+      throw failures().record("getEncoded", ExceptionMapping.unchecked(e));
     } finally {
       // The session ends with the last reference to it, and this may be the last use of this
       // object.
@@ -171,12 +173,23 @@ public abstract class HsmKey implements Key, Destroyable {
   /** Destroys the key in the HSM; throws if the engine refuses, or the key is already destroyed. */
   @Override
   public final synchronized void destroy() throws DestroyFailedException {
+    try {
+      destroyInHsm();
+    } catch (Exception e) {
+      failures().record("destroy", e);
+      throw e;
+    }
+  }
+
+  private void destroyInHsm() throws DestroyFailedException {
     if (destroyed) {
-      throw new DestroyFailedException("The " + this + " is destroyed already.");
+      throw Refusal.ofAnyProvider(
+          new DestroyFailedException("The " + this + " is destroyed already."));
     }
     try {
       connection.engine().destroy(handle);
       destroyed = true;
+      connection.observer().settledEntry(handle);
     } catch (HsmException e) {
       destroyed = e.isMissingKey();
       throw ExceptionMapping.destroy(e);
@@ -205,7 +218,12 @@ public abstract class HsmKey implements Key, Destroyable {
    * @throws ObjectStreamException always, because the key stays in the HSM
    */
   protected Object writeReplace() throws ObjectStreamException {
-    throw new NotSerializableException("The " + this + " stays in the HSM.");
+    throw failures()
+        .record(
+            "writeReplace",
+            Refusal.ofThisProvider(
+                "serialising a key",
+                new NotSerializableException("The " + this + " stays in the HSM.")));
   }
 
   @Override
@@ -213,5 +231,9 @@ public abstract class HsmKey implements Key, Destroyable {
     return String.format(
         "%s (label \"%s\", handle 0x%016x)",
         SoftwareKeys.kind(this), Quoting.printable(label), handle);
+  }
+
+  private Failures failures() {
+    return new Failures(connection, "Key");
   }
 }

@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Values;
+import io.hsmbridge.finding.Refusal;
 import java.util.Map;
 import javax.crypto.SecretKey;
 
@@ -61,8 +62,9 @@ public final class KeyObjects {
     long type = Values.number(attributes, Attributes.KEY_TYPE);
     String algorithm = ALGORITHMS.get(type);
     if (algorithm == null) {
-      throw new InternalException(
-          String.format("The provider does not know the key type 0x%x.", type), null);
+      throw Refusal.malfunction(
+          new InternalException(
+              String.format("The provider does not know the key type 0x%x.", type), null));
     }
     return classes.create(algorithm, connection, handle, attributes);
   }

@@ -2,7 +2,10 @@ package io.hsmbridge.key;
 
 import io.hsmbridge.caller.KeyRead;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.finding.Refusal;
 import java.security.InvalidKeyException;
+import java.security.Provider;
+import java.security.Security;
 import java.security.interfaces.ECPrivateKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,21 +55,24 @@ public final class ProviderSelectionGuard {
       return;
     }
 
+    noteIfUnregistered(key, read.get());
+
     // AWS documents TLS with EC keys, where nobody can name a provider.
     if (key instanceof ECPrivateKey && !read.get().isForTls()) {
       key.connection.recordFinding("provider-by-key-ec", "");
     }
 
     throw ExceptionMapping.undeclared(
-        new InvalidKeyException(
-            "The "
-                + key
-                + (key.isDestroyed()
-                    ? " is destroyed."
-                    : " stays in the HSM, so only its own provider can use it. If that is registered, it lacks"
-                        + " the algorithm, as for SHA-3, or has refused the key: choose another algorithm (-sigalg in"
-                        + " the JDK's tools), or see why with getInstance(algorithm, keyStore.getProvider())."
-                        + " Otherwise register it with Security.addProvider.")));
+        Refusal.ofAnyProvider(
+            new InvalidKeyException(
+                "The "
+                    + key
+                    + (key.isDestroyed()
+                        ? " is destroyed."
+                        : " stays in the HSM, so only its own provider can use it. If that is registered, it lacks"
+                            + " the algorithm, as for SHA-3, or has refused the key: choose another algorithm (-sigalg in"
+                            + " the JDK's tools), or see why with getInstance(algorithm, keyStore.getProvider())."
+                            + " Otherwise register it with Security.addProvider."))));
   }
 
   /**
@@ -74,7 +80,23 @@ public final class ProviderSelectionGuard {
    * key.
    */
   static boolean blocksCaller(HsmKey key) {
-    return forbiddenRead(key).isPresent();
+    Optional<KeyRead> read = forbiddenRead(key);
+    read.ifPresent(forbidden -> noteIfUnregistered(key, forbidden));
+    return read.isPresent();
+  }
+
+  /**
+   * Notes a search that must fail, because the JVM has only the JDK's providers. Any other may wrap
+   * this one.
+   */
+  private static void noteIfUnregistered(HsmKey key, KeyRead read) {
+    for (Provider provider : Security.getProviders()) {
+      ClassLoader loader = provider.getClass().getClassLoader();
+      if (loader != null && loader != ClassLoader.getPlatformClassLoader()) {
+        return;
+      }
+    }
+    key.connection.observer().noted("key-in-other-provider", read.serviceType());
   }
 
   private static Optional<KeyRead> forbiddenRead(HsmKey key) {

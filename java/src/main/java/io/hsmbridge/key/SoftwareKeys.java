@@ -2,6 +2,8 @@ package io.hsmbridge.key;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.Software;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
@@ -81,7 +83,8 @@ public final class SoftwareKeys {
       template.put(Attributes.CLASS, Attributes.CLASS_SECRET_KEY);
       return importSecret(importer, template, Attributes.VALUE, encoding(key, "RAW"));
     }
-    throw new InvalidKeyException("A key must be public, private or secret.");
+    throw Refusal.ofAnyProvider(
+        new InvalidKeyException("A key must be public, private or secret."));
   }
 
   private static long importSecret(
@@ -126,7 +129,11 @@ public final class SoftwareKeys {
     String name = key == null ? "" : String.valueOf(key.getAlgorithm());
     Long type = PAIR_TYPES.containsKey(name) ? PAIR_TYPES.get(name) : secretType(name);
     if (type == null) {
-      throw new InvalidKeyException("The HSM cannot hold a key for " + name + ".");
+      String message = "The HSM cannot hold a key for " + name + ".";
+      if (key != null) {
+        throw Refusal.of("unsupported-key", name, Work.NONE, new InvalidKeyException(message));
+      }
+      throw Refusal.ofAnyProvider(new InvalidKeyException(message));
     }
     return type;
   }
@@ -160,8 +167,9 @@ public final class SoftwareKeys {
       encoded = encodeWithJdk(key);
     }
     if (encoded == null) {
-      throw new InvalidKeyException(
-          "The " + kind(key) + " cannot be imported: it has no " + format + " encoding.");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "The " + kind(key) + " cannot be imported: it has no " + format + " encoding."));
     }
     return encoded;
   }

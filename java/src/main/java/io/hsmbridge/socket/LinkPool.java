@@ -75,6 +75,38 @@ final class LinkPool {
     }
   }
 
+  /**
+   * Takes a link that is open already, and waits for one only while other threads use them.
+   *
+   * @throws HsmException with {@code DEVICE_REMOVED} if there is none
+   */
+  Link takeOpen(long deadline) {
+    Link link = awaitIdle(deadline);
+    while (link != null && !link.isUsable()) {
+      drop(link);
+      link = awaitIdle(deadline);
+    }
+    if (link == null) {
+      throw new HsmException(ReturnCodes.DEVICE_REMOVED, "No open connection is free.");
+    }
+    return link;
+  }
+
+  private Link awaitIdle(long deadline) {
+    Interrupts interrupts = new Interrupts();
+    lock.lock();
+    try {
+      while (!closed && idle.isEmpty() && !all.isEmpty() && deadline - System.nanoTime() > 0) {
+        interrupts.await(change, deadline - System.nanoTime());
+      }
+      change.signal(); // the last signal may have been for a thread that can open a link
+      return closed ? null : idle.pollLast();
+    } finally {
+      lock.unlock();
+      interrupts.restore();
+    }
+  }
+
   /** Returns an idle link, or null if the caller must open one. */
   private Link takeIdleOrReserve(long deadline) {
     Interrupts interrupts = new Interrupts();

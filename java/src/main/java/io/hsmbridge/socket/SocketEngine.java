@@ -30,6 +30,7 @@ import java.util.logging.Level;
 public final class SocketEngine extends Engine {
 
   private static final long CLOSE_TIMEOUT = Duration.ofSeconds(1).toNanos();
+  private static final long TELL_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
   /** A repeatable operation's time is divided into this many tries. */
   private static final int TRIES = 4;
@@ -143,6 +144,26 @@ public final class SocketEngine extends Engine {
       if (logsRefusals) {
         RefusalLog.log(method, e, !omitsRemedies.getAsBoolean());
       }
+      throw e;
+    }
+  }
+
+  /** Uses only an open link: a new one may log in again, and so use up a try of the password. */
+  @Override
+  protected void tellOnce(Method method, Object... arguments) {
+    long deadline = System.nanoTime() + Math.min(timeout, TELL_TIMEOUT);
+    Link link = pool.takeOpen(deadline);
+    try {
+      link.exchange(method, MessageReader::nil, sessions.login.isLoggedIn(), deadline, arguments);
+      pool.release(link);
+    } catch (HsmException e) {
+      pool.release(link);
+      throw e;
+    } catch (IOException e) {
+      replace(link, method, e instanceof SocketTimeoutException);
+      throw connectionLost(method, false, e);
+    } catch (RuntimeException | Error e) {
+      replace(link, method, false);
       throw e;
     }
   }

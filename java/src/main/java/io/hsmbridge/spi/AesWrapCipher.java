@@ -3,6 +3,7 @@ package io.hsmbridge.spi;
 import static io.hsmbridge.engine.Mechanisms.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.finding.Refusal;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Arrays;
@@ -33,13 +34,21 @@ final class AesWrapCipher extends HsmCipher {
    */
   @Override
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
-    if (!(spec instanceof IvParameterSpec given) || mechanism() == CLOUDHSM_AES_KEY_WRAP_ZERO_PAD) {
+    if (!(spec instanceof IvParameterSpec given)) {
       super.start(spec);
+    } else if (mechanism() == CLOUDHSM_AES_KEY_WRAP_ZERO_PAD) {
+      throw Refusal.ofThisProvider(
+          "an IV for RFC 5649",
+          new InvalidAlgorithmParameterException(transformation.name() + " has no parameters."));
     } else if (!Arrays.equals(given.getIV(), DEFAULT_IV)) {
-      refuse("with another IV");
-      throw new InvalidAlgorithmParameterException(
-          transformation.name()
-              + " takes only the default IV, 0xA6A6A6A6A6A6A6A6. Give that one, or none.");
+
+      throw Refusal.of(
+          "unsupported-algorithm",
+          transformation.name() + " with another IV",
+          work(),
+          new InvalidAlgorithmParameterException(
+              transformation.name()
+                  + " takes only the default IV, 0xA6A6A6A6A6A6A6A6. Give that one, or none."));
     }
   }
 

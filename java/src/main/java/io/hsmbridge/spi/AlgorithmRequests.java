@@ -2,6 +2,8 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.Failures;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.Software;
 import java.security.NoSuchAlgorithmException;
@@ -51,7 +53,11 @@ final class AlgorithmRequests {
     // Cipher also asks for parts of a transformation, such as AES/GCM and AES//NoPadding.
     boolean isCipher = type.equals("Cipher");
     boolean isPart = isCipher && algorithm.matches("[^/]*//.*|[^/]*/[^/]*");
-    if (!WORK_OF_AN_HSM.contains(type) || isPart || !ServiceRequest.hasProgramNamedProvider()) {
+    if (isPart || !ServiceRequest.hasProgramNamedProvider()) {
+      return;
+    }
+    if (!WORK_OF_AN_HSM.contains(type)) {
+      connection.observer().noted("missing-service", type + " " + algorithm);
       return;
     }
     if (Software.has(type, algorithm)) {
@@ -68,7 +74,9 @@ final class AlgorithmRequests {
             : "no such algorithm: " + algorithm + " for provider " + provider.getName();
     Exception cause = isCipher ? CipherServices.missingMode(algorithm).orElse(null) : null;
     String advice = NearestAlgorithm.advice(type, algorithm);
-    throwUndeclared(new NoSuchAlgorithmException(words + ". " + advice, cause));
+    Exception refusal =
+        Refusal.ofLookUp(new NoSuchAlgorithmException(words + ". " + advice, cause));
+    throwUndeclared(new Failures(connection, type).record("getInstance", refusal));
   }
 
   /** {@code getService} declares no exception, but each {@code getInstance} above it does. */

@@ -1,14 +1,13 @@
 package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import java.security.Key;
@@ -42,30 +41,32 @@ public final class AttributeSearch {
     }
 
     if (!(spec instanceof KeyAttributesMap attributes)) {
-      throw new InvalidKeySpecException(
-          "Keys are found by a KeyAttributesMap or a KeyReferenceSpec, not by "
-              + Quoting.type(spec)
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeySpecException(
+              "Keys are found by a KeyAttributesMap or a KeyReferenceSpec, not by "
+                  + Quoting.type(spec)
+                  + "."));
     }
 
     List<Key> found = getKeys(attributes);
     if (found.size() > 1) {
-      connection.observer().refused("one-label-for-a-pair", "", Work.NONE);
-      throw new UnrecoverableKeyException(
-          "KeyStore should return only one key for the provided attributes "
-              + spec
-              + ", but "
-              + found.size()
-              + " keys in the HSM have them. Add attributes, such as OBJECT_CLASS, or call getKeys.");
+      throw Refusal.of(
+          "one-label-for-a-pair",
+          "",
+          Work.NONE,
+          new UnrecoverableKeyException(
+              "KeyStore should return only one key for the provided attributes "
+                  + spec
+                  + ", but "
+                  + found.size()
+                  + " keys in the HSM have them. Add attributes, such as OBJECT_CLASS, or call getKeys."));
     }
     return found.isEmpty() ? null : found.get(0);
   }
 
   /** Finds keys, in the order of their handles; all if the attributes are null or empty. */
   public List<Key> getKeys(KeyAttributesMap attributes) throws InvalidKeySpecException {
-    if (attributes != null && attributes.get(KeyAttribute.KEY_TYPE) == KeyType.EC_EDWARDS) {
-      connection.recordFinding("extra-members", "KeyType.EC_EDWARDS");
-    }
+
     try {
       return keysOf(attributes, find(AttributeTemplates.forSearch(attributes)));
     } catch (HsmException e) {

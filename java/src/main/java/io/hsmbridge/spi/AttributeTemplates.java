@@ -6,6 +6,8 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
 import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.Curve;
 import io.hsmbridge.key.MldsaSet;
 import io.hsmbridge.key.SoftwareKeys;
@@ -98,10 +100,14 @@ final class AttributeTemplates {
     for (KeyAttribute component : COMPONENTS) {
       if (map != null && map.get(component) != null) {
         AddAttributeException cause =
-            new AddAttributeException(
-                "Unsupported Attribute: "
-                    + component
-                    + " is computed when a key is generated; leave it out.");
+            Refusal.of(
+                "refused-attribute",
+                component.name(),
+                Work.NONE,
+                new AddAttributeException(
+                    "Unsupported Attribute: "
+                        + component
+                        + " is computed when a key is generated; leave it out."));
         throw new InvalidAlgorithmParameterException(cause.getMessage(), cause);
       }
     }
@@ -133,10 +139,6 @@ final class AttributeTemplates {
   static Map<String, Object> forUnwrapping(
       Map<String, Object> attributes, String algorithm, int kind)
       throws NoSuchAlgorithmException, InvalidKeyException {
-    if (kind == Cipher.PUBLIC_KEY) {
-      throw new InvalidKeyException(
-          "The HSM unwraps secret and private keys. A public key needs no wrapping: import it with a KeyFactory.");
-    }
 
     boolean secret = kind == Cipher.SECRET_KEY;
     Optional<Long> type =
@@ -144,18 +146,22 @@ final class AttributeTemplates {
             ? SecretAlgorithm.ofName(algorithm).map(known -> known.keyType)
             : Optional.ofNullable(algorithm).map(SoftwareKeys.PAIR_TYPES::get);
     if (type.isEmpty()) {
-      throw new NoSuchAlgorithmException(
-          "The HSM has no "
-              + (secret ? "secret" : "private")
-              + " keys for "
-              + algorithm
-              + ". It unwraps "
-              + Arrays.stream(SecretAlgorithm.values())
-                  .map(known -> known.standardName)
-                  .collect(Collectors.joining(", "))
-              + " as secret, and "
-              + String.join(", ", SoftwareKeys.PAIR_TYPES.keySet())
-              + " as private keys.");
+      throw Refusal.of(
+          "unsupported-key",
+          String.valueOf(algorithm),
+          Work.NONE,
+          new NoSuchAlgorithmException(
+              "The HSM has no "
+                  + (secret ? "secret" : "private")
+                  + " keys for "
+                  + algorithm
+                  + ". It unwraps "
+                  + Arrays.stream(SecretAlgorithm.values())
+                      .map(known -> known.standardName)
+                      .collect(Collectors.joining(", "))
+                  + " as secret, and "
+                  + String.join(", ", SoftwareKeys.PAIR_TYPES.keySet())
+                  + " as private keys."));
     }
 
     Map<String, Object> template = new HashMap<>(attributes);
@@ -176,9 +182,13 @@ final class AttributeTemplates {
       throws InvalidAlgorithmParameterException {
     Object previous = template.put(name, value);
     if (previous != null && !previous.equals(value)) {
-      throw new InvalidAlgorithmParameterException(
-          (name.equals(Attributes.CLASS) ? KeyAttribute.OBJECT_CLASS : name)
-              + " in the attributes is not that of the key; leave it out.");
+      throw Refusal.of(
+          "refused-attribute",
+          name,
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              (name.equals(Attributes.CLASS) ? KeyAttribute.OBJECT_CLASS : name)
+                  + " in the attributes is not that of the key; leave it out."));
     }
   }
 
@@ -197,11 +207,13 @@ final class AttributeTemplates {
   static Map<String, Object> forSearch(KeyAttributesMap map) throws InvalidKeySpecException {
     for (KeyAttribute secret : SECRET) {
       if (map != null && map.get(secret) != null) {
-        throw new InvalidKeySpecException(
-            "Keys cannot be searched by "
-                + secret
-                + ", which is secret. Search by public attributes, such"
-                + " as LABEL, KEY_TYPE or MODULUS.");
+        throw Refusal.ofThisProvider(
+            "a search by a secret attribute",
+            new InvalidKeySpecException(
+                "Keys cannot be searched by "
+                    + secret
+                    + ", which is secret. Search by public attributes, such"
+                    + " as LABEL, KEY_TYPE or MODULUS."));
       }
     }
 
@@ -261,8 +273,12 @@ final class AttributeTemplates {
 
   private static long bytesOfBits(long bits) throws InvalidAlgorithmParameterException {
     if (bits % Byte.SIZE != 0) {
-      throw new InvalidAlgorithmParameterException(
-          "SIZE is a number of bits and a multiple of 8, not " + bits + ".");
+      throw Refusal.of(
+          "refused-attribute",
+          "SIZE",
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              "SIZE is a number of bits and a multiple of 8, not " + bits + "."));
     }
     return checkBits(KeyAttribute.SIZE, bits) / Byte.SIZE;
   }
@@ -270,8 +286,12 @@ final class AttributeTemplates {
   private static long checkBits(KeyAttribute attribute, long bits)
       throws InvalidAlgorithmParameterException {
     if (bits <= 0) {
-      throw new InvalidAlgorithmParameterException(
-          attribute + " is a positive number of bits, not " + bits + ".");
+      throw Refusal.of(
+          "refused-attribute",
+          attribute.name(),
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              attribute + " is a positive number of bits, not " + bits + "."));
     }
     return bits;
   }
@@ -279,7 +299,12 @@ final class AttributeTemplates {
   private static Curve curve(ECParameterSpec parameters) throws InvalidAlgorithmParameterException {
     return Curve.ofParameters(parameters)
         .orElseThrow(
-            () -> new InvalidAlgorithmParameterException(Curve.unknown("with these EC_PARAMS")));
+            () ->
+                Refusal.of(
+                    "unsupported-key",
+                    "CURVE_NOT_SUPPORTED",
+                    Work.NONE,
+                    new InvalidAlgorithmParameterException(Curve.unknown("with these EC_PARAMS"))));
   }
 
   private static void addPoint(Map<String, Object> template, KeyAttributesMap map)
@@ -291,11 +316,19 @@ final class AttributeTemplates {
     }
     Object parameters = template.get(Attributes.EC_PARAMS);
     if (parameters == null) {
-      throw new InvalidKeySpecException("A search by EC_POINT needs EC_PARAMS too.");
+      throw Refusal.ofThisProvider(
+          "a search by EC_POINT without EC_PARAMS",
+          new InvalidKeySpecException("A search by EC_POINT needs EC_PARAMS too."));
     }
     Curve curve =
         Curve.ofEncoding((byte[]) parameters)
-            .orElseThrow(() -> new InvalidKeySpecException(Curve.unknown("with these EC_PARAMS")));
+            .orElseThrow(
+                () ->
+                    Refusal.of(
+                        "unsupported-key",
+                        "CURVE_NOT_SUPPORTED",
+                        Work.NONE,
+                        new InvalidKeySpecException(Curve.unknown("with these EC_PARAMS"))));
     template.put(Attributes.PUBLIC_KEY_INFO, curve.publicKey((ECPoint) point));
   }
 

@@ -3,6 +3,7 @@ package io.hsmbridge.spi;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.Quoting;
 import java.nio.ByteBuffer;
 import java.security.InvalidAlgorithmParameterException;
@@ -38,8 +39,9 @@ final class BlockCipher extends HsmCipher {
 
   private byte[] randomIv() throws InvalidAlgorithmParameterException {
     if (!isEncrypting()) {
-      throw new InvalidAlgorithmParameterException(
-          "Parameters missing: give the IV of the encryption as an IvParameterSpec.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "Parameters missing: give the IV of the encryption as an IvParameterSpec."));
     }
     try {
       return connection.engine().random(transformation.blockSize());
@@ -50,18 +52,20 @@ final class BlockCipher extends HsmCipher {
 
   private byte[] checkIv(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     if (!(spec instanceof IvParameterSpec)) {
-      throw new InvalidAlgorithmParameterException(
-          "Wrong parameter type: "
-              + transformation.name()
-              + " takes an IvParameterSpec, not "
-              + Quoting.type(spec)
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "Wrong parameter type: "
+                  + transformation.name()
+                  + " takes an IvParameterSpec, not "
+                  + Quoting.type(spec)
+                  + "."));
     }
     int blockSize = transformation.blockSize();
     byte[] bytes = ((IvParameterSpec) spec).getIV();
     if (bytes.length != blockSize) {
-      throw new InvalidAlgorithmParameterException(
-          "Wrong IV length: must be " + blockSize + " bytes long, not " + bytes.length + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "Wrong IV length: must be " + blockSize + " bytes long, not " + bytes.length + "."));
     }
     return bytes;
   }

@@ -20,6 +20,7 @@ import static io.hsmbridge.engine.Mechanisms.RSA_X_509;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Hash;
+import io.hsmbridge.finding.Refusal;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Optional;
@@ -184,7 +185,7 @@ final class CipherServices {
     }
     String modes = String.join(", ", partsAfter(algorithm));
     String why = algorithm + " has no mode " + mode + " in the HSM. Use one of: " + modes + ".";
-    return Optional.of(new NoSuchAlgorithmException(why));
+    return Optional.of(Refusal.ofLookUp(new NoSuchAlgorithmException(why)));
   }
 
   /** Returns AWS's word for the short name that a transformation begins with, if the HSM has it. */

@@ -3,8 +3,10 @@ package io.hsmbridge.spi;
 import io.hsmbridge.caller.Calls;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Refusal;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import javax.crypto.BadPaddingException;
@@ -22,10 +24,12 @@ abstract class DataCipher extends CipherSpi {
   CipherInput input;
 
   final Connection connection;
+  final Failures failures;
   final Uses uses;
 
   DataCipher(Connection connection) {
     this.connection = connection;
+    this.failures = new Failures(connection, "Cipher");
     this.uses = new Uses(connection, "Cipher");
   }
 
@@ -41,19 +45,29 @@ abstract class DataCipher extends CipherSpi {
 
   @Override
   protected final byte[] engineUpdate(byte[] data, int offset, int length) {
-    byte[] result = new byte[input.updateSize(length)];
-    update(data, offset, length, ByteBuffer.wrap(result));
-    return result;
+    try {
+      byte[] result = new byte[input.updateSize(length)];
+      update(data, offset, length, ByteBuffer.wrap(result));
+      return result;
+    } catch (Exception e) {
+      failures.record("update", e);
+      throw e;
+    }
   }
 
   @Override
   protected final int engineUpdate(
       byte[] data, int offset, int length, byte[] output, int outputOffset)
       throws ShortBufferException {
-    requireRoom(output.length - outputOffset, input.updateSize(length));
-    ByteBuffer place = ByteBuffer.wrap(output, outputOffset, output.length - outputOffset);
-    update(data, offset, length, place);
-    return place.position() - outputOffset;
+    try {
+      requireRoom(output.length - outputOffset, input.updateSize(length));
+      ByteBuffer place = ByteBuffer.wrap(output, outputOffset, output.length - outputOffset);
+      update(data, offset, length, place);
+      return place.position() - outputOffset;
+    } catch (Exception e) {
+      failures.record("update", e);
+      throw e;
+    }
   }
 
   private void update(byte[] data, int offset, int length, ByteBuffer output) {
@@ -71,6 +85,15 @@ abstract class DataCipher extends CipherSpi {
   /** Reads everything before it writes, because both buffers may share their memory. */
   @Override
   protected final int engineUpdate(ByteBuffer data, ByteBuffer output) throws ShortBufferException {
+    try {
+      return update(data, output);
+    } catch (Exception e) {
+      failures.record("update", e);
+      throw e;
+    }
+  }
+
+  private int update(ByteBuffer data, ByteBuffer output) throws ShortBufferException {
     requireRoom(output.remaining(), input.updateSize(data.remaining()));
     byte[] bytes = copy(data);
     try {
@@ -85,21 +108,41 @@ abstract class DataCipher extends CipherSpi {
   @Override
   protected final byte[] engineDoFinal(byte[] data, int offset, int length)
       throws IllegalBlockSizeException, BadPaddingException {
-    byte[] result = finish(data, offset, length);
-    restart();
-    return result;
+    try {
+      byte[] result = finish(data, offset, length);
+      restart();
+      return result;
+    } catch (Exception e) {
+      failures.record("doFinal", e);
+      throw e;
+    }
   }
 
   @Override
   protected final int engineDoFinal(
       byte[] data, int offset, int length, byte[] output, int outputOffset)
       throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
-    int start = Math.min(outputOffset, output.length);
-    return finish(data, offset, length, ByteBuffer.wrap(output, start, output.length - start));
+    try {
+      int start = Math.min(outputOffset, output.length);
+      return finish(data, offset, length, ByteBuffer.wrap(output, start, output.length - start));
+    } catch (Exception e) {
+      failures.record("doFinal", e);
+      throw e;
+    }
   }
 
   @Override
   protected final int engineDoFinal(ByteBuffer data, ByteBuffer output)
+      throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
+    try {
+      return finish(data, output);
+    } catch (Exception e) {
+      failures.record("doFinal", e);
+      throw e;
+    }
+  }
+
+  private int finish(ByteBuffer data, ByteBuffer output)
       throws ShortBufferException, IllegalBlockSizeException, BadPaddingException {
     byte[] bytes = copy(data);
     try {
@@ -160,8 +203,9 @@ abstract class DataCipher extends CipherSpi {
 
   private static void requireRoom(int room, int needed) throws ShortBufferException {
     if (room < needed) {
-      throw new ShortBufferException(
-          "The output buffer has room for " + room + " bytes, and " + needed + " are needed.");
+      throw Refusal.ofAnyProvider(
+          new ShortBufferException(
+              "The output buffer has room for " + room + " bytes, and " + needed + " are needed."));
     }
   }
 

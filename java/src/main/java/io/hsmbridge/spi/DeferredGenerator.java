@@ -2,7 +2,9 @@ package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
+import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.software.OwnProvider;
 import java.security.GeneralSecurityException;
@@ -38,6 +40,7 @@ final class DeferredGenerator<S> {
   }
 
   private final Provider.Service service;
+  private final Failures failures;
   private final Factory<S> factory;
   private S generator;
   private Initialisation<S> pending;
@@ -46,7 +49,8 @@ final class DeferredGenerator<S> {
   /** Whether the last initialisation had attribute maps. */
   private volatile boolean hasAttributes;
 
-  DeferredGenerator(Provider.Service service, Factory<S> factory) {
+  DeferredGenerator(Provider.Service service, Connection connection, Factory<S> factory) {
+    this.failures = new Failures(connection, service.getType());
     this.service = service;
     this.factory = factory;
   }
@@ -82,14 +86,15 @@ final class DeferredGenerator<S> {
    * Generates in the HSM. If a software provider would take over after a failure, this throws an
    * undeclared {@link KeyException}: JCA goes on after every unchecked exception.
    */
-  <K> K generate(Function<S, K> generation) {
+  <K> K generate(String method, Function<S, K> generation) {
     try {
       return generation.apply(initialised());
     } catch (RuntimeException e) {
       if (hasAttributes || !hasSoftwareSuccessor()) {
-        throw e;
+        throw failures.record(method, e);
       }
-      throw ExceptionMapping.undeclared(new KeyException(e.getMessage(), e));
+      throw ExceptionMapping.undeclared(
+          failures.record(method, new KeyException(e.getMessage(), e)));
     }
   }
 

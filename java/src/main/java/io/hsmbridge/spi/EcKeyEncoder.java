@@ -5,6 +5,8 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.Curve;
 import java.math.BigInteger;
 import java.security.spec.ECParameterSpec;
@@ -37,7 +39,11 @@ final class EcKeyEncoder extends KeyEncoder {
   @Override
   byte[] publicKey(KeyAttributesMap map) throws InvalidKeySpecException {
     if (!(part(map, KeyAttribute.EC_POINT) instanceof ECPoint point)) {
-      throw new InvalidKeySpecException("EC_POINT of an EC key is an ECPoint, not a byte[].");
+      throw Refusal.of(
+          "refused-attribute",
+          "EC_POINT",
+          Work.IMPORT,
+          new InvalidKeySpecException("EC_POINT of an EC key is an ECPoint, not a byte[]."));
     }
     return curve(map).publicKey(point);
   }
@@ -62,8 +68,9 @@ final class EcKeyEncoder extends KeyEncoder {
     if (spec instanceof ECPrivateKeySpec key) {
       BigInteger order = require(Curve.ofParameters(key.getParams())).parameters().getOrder();
       if (key.getS().signum() <= 0 || key.getS().compareTo(order) >= 0) {
-        throw new InvalidKeySpecException(
-            "The scalar of an EC key is from 1 to the order of its curve less 1.");
+        throw Refusal.ofAnyProvider(
+            new InvalidKeySpecException(
+                "The scalar of an EC key is from 1 to the order of its curve less 1."));
       }
     }
     return super.privateKey(spec);
@@ -79,6 +86,11 @@ final class EcKeyEncoder extends KeyEncoder {
 
   private static Curve require(Optional<Curve> curve) throws InvalidKeySpecException {
     return curve.orElseThrow(
-        () -> new InvalidKeySpecException(Curve.unknown("with these parameters")));
+        () ->
+            Refusal.of(
+                "unsupported-key",
+                "CURVE_NOT_SUPPORTED",
+                Work.NONE,
+                new InvalidKeySpecException(Curve.unknown("with these parameters"))));
   }
 }

@@ -4,10 +4,11 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.Curve;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidParameterException;
-import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.NamedParameterSpec;
@@ -24,10 +25,16 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
   }
 
   @Override
-  public void initialize(int bits, SecureRandom random) {
+  void useSize(int bits) {
     use(
         Curve.ofSize(bits)
-            .orElseThrow(() -> new InvalidParameterException(refuse("of " + bits + " bits"))));
+            .orElseThrow(
+                () ->
+                    Refusal.of(
+                        "unsupported-key",
+                        "CURVE_NOT_SUPPORTED",
+                        Work.GENERATE_PAIR,
+                        new InvalidParameterException(Curve.unknown("of " + bits + " bits")))));
   }
 
   @Override
@@ -37,8 +44,9 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
     } else if (parameters instanceof ECParameterSpec domain) {
       use(Curve.ofParameters(domain), "with these parameters: " + domain);
     } else {
-      throw new InvalidAlgorithmParameterException(
-          "An EC key pair needs an ECGenParameterSpec, an ECParameterSpec or a KeyPairAttributesMap.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "An EC key pair needs an ECGenParameterSpec, an ECParameterSpec or a KeyPairAttributesMap."));
     }
   }
 
@@ -60,12 +68,14 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
 
   private void use(Optional<Curve> curve, String description)
       throws InvalidAlgorithmParameterException {
-    use(curve.orElseThrow(() -> new InvalidAlgorithmParameterException(refuse(description))));
-  }
-
-  private String refuse(String description) {
-    refuseCurve();
-    return Curve.unknown(description);
+    use(
+        curve.orElseThrow(
+            () ->
+                Refusal.of(
+                    "unsupported-key",
+                    "CURVE_NOT_SUPPORTED",
+                    Work.GENERATE_PAIR,
+                    new InvalidAlgorithmParameterException(Curve.unknown(description)))));
   }
 
   private void use(Curve curve) {

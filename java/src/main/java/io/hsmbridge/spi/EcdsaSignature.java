@@ -2,6 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.key.Curve;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
@@ -29,8 +30,9 @@ final class EcdsaSignature extends HsmSignature {
     super.requireKey(key);
     this.key = key instanceof ECKey ? (ECKey) key : null;
     if (p1363 && curve() == null) {
-      throw new InvalidKeyException(
-          "The curve of this key is unknown: it does not implement ECKey.");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "The curve of this key is unknown: it does not implement ECKey."));
     }
   }
 
@@ -54,8 +56,9 @@ final class EcdsaSignature extends HsmSignature {
       super.setParameters(parameters);
     } else if (curve() != null
         && !Curve.ofParameters((ECParameterSpec) parameters).equals(Curve.ofParameters(curve()))) {
-      throw new InvalidAlgorithmParameterException(
-          "The signature's parameters name another curve than its key.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "The signature's parameters name another curve than its key."));
     }
   }
 

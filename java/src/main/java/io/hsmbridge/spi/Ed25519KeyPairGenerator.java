@@ -4,9 +4,10 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidParameterException;
-import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.NamedParameterSpec;
 import java.util.Map;
@@ -24,10 +25,14 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
   }
 
   @Override
-  public void initialize(int bits, SecureRandom random) {
+  void useSize(int bits) {
     if (bits != BITS) {
-      refuseCurve();
-      throw new InvalidParameterException("An Ed25519 key has 255 bits, not " + bits + ".");
+
+      throw Refusal.of(
+          "unsupported-key",
+          "CURVE_NOT_SUPPORTED",
+          Work.GENERATE_PAIR,
+          new InvalidParameterException("An Ed25519 key has 255 bits, not " + bits + "."));
     }
     setTemplates(CURVE, Map.of());
   }
@@ -36,11 +41,15 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
   void use(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     String name = parameters instanceof NamedParameterSpec named ? named.getName() : null;
     if (!"Ed25519".equalsIgnoreCase(name)) {
-      refuseCurve();
-      throw new InvalidAlgorithmParameterException(
-          "An Ed25519 key pair needs NamedParameterSpec.ED25519 or a KeyPairAttributesMap, not "
-              + (name == null ? "other parameters" : name)
-              + ".");
+
+      throw Refusal.of(
+          "unsupported-key",
+          "CURVE_NOT_SUPPORTED",
+          Work.GENERATE_PAIR,
+          new InvalidAlgorithmParameterException(
+              "An Ed25519 key pair needs NamedParameterSpec.ED25519 or a KeyPairAttributesMap, not "
+                  + (name == null ? "other parameters" : name)
+                  + "."));
     }
     setTemplates(CURVE, Map.of());
   }

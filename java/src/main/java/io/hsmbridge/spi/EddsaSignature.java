@@ -4,6 +4,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
@@ -35,9 +36,12 @@ final class EddsaSignature extends HsmSignature {
     if (!(parameters instanceof EdDSAParameterSpec eddsa)) {
       super.setParameters(parameters);
     } else if (eddsa.isPrehash() != prehashed || eddsa.getContext().isPresent()) {
-      connection.observer().refused("unsupported-algorithm", "EdDSAParameterSpec", Work.NONE);
-      throw new InvalidAlgorithmParameterException(
-          "The HSM has Ed25519 and Ed25519ph without a context; choose between them by the algorithm's name.");
+      throw Refusal.of(
+          "unsupported-algorithm",
+          "EdDSAParameterSpec",
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              "The HSM has Ed25519 and Ed25519ph without a context; choose between them by the algorithm's name."));
     }
   }
 }

@@ -62,7 +62,7 @@ final class FailoverKeyGenerator extends KeyGeneratorSpi {
   @Override
   protected SecretKey engineGenerateKey() {
     return deferred.isChosen()
-        ? deferred.generate(HsmKeyGenerator::engineGenerateKey)
+        ? deferred.generate("generateKey", HsmKeyGenerator::engineGenerateKey)
         : immediate().engineGenerateKey();
   }
 }

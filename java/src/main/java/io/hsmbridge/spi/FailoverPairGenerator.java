@@ -45,7 +45,7 @@ final class FailoverPairGenerator extends KeyPairGeneratorSpi {
   @Override
   public KeyPair generateKeyPair() {
     return inHsm.isChosen()
-        ? inHsm.generate(HsmKeyPairGenerator::generateKeyPair)
+        ? inHsm.generate("generateKeyPair", HsmKeyPairGenerator::generateKeyPair)
         : earlier.generateKeyPair();
   }
 }

@@ -6,8 +6,10 @@ import static io.hsmbridge.engine.ReturnCodes.AEAD_DECRYPT_FAILED;
 import static io.hsmbridge.engine.ReturnCodes.ENCRYPTED_DATA_LEN_RANGE;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.Quoting;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -55,29 +57,39 @@ final class GcmCipher extends HsmCipher {
 
     if (spec == null) {
       if (!isEncrypting()) {
-        throw new InvalidAlgorithmParameterException(
-            "Parameters missing: give a GCMParameterSpec with the IV that getIV() returned after the encryption.");
+        throw Refusal.ofAnyProvider(
+            new InvalidAlgorithmParameterException(
+                "Parameters missing: give a GCMParameterSpec with the IV that getIV() returned after the encryption."));
       }
       return;
     }
 
     if (!(spec instanceof GCMParameterSpec gcm)) {
-      throw new InvalidAlgorithmParameterException(
-          "Wrong parameter type: GCM takes a GCMParameterSpec, not " + Quoting.type(spec) + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "Wrong parameter type: GCM takes a GCMParameterSpec, not "
+                  + Quoting.type(spec)
+                  + "."));
     }
     if (gcm.getTLen() != TAG_BITS) {
+
+      String message = "The HSM's GCM tags have " + TAG_BITS + " bits, not " + gcm.getTLen() + ".";
       if (JDK_TAG_BITS.contains(gcm.getTLen())) {
-        refuse("with a tag of " + gcm.getTLen() + " bits");
+        throw Refusal.of(
+            "unsupported-algorithm",
+            transformation.name() + " with a tag of " + gcm.getTLen() + " bits",
+            work(),
+            new InvalidAlgorithmParameterException(message));
       }
-      throw new InvalidAlgorithmParameterException(
-          "The HSM's GCM tags have " + TAG_BITS + " bits, not " + gcm.getTLen() + ".");
+      throw Refusal.ofAnyProvider(new InvalidAlgorithmParameterException(message));
     }
 
     if (!isEncrypting()) {
       iv = gcm.getIV();
       if (iv.length == 0) {
-        throw new InvalidAlgorithmParameterException(
-            "The IV is empty; give the one that getIV() returned after the encryption.");
+        throw Refusal.ofAnyProvider(
+            new InvalidAlgorithmParameterException(
+                "The IV is empty; give the one that getIV() returned after the encryption."));
       }
     }
   }
@@ -97,7 +109,7 @@ final class GcmCipher extends HsmCipher {
       return apply(sealed);
     } catch (HsmException e) {
       if (e.code() == ENCRYPTED_DATA_LEN_RANGE) {
-        throw new HsmException(AEAD_DECRYPT_FAILED, e.getMessage());
+        throw ExceptionMapping.withCause(new HsmException(AEAD_DECRYPT_FAILED, e.getMessage()), e);
       }
       throw e;
     }
@@ -142,11 +154,17 @@ final class GcmCipher extends HsmCipher {
 
   @Override
   protected void engineUpdateAAD(byte[] bytes, int offset, int length) {
-    if (!data.isEmpty()) {
-      throw new IllegalStateException(
-          "Additional authenticated data comes before the data; update was called already.");
+    try {
+      if (!data.isEmpty()) {
+        throw Refusal.ofAnyProvider(
+            new IllegalStateException(
+                "Additional authenticated data comes before the data; update was called already."));
+      }
+      aad.write(bytes, offset, length);
+    } catch (Exception e) {
+      failures.record("updateAAD", e);
+      throw e;
     }
-    aad.write(bytes, offset, length);
   }
 
   @Override

@@ -5,6 +5,7 @@ import com.amazonaws.cloudhsm.jce.provider.spec.GCMUnwrapKeySpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.IvUnwrapKeySpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.OAEPUnwrapKeySpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.UnwrapParameterSpec;
+import io.hsmbridge.caller.ServiceRequest;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
@@ -12,6 +13,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Method;
 import io.hsmbridge.engine.Values;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -67,7 +69,8 @@ abstract class HsmCipher extends DataCipher {
   /** Applies the parameters of {@code init}, which may be null; the mode is already set. */
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     if (spec != null) {
-      throw new InvalidAlgorithmParameterException(transformation.name() + " has no parameters.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(transformation.name() + " has no parameters."));
     }
   }
 
@@ -135,6 +138,15 @@ abstract class HsmCipher extends DataCipher {
   protected final void engineInit(int opmode, Key newKey, SecureRandom random)
       throws InvalidKeyException {
     try {
+      initWithoutParameters(opmode, newKey);
+    } catch (Exception e) {
+      failures.recordInit("init", e, newKey);
+      throw e;
+    }
+  }
+
+  private void initWithoutParameters(int opmode, Key newKey) throws InvalidKeyException {
+    try {
       init(opmode, newKey, null);
     } catch (InvalidAlgorithmParameterException e) {
       throw new InvalidKeyException(e.getMessage(), e);
@@ -145,14 +157,24 @@ abstract class HsmCipher extends DataCipher {
   protected final void engineInit(
       int opmode, Key newKey, AlgorithmParameterSpec spec, SecureRandom random)
       throws InvalidKeyException, InvalidAlgorithmParameterException {
-    init(opmode, newKey, spec);
+    try {
+      init(opmode, newKey, spec);
+    } catch (Exception e) {
+      failures.recordInit("init", e, newKey);
+      throw e;
+    }
   }
 
   @Override
   protected final void engineInit(
       int opmode, Key newKey, AlgorithmParameters parameters, SecureRandom random)
       throws InvalidKeyException, InvalidAlgorithmParameterException {
-    init(opmode, newKey, parameters == null ? null : spec(parameters));
+    try {
+      init(opmode, newKey, parameters == null ? null : spec(parameters));
+    } catch (Exception e) {
+      failures.recordInit("init", e, newKey);
+      throw e;
+    }
   }
 
   /** Returns the JCA name of {@link #parameters()}; an IV has that of its algorithm. */
@@ -165,7 +187,8 @@ abstract class HsmCipher extends DataCipher {
   private AlgorithmParameterSpec spec(AlgorithmParameters parameters)
       throws InvalidAlgorithmParameterException {
     if (parametersClass() == null) {
-      throw new InvalidAlgorithmParameterException(transformation.name() + " has no parameters.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(transformation.name() + " has no parameters."));
     }
     try {
       return parameters.getParameterSpec(parametersClass());
@@ -189,14 +212,13 @@ abstract class HsmCipher extends DataCipher {
     key = KeyInUse.release(key);
 
     if (withoutPadding != null) {
-      throw new InvalidKeyException("The transformation names no padding. " + availablePaddings());
+      throw Refusal.ofThisProvider(
+          "a transformation without a padding",
+          new InvalidKeyException("The transformation names no padding. " + availablePaddings()));
     }
     mode = opmode;
     callersKey = newKey;
-    if (!transformation.modes().contains(opmode)) {
-      refuse("to " + Transformation.verb(opmode));
-    }
-    transformation.requireMode(opmode);
+    transformation.requireMode(opmode, work());
     requireKind(newKey);
 
     AlgorithmParameterSpec own = spec;
@@ -209,8 +231,9 @@ abstract class HsmCipher extends DataCipher {
       attributes = both.getKeyAttributes();
     }
     if (attributes != null && mode != Cipher.UNWRAP_MODE) {
-      throw new InvalidAlgorithmParameterException(
-          "Attributes of a key can be given in UNWRAP_MODE only.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "Attributes of a key can be given in UNWRAP_MODE only."));
     }
 
     unwrapTemplate = AttributeTemplates.of(attributes);
@@ -225,13 +248,10 @@ abstract class HsmCipher extends DataCipher {
     }
   }
 
-  /** Records that a call is refused for something that the JDK's cipher takes. */
-  final void refuse(String what) {
+  /** Returns what the cipher was initialised to do, for a refusal. */
+  final Work work() {
     String operation = Transformation.verb(mode).split(" ")[0];
-    Work work = new Work(operation, callersKey instanceof HsmKey own ? own.handle() : 0);
-    connection
-        .observer()
-        .refused("unsupported-algorithm", transformation.name() + " " + what, work);
+    return new Work(operation, callersKey instanceof HsmKey own ? own.handle() : 0);
   }
 
   private static boolean isKnownToAws(AlgorithmParameterSpec spec) {
@@ -254,12 +274,10 @@ abstract class HsmCipher extends DataCipher {
         transformation.keyAlgorithm().equals("RSA") ? half : SecretKey.class;
 
     if (!kind.isInstance(candidate) || !transformation.hasKeysFor(candidate.getAlgorithm())) {
-      if (kind == half && candidate instanceof RSAKey) {
-        refuse("with the other key of the pair");
-      }
+
       String wantedHalf = isEncrypting() ? "a public " : "a private ";
       String wanted = kind == SecretKey.class ? "a secret " : wantedHalf;
-      throw new InvalidKeyException(
+      String message =
           transformation.name()
               + " needs "
               + wanted
@@ -268,23 +286,46 @@ abstract class HsmCipher extends DataCipher {
               + Transformation.verb(mode)
               + ", not "
               + SoftwareKeys.describe(candidate)
-              + ".");
+              + ".";
+      if (kind == half && candidate instanceof RSAKey) {
+        throw Refusal.of(
+            "unsupported-algorithm",
+            transformation.name() + " with the other key of the pair",
+            work(),
+            new InvalidKeyException(message));
+      }
+      if (candidate != null && "Rijndael".equalsIgnoreCase(candidate.getAlgorithm())) {
+        throw Refusal.ofThisProvider("a key for Rijndael", new InvalidKeyException(message));
+      }
+      throw Refusal.ofAnyProvider(new InvalidKeyException(message));
     }
   }
 
   @Override
   protected final byte[] engineWrap(Key payload)
       throws IllegalBlockSizeException, InvalidKeyException {
+    try {
+      return wrap(payload);
+    } catch (Exception e) {
+      failures.record("wrap", e);
+      throw e;
+    }
+  }
+
+  private byte[] wrap(Key payload) throws IllegalBlockSizeException, InvalidKeyException {
     uses.finishes();
     if (!(payload instanceof HsmKey wrapped)) {
-      connection
-          .observer()
-          .refused("software-key-in-init", "wrap", new Work("wrap", key.use(handle -> handle)));
-      throw new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.");
+      throw Refusal.of(
+          "software-key-in-init",
+          "wrap",
+          new Work("wrap", key.use(handle -> handle)),
+          new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation."));
     }
     if (!wrapped.belongsTo(connection)) {
-      throw new InvalidKeyException(
-          "The " + payload + " was made through another provider instance; use that one.");
+      throw Refusal.ofThisProvider(
+          "a key of another provider instance",
+          new InvalidKeyException(
+              "The " + payload + " was made through another provider instance; use that one."));
     }
 
     try {
@@ -300,14 +341,28 @@ abstract class HsmCipher extends DataCipher {
   @Override
   protected final Key engineUnwrap(byte[] wrapped, String algorithm, int kind)
       throws InvalidKeyException, NoSuchAlgorithmException {
+    try {
+      return unwrap(wrapped, algorithm, kind);
+    } catch (Exception e) {
+      failures.record("unwrap", e);
+      throw e;
+    }
+  }
+
+  private Key unwrap(byte[] wrapped, String algorithm, int kind)
+      throws InvalidKeyException, NoSuchAlgorithmException {
     uses.finishes();
     if (kind == Cipher.PUBLIC_KEY) {
-      refuse("to unwrap a public key");
+      throw Refusal.of(
+          "unsupported-algorithm",
+          transformation.name() + " to unwrap a public key",
+          work(),
+          new InvalidKeyException(
+              "The HSM unwraps secret and private keys. A public key needs no wrapping: import it with a KeyFactory."));
     }
-    Map<String, Object> template =
-        AttributeTemplates.forUnwrapping(unwrapTemplate, algorithm, kind);
+    Map<String, Object> template = templateFor(algorithm, kind);
     if (wrapped == null) {
-      throw new InvalidKeyException("The wrapped key is null.");
+      throw Refusal.ofAnyProvider(new InvalidKeyException("The wrapped key is null."));
     }
 
     try {
@@ -327,9 +382,27 @@ abstract class HsmCipher extends DataCipher {
     }
   }
 
+  private Map<String, Object> templateFor(String algorithm, int kind)
+      throws InvalidKeyException, NoSuchAlgorithmException {
+    try {
+      return AttributeTemplates.forUnwrapping(unwrapTemplate, algorithm, kind);
+    } catch (NoSuchAlgorithmException e) {
+      // BouncyCastle tries to unwrap with RSA first, and decrypts the key if that fails.
+      if (transformation.name().startsWith("RSA/")) {
+        throw Refusal.ofThisProvider("unwrapping a key for " + algorithm, e);
+      }
+      throw e;
+    }
+  }
+
   @Override
   protected final int engineGetOutputSize(int length) {
-    return input == null ? wrappedSize(length) : input.finalSize(length);
+    try {
+      return input == null ? wrappedSize(length) : input.finalSize(length);
+    } catch (Exception e) {
+      failures.record("getOutputSize", e);
+      throw e;
+    }
   }
 
   @Override
@@ -345,6 +418,15 @@ abstract class HsmCipher extends DataCipher {
 
   @Override
   protected final AlgorithmParameters engineGetParameters() {
+    try {
+      return encodeParameters();
+    } catch (Exception e) {
+      failures.record("getParameters", e);
+      throw e;
+    }
+  }
+
+  private AlgorithmParameters encodeParameters() {
     onReadIv();
     AlgorithmParameterSpec spec = parameters();
     if (spec == null) {
@@ -363,6 +445,15 @@ abstract class HsmCipher extends DataCipher {
   /** Returns the length of a key in bits; JCA needs it if a policy limits the length. */
   @Override
   protected final int engineGetKeySize(Key other) throws InvalidKeyException {
+    try {
+      return keySize(other);
+    } catch (Exception e) {
+      failures.recordInit("init", e, other);
+      throw e;
+    }
+  }
+
+  private int keySize(Key other) throws InvalidKeyException {
     if (other instanceof RSAKey rsa) {
       return rsa.getModulus().bitLength();
     }
@@ -371,7 +462,8 @@ abstract class HsmCipher extends DataCipher {
     }
     byte[] encoded = other == null ? null : other.getEncoded();
     if (encoded == null) {
-      throw new InvalidKeyException("The size of this key is unknown: it has no encoding.");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException("The size of this key is unknown: it has no encoding."));
     }
     Arrays.fill(encoded, (byte) 0);
     return encoded.length * Byte.SIZE;
@@ -403,8 +495,19 @@ abstract class HsmCipher extends DataCipher {
   @Override
   protected final void engineSetPadding(String name) throws NoSuchPaddingException {
     String nearest = NearestAlgorithm.advice("Cipher", withoutPadding + "/" + name);
-    throw new NoSuchPaddingException(
-        "The padding " + name + " is not supported. " + availablePaddings() + " " + nearest);
+    NoSuchPaddingException refusal =
+        Refusal.ofLookUp(
+            new NoSuchPaddingException(
+                "The padding "
+                    + name
+                    + " is not supported. "
+                    + availablePaddings()
+                    + " "
+                    + nearest));
+    if (ServiceRequest.hasProgramNamedProvider()) {
+      failures.record("getInstance", refusal);
+    }
+    throw refusal;
   }
 
   private String availablePaddings() {

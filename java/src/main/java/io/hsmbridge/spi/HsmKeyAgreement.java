@@ -4,11 +4,13 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.key.Curve;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -52,6 +54,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
       Pattern.compile("2\\.16\\.840\\.1\\.101\\.3\\.4\\.1\\.([24]?)[1-8]");
 
   private final Connection connection;
+  private final Failures failures;
   private final long kdf;
   private KeyInUse key;
   private Optional<Curve> curve;
@@ -61,47 +64,71 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
 
   HsmKeyAgreement(Connection connection, long kdf) {
     this.connection = connection;
+    this.failures = new Failures(connection, "KeyAgreement");
     this.kdf = kdf;
   }
 
   @Override
   protected void engineInit(Key newKey, SecureRandom random) throws InvalidKeyException {
-    use(newKey, new byte[0], null);
+    try {
+      use(newKey, new byte[0], null);
+    } catch (Exception e) {
+      failures.recordInit("init", e, newKey);
+      throw e;
+    }
   }
 
   @Override
   protected void engineInit(Key newKey, AlgorithmParameterSpec parameters, SecureRandom random)
       throws InvalidKeyException, InvalidAlgorithmParameterException {
-    if (parameters == null || parameters instanceof KeyAttributesMap) {
-      use(newKey, new byte[0], (KeyAttributesMap) parameters);
-    } else if (parameters instanceof EcdhWithX963KdfParamSpec spec && kdf != Mechanisms.KDF_NULL) {
-      use(newKey, spec.getSharedInfo(), spec.getKeyAttributes());
-    } else if (kdf != Mechanisms.KDF_NULL && keyingMaterial(parameters).isPresent()) {
-      use(newKey, keyingMaterial(parameters).get(), null);
-      connection.recordFinding("ecdh-bouncycastle-spec", "", ExceptionMapping::parameters);
-    } else {
-      throw new InvalidAlgorithmParameterException(
-          "This key agreement takes a KeyAttributesMap"
-              + (kdf == Mechanisms.KDF_NULL ? "" : " or an" + " EcdhWithX963KdfParamSpec")
-              + ", not "
-              + Quoting.type(parameters)
-              + ".");
+    try {
+      if (parameters == null || parameters instanceof KeyAttributesMap) {
+        use(newKey, new byte[0], (KeyAttributesMap) parameters);
+      } else if (parameters instanceof EcdhWithX963KdfParamSpec spec
+          && kdf != Mechanisms.KDF_NULL) {
+        use(newKey, spec.getSharedInfo(), spec.getKeyAttributes());
+      } else if (kdf != Mechanisms.KDF_NULL && keyingMaterial(parameters).isPresent()) {
+        use(newKey, keyingMaterial(parameters).get(), null);
+        connection.recordFinding("ecdh-bouncycastle-spec", "", ExceptionMapping::parameters);
+      } else {
+        throw Refusal.ofAnyProvider(
+            new InvalidAlgorithmParameterException(
+                "This key agreement takes a KeyAttributesMap"
+                    + (kdf == Mechanisms.KDF_NULL ? "" : " or an" + " EcdhWithX963KdfParamSpec")
+                    + ", not "
+                    + Quoting.type(parameters)
+                    + "."));
+      }
+    } catch (Exception e) {
+      failures.recordInit("init", e, newKey);
+      throw e;
     }
   }
 
   @Override
   protected Key engineDoPhase(Key otherKey, boolean lastPhase) throws InvalidKeyException {
+    try {
+      return doPhase(otherKey, lastPhase);
+    } catch (Exception e) {
+      failures.record("doPhase", e);
+      throw e;
+    }
+  }
+
+  private Key doPhase(Key otherKey, boolean lastPhase) throws InvalidKeyException {
     if (key == null) {
-      throw new IllegalStateException(
-          "The key agreement is not initialised: call init with a private key.");
+      throw Refusal.ofAnyProvider(
+          new IllegalStateException(
+              "The key agreement is not initialised: call init with a private key."));
     }
     if (peer != null) {
-      throw new IllegalStateException(
-          "Phase already executed: generate the secret, or call init again.");
+      throw Refusal.ofAnyProvider(
+          new IllegalStateException(
+              "Phase already executed: generate the secret, or call init again."));
     }
     if (!lastPhase) {
-      throw new IllegalStateException(
-          "Only two party agreement supported, lastPhase must be true.");
+      throw Refusal.ofAnyProvider(
+          new IllegalStateException("Only two party agreement supported, lastPhase must be true."));
     }
     peer = encodePeer(otherKey);
     return null;
@@ -109,42 +136,64 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
 
   @Override
   protected byte[] engineGenerateSecret() {
-    byte[] secret = rawSecret();
-    peer = null;
-    return secret;
+    try {
+      byte[] secret = rawSecret();
+      peer = null;
+      return secret;
+    } catch (Exception e) {
+      failures.record("generateSecret", e);
+      throw e;
+    }
   }
 
   @Override
   protected int engineGenerateSecret(byte[] room, int offset) throws ShortBufferException {
-    byte[] secret = rawSecret();
-    if (secret.length > room.length - offset) {
-      throw new ShortBufferException(
-          "The secret has "
-              + secret.length
-              + " bytes, and "
-              + (room.length - offset)
-              + " are left in the array.");
+    try {
+      byte[] secret = rawSecret();
+      if (secret.length > room.length - offset) {
+        throw Refusal.ofAnyProvider(
+            new ShortBufferException(
+                "The secret has "
+                    + secret.length
+                    + " bytes, and "
+                    + (room.length - offset)
+                    + " are left in the array."));
+      }
+      System.arraycopy(secret, 0, room, offset, secret.length);
+      Arrays.fill(secret, (byte) 0);
+      peer = null;
+      return secret.length;
+    } catch (Exception e) {
+      failures.record("generateSecret", e);
+      throw e;
     }
-    System.arraycopy(secret, 0, room, offset, secret.length);
-    Arrays.fill(secret, (byte) 0);
-    peer = null;
-    return secret.length;
   }
 
   @Override
   protected SecretKey engineGenerateSecret(String algorithm)
+      throws NoSuchAlgorithmException, InvalidKeyException {
+    try {
+      return deriveKey(algorithm);
+    } catch (Exception e) {
+      failures.record("generateSecret", e);
+      throw e;
+    }
+  }
+
+  private SecretKey deriveKey(String algorithm)
       throws NoSuchAlgorithmException, InvalidKeyException {
     Matcher aes = AES_IDENTIFIER.matcher(algorithm);
     boolean isAesOid = aes.matches();
     Optional<SecretAlgorithm> known =
         isAesOid ? Optional.of(SecretAlgorithm.AES) : SecretAlgorithm.ofName(algorithm);
     if (known.isEmpty() && !PREMASTER.equalsIgnoreCase(algorithm)) {
-      throw new NoSuchAlgorithmException(
-          "The HSM derives keys for AES, DESede, GenericSecret, HmacSHA1 to HmacSHA512 and "
-              + PREMASTER
-              + ", not for "
-              + algorithm
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new NoSuchAlgorithmException(
+              "The HSM derives keys for AES, DESede, GenericSecret, HmacSHA1 to HmacSHA512 and "
+                  + PREMASTER
+                  + ", not for "
+                  + algorithm
+                  + "."));
     }
     requirePeer();
 
@@ -181,8 +230,9 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     key = KeyInUse.release(key);
     peer = null;
     if (!(newKey instanceof PrivateKey) || !isEc(newKey)) {
-      throw new InvalidKeyException(
-          "ECDH needs a private EC key, not " + SoftwareKeys.describe(newKey) + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "ECDH needs a private EC key, not " + SoftwareKeys.describe(newKey) + "."));
     }
     curve = curveOf(newKey);
     key = new KeyInUse(connection, newKey, Map.of(Attributes.DERIVE, true));
@@ -198,14 +248,16 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     if (!(otherKey instanceof PublicKey)
         || !isEc(otherKey)
         || !"X.509".equals(otherKey.getFormat())) {
-      throw new InvalidKeyException(
-          "ECDH needs a public EC key, not " + SoftwareKeys.describe(otherKey) + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "ECDH needs a public EC key, not " + SoftwareKeys.describe(otherKey) + "."));
     }
     if (otherKey instanceof ECPublicKey && curve.isPresent() && !curve.equals(curveOf(otherKey))) {
-      throw new InvalidKeyException(
-          "The two keys of an ECDH key agreement are on one curve; the public key is not on "
-              + curve.get()
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "The two keys of an ECDH key agreement are on one curve; the public key is not on "
+                  + curve.get()
+                  + "."));
     }
 
     if (!(otherKey instanceof HsmKey)) {
@@ -251,8 +303,9 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
 
   private void requirePeer() {
     if (key == null || peer == null) {
-      throw new IllegalStateException(
-          "The key agreement lacks the other side's key: call init, then doPhase.");
+      throw Refusal.ofAnyProvider(
+          new IllegalStateException(
+              "The key agreement lacks the other side's key: call init, then doPhase."));
     }
   }
 

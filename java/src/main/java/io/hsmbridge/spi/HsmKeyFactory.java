@@ -3,8 +3,10 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -49,14 +51,21 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
           ECPrivateKeySpec.class);
 
   private final Connection connection;
+  private final Failures failures;
   private final KeyEncoder encoder;
   private final Uses uses;
   private volatile boolean logsRefusals;
 
   HsmKeyFactory(Connection connection, KeyEncoder encoder) {
     this.connection = connection;
+    this.failures = new Failures(connection, "KeyFactory");
     this.encoder = encoder;
     this.uses = new Uses(connection, "KeyFactory");
+  }
+
+  @Override
+  public Failures failures() {
+    return failures;
   }
 
   @Override
@@ -70,6 +79,7 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
       return importPublic(spec);
     } catch (InvalidKeySpecException | RuntimeException e) {
       noteRefusal(e, spec, KeyFactory::generatePublic);
+      failures.record("generatePublic", e, ProviderSearch.needsHsm(spec));
       throw e;
     }
   }
@@ -80,6 +90,7 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
       return importPrivate(spec);
     } catch (InvalidKeySpecException | RuntimeException e) {
       noteRefusal(e, spec, KeyFactory::generatePrivate);
+      failures.record("generatePrivate", e, ProviderSearch.needsHsm(spec));
       throw e;
     }
   }
@@ -88,7 +99,10 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
     Key apply(KeyFactory factory, KeySpec spec) throws InvalidKeySpecException;
   }
 
-  /** Logs a refusal that JCA may drop, and records the provider's own of a key the JDK takes. */
+  /**
+   * Logs a refusal that JCA may drop, and decides the provider's own by trying the key with the
+   * JDK.
+   */
   private void noteRefusal(Exception refusal, KeySpec spec, Import inSoftware) {
     if (logsRefusals) {
       ProviderSearch.logRefusal(spec, refusal);
@@ -96,8 +110,13 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
 
     // The engine's refusals have a cause, and it has recorded them.
     boolean isOwn = refusal instanceof InvalidKeySpecException && refusal.getCause() == null;
-    if (isOwn && spec != null && isValid(spec, inSoftware)) {
-      connection.observer().refused("unsupported-key", spec.getClass().getSimpleName(), Work.NONE);
+    if (!isOwn || spec == null || spec instanceof KeyAttributesMap) {
+      return;
+    }
+    if (isValid(spec, inSoftware)) {
+      Refusal.of("unsupported-key", spec.getClass().getSimpleName(), Work.NONE, refusal);
+    } else {
+      Refusal.ofAnyProvider(refusal);
     }
   }
 
@@ -160,21 +179,31 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
   @Override
   protected <T extends KeySpec> T engineGetKeySpec(Key key, Class<T> kind)
       throws InvalidKeySpecException {
+    try {
+      return keySpec(key, kind);
+    } catch (Exception e) {
+      failures.record("getKeySpec", e, ProviderSearch.needsHsm(key));
+      throw e;
+    }
+  }
+
+  private <T extends KeySpec> T keySpec(Key key, Class<T> kind) throws InvalidKeySpecException {
     if (kind == null) {
-      throw new InvalidKeySpecException("The class of the specification is null.");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeySpecException("The class of the specification is null."));
     }
     if (key == null || !encoder.accepts(key.getAlgorithm())) {
-      throw new InvalidKeySpecException(
-          "This factory describes keys for "
-              + encoder.algorithm
-              + ", not "
-              + SoftwareKeys.describe(key)
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeySpecException(
+              "This factory describes keys for "
+                  + encoder.algorithm
+                  + ", not "
+                  + SoftwareKeys.describe(key)
+                  + "."));
     }
 
     byte[] encoded = key.getEncoded();
     if (encoded == null) {
-      connection.observer().refused("key-not-extractable", "getKeySpec", Work.NONE);
       throw ExceptionMapping.notExtractable();
     }
     if (!(key instanceof PublicKey)) {
@@ -190,13 +219,23 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
 
   @Override
   protected Key engineTranslateKey(Key key) throws InvalidKeyException {
+    try {
+      return translate(key);
+    } catch (Exception e) {
+      failures.record("translateKey", e, ProviderSearch.needsHsm(key));
+      throw e;
+    }
+  }
+
+  private Key translate(Key key) throws InvalidKeyException {
     if (key == null || !encoder.accepts(key.getAlgorithm())) {
-      throw new InvalidKeyException(
-          "This factory takes keys for "
-              + encoder.algorithm
-              + ", not "
-              + SoftwareKeys.describe(key)
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "This factory takes keys for "
+                  + encoder.algorithm
+                  + ", not "
+                  + SoftwareKeys.describe(key)
+                  + "."));
     }
     if (key instanceof HsmKey own && own.belongsTo(connection)) {
       return key;
@@ -225,13 +264,14 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
   private KeySpec requireNot(KeySpec spec, Class<? extends KeySpec> refused)
       throws InvalidKeySpecException {
     if (spec == null || refused.isInstance(spec)) {
-      throw new InvalidKeySpecException(
-          "A key for "
-              + encoder.algorithm
-              + " is not made from "
-              + Quoting.type(spec)
-              + ": a public one needs an X509EncodedKeySpec, a private one a PKCS8EncodedKeySpec, or parts of the"
-              + " key.");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeySpecException(
+              "A key for "
+                  + encoder.algorithm
+                  + " is not made from "
+                  + Quoting.type(spec)
+                  + ": a public one needs an X509EncodedKeySpec, a private one a PKCS8EncodedKeySpec, or parts of the"
+                  + " key."));
     }
     return spec;
   }

@@ -3,8 +3,10 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.text.Quoting;
@@ -20,12 +22,14 @@ import javax.crypto.SecretKey;
 final class HsmKeyGenerator extends KeyGeneratorSpi {
 
   private final Connection connection;
+  final Failures failures;
   private final SecretAlgorithm algorithm;
   private final Uses uses;
   private Map<String, Object> template;
 
   HsmKeyGenerator(Connection connection, SecretAlgorithm algorithm) {
     this.connection = connection;
+    this.failures = new Failures(connection, "KeyGenerator");
     this.algorithm = algorithm;
     this.uses = new Uses(connection, "KeyGenerator");
     template = ofSize(algorithm.defaultBits);
@@ -38,15 +42,31 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
 
   @Override
   protected void engineInit(int requested, SecureRandom random) {
+    try {
+      useSize(requested);
+    } catch (Exception e) {
+      failures.record("init", e);
+      throw e;
+    }
+  }
+
+  private void useSize(int requested) {
     long bits = algorithm.bits(requested);
     if (bits <= 0 || bits % Byte.SIZE != 0) {
-      throw new InvalidParameterException(
-          "A key size is a number of bits and a multiple of 8, not " + requested + ".");
+      String message = "A key size is a number of bits and a multiple of 8, not " + requested + ".";
+      if (bits > 0 && algorithm.keyType == Attributes.TYPE_GENERIC_SECRET) {
+        throw Refusal.ofThisProvider(
+            "a key size that is no multiple of 8", new InvalidParameterException(message));
+      }
+      throw Refusal.ofAnyProvider(new InvalidParameterException(message));
     }
     if (algorithm == SecretAlgorithm.DESEDE && bits != algorithm.defaultBits) {
-      connection.observer().refused("unsupported-key", "DESede " + requested, Work.GENERATE);
-      throw new InvalidParameterException(
-          "A DESede key has 192 bits, 168 without parity, not " + requested + ".");
+      throw Refusal.of(
+          "unsupported-key",
+          "DESede " + requested,
+          Work.GENERATE,
+          new InvalidParameterException(
+              "A DESede key has 192 bits, 168 without parity, not " + requested + "."));
     }
     connection.checkGeneration(algorithm.generation, ofSize(bits), ExceptionMapping::generation);
     template = ofSize(bits);
@@ -59,21 +79,29 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
   @Override
   protected void engineInit(AlgorithmParameterSpec parameters, SecureRandom random)
       throws InvalidAlgorithmParameterException {
+    try {
+      useAttributes(parameters);
+    } catch (Exception e) {
+      failures.record("init", e);
+      throw e;
+    }
+  }
+
+  private void useAttributes(AlgorithmParameterSpec parameters)
+      throws InvalidAlgorithmParameterException {
     if (!(parameters instanceof KeyAttributesMap)) {
-      throw new InvalidAlgorithmParameterException(
-          "This key generator takes a size in bits or a KeyAttributesMap, not "
-              + Quoting.type(parameters)
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "This key generator takes a size in bits or a KeyAttributesMap, not "
+                  + Quoting.type(parameters)
+                  + "."));
     }
     Map<String, Object> next;
     try {
       next = AttributeTemplates.forGeneration((KeyAttributesMap) parameters);
       algorithm.complete(next);
     } catch (InvalidAlgorithmParameterException e) {
-      connection
-          .observer()
-          .refused("refused-attribute", "KeyAttributesMap", new Work("generate", 0));
-      throw e;
+      throw Refusal.of("refused-attribute", "KeyAttributesMap", new Work("generate", 0), e);
     }
     connection.checkGeneration(algorithm.generation, next, ExceptionMapping::parameters);
     template = next;
@@ -81,6 +109,15 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
 
   @Override
   protected SecretKey engineGenerateKey() {
+    try {
+      return generate();
+    } catch (Exception e) {
+      failures.record("generateKey", e);
+      throw e;
+    }
+  }
+
+  private SecretKey generate() {
     uses.finishes();
     try {
       long handle = connection.engine().generateKey(algorithm.generation, template);

@@ -4,7 +4,9 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.KeyObjects;
 import java.security.InvalidAlgorithmParameterException;
@@ -26,6 +28,7 @@ import java.util.function.Function;
 abstract class HsmKeyPairGenerator extends KeyPairGenerator {
 
   final Connection connection;
+  final Failures failures;
 
   /**
    * Reports a finding about the templates. It runs for each pair, since this may outlive a test.
@@ -39,21 +42,38 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
   HsmKeyPairGenerator(String algorithm, Connection connection, long mechanism) {
     super(algorithm);
     this.connection = connection;
+    this.failures = new Failures(connection, "KeyPairGenerator");
     this.mechanism = mechanism;
+  }
+
+  @Override
+  public final void initialize(int bits, SecureRandom random) {
+    try {
+      useSize(bits);
+    } catch (Exception e) {
+      failures.record("initialize", e);
+      throw e;
+    }
   }
 
   @Override
   public final void initialize(AlgorithmParameterSpec parameters, SecureRandom random)
       throws InvalidAlgorithmParameterException {
-    if (parameters instanceof KeyPairAttributesMap pair) {
-      useAttributes(pair);
-    } else if (parameters instanceof KeyAttributesMap) {
-      throw new InvalidAlgorithmParameterException(
-          "A key pair needs a KeyPairAttributesMap, with one KeyAttributesMap for each of its keys.");
-    } else {
-      use(parameters);
+    try {
+      if (parameters instanceof KeyPairAttributesMap pair) {
+        useAttributes(pair);
+      } else if (parameters instanceof KeyAttributesMap) {
+        throw Refusal.ofAnyProvider(
+            new InvalidAlgorithmParameterException(
+                "A key pair needs a KeyPairAttributesMap, with one KeyAttributesMap for each of its keys."));
+      } else {
+        use(parameters);
+      }
+      check(ExceptionMapping::parameters);
+    } catch (Exception e) {
+      failures.record("initialize", e);
+      throw e;
     }
-    check(ExceptionMapping::parameters);
   }
 
   private void useAttributes(KeyPairAttributesMap pair) throws InvalidAlgorithmParameterException {
@@ -63,22 +83,18 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
       complete(ofPublic, ofPrivate);
       setTemplates(ofPublic, ofPrivate);
     } catch (InvalidAlgorithmParameterException e) {
-      connection
-          .observer()
-          .refused("refused-attribute", "KeyPairAttributesMap", new Work("generate_pair", 0));
-      throw e;
+      throw Refusal.of(
+          "refused-attribute", "KeyPairAttributesMap", new Work("generate_pair", 0), e);
     }
-  }
-
-  /** Records that the program asks for a curve that the HSM lacks. */
-  final void refuseCurve() {
-    connection.observer().refused("unsupported-key", "CURVE_NOT_SUPPORTED", Work.GENERATE_PAIR);
   }
 
   /** Checks with the engine that it generates such keys. */
   final <E extends Exception> void check(Function<HsmException, E> refusal) throws E {
     connection.checkGeneration(mechanism, publicTemplate, refusal);
   }
+
+  /** Accepts a size in bits. */
+  abstract void useSize(int bits);
 
   /** Accepts parameters that the JDK defines. */
   abstract void use(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException;
@@ -98,6 +114,15 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
 
   @Override
   public final KeyPair generateKeyPair() {
+    try {
+      return generate();
+    } catch (Exception e) {
+      failures.record("generateKeyPair", e);
+      throw e;
+    }
+  }
+
+  private KeyPair generate() {
     onUse.run();
     try {
       long[] handles =
@@ -111,7 +136,11 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
   }
 
   static InvalidAlgorithmParameterException missingAttribute(String algorithm, String attribute) {
-    return new InvalidAlgorithmParameterException(
-        "The public attributes of a new " + algorithm + " key pair lack " + attribute + ".");
+    return Refusal.of(
+        "refused-attribute",
+        "KeyPairAttributesMap",
+        Work.NONE,
+        new InvalidAlgorithmParameterException(
+            "The public attributes of a new " + algorithm + " key pair lack " + attribute + "."));
   }
 }

@@ -2,8 +2,10 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.connection.JvmFindings;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Text;
@@ -44,6 +46,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   private record PublicKeyEntry(PublicKey key) implements KeyStore.Entry {}
 
   private final Connection connection;
+  private final Failures failures;
   private final KeyStoreAliasLookup keys;
   private final KeyStoreFile file = new KeyStoreFile();
   private final KeyStoreCertificates certificates = file.chains();
@@ -52,8 +55,14 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   HsmKeyStoreSpi(Connection connection) {
     this.connection = connection;
+    this.failures = new Failures(connection, "KeyStore");
     this.keys = new KeyStoreAliasLookup(connection);
     this.setter = new KeyStoreEntrySetter(connection, keys, certificates);
+  }
+
+  /** Returns what records the keystore's exceptions. */
+  public Failures failures() {
+    return failures;
   }
 
   /** Returns the search by attributes, for {@code KeyStoreWithAttributes}. */
@@ -63,10 +72,15 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public void engineLoad(InputStream stream, char[] password) throws IOException {
-    setter.clearPending();
-    file.read(stream == null ? null : content(stream), password);
-    if (!file.lacksPassword()) {
-      KeyStoreView.show(keys, certificates);
+    try {
+      setter.clearPending();
+      file.read(stream == null ? null : content(stream), password);
+      if (!file.lacksPassword()) {
+        KeyStoreView.show(keys, certificates);
+      }
+    } catch (Exception e) {
+      failures.record("load", e);
+      throw e;
     }
   }
 
@@ -81,9 +95,19 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   /** Persists the keys that were added since the keystore was loaded, then writes the file. */
   @Override
   public void engineStore(OutputStream stream, char[] password) throws IOException {
+    try {
+      store(stream, password);
+    } catch (Exception e) {
+      failures.record("store", e);
+      throw e;
+    }
+  }
+
+  private void store(OutputStream stream, char[] password) throws IOException {
     byte[] content = file.write(password);
     if (stream == null && !certificates.aliases().isEmpty()) {
-      throw new IOException("There is no file to store the certificates in.");
+      throw Refusal.ofAnyProvider(
+          new IOException("There is no file to store the certificates in."));
     }
     try {
       setter.persist();
@@ -98,13 +122,23 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Enumeration<String> engineAliases() {
-    isListed = true;
-    return Collections.enumeration(aliases());
+    try {
+      isListed = true;
+      return Collections.enumeration(aliases());
+    } catch (Exception e) {
+      failures.record("aliases", e);
+      throw e;
+    }
   }
 
   @Override
   public int engineSize() {
-    return aliases().size();
+    try {
+      return aliases().size();
+    } catch (Exception e) {
+      failures.record("size", e);
+      throw e;
+    }
   }
 
   /**
@@ -125,7 +159,12 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public boolean engineContainsAlias(String alias) {
-    return !certificates.chain(alias).isEmpty() || !searchForProgram(alias).isEmpty();
+    try {
+      return !certificates.chain(alias).isEmpty() || !searchForProgram(alias).isEmpty();
+    } catch (Exception e) {
+      failures.record("containsAlias", e);
+      throw e;
+    }
   }
 
   /**
@@ -134,47 +173,80 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
    */
   @Override
   public boolean engineIsKeyEntry(String alias) {
-    List<KeyStoreEntry> all = searchForProgram(alias);
-    return all.stream().anyMatch(key -> !key.isPublicKey())
-        || all.size() == 1 && certificates.chain(alias).isEmpty();
+    try {
+      List<KeyStoreEntry> all = searchForProgram(alias);
+      return all.stream().anyMatch(key -> !key.isPublicKey())
+          || all.size() == 1 && certificates.chain(alias).isEmpty();
+    } catch (Exception e) {
+      failures.record("isKeyEntry", e);
+      throw e;
+    }
   }
 
   @Override
   public boolean engineIsCertificateEntry(String alias) {
+    try {
+      return isCertificateEntry(alias);
+    } catch (Exception e) {
+      failures.record("isCertificateEntry", e);
+      throw e;
+    }
+  }
+
+  private boolean isCertificateEntry(String alias) {
     return !certificates.chain(alias).isEmpty() && find(alias).isEmpty();
   }
 
   @Override
   public boolean engineEntryInstanceOf(String alias, Class<? extends KeyStore.Entry> entryClass) {
-    if (entryClass == KeyStore.PrivateKeyEntry.class) {
-      return find(alias).stream().anyMatch(KeyStoreEntry::isPrivateKey);
+    try {
+      if (entryClass == KeyStore.PrivateKeyEntry.class) {
+        return find(alias).stream().anyMatch(KeyStoreEntry::isPrivateKey);
+      }
+      if (entryClass == KeyStore.SecretKeyEntry.class) {
+        return find(alias).stream().anyMatch(key -> !key.isPrivateKey());
+      }
+      return entryClass == KeyStore.TrustedCertificateEntry.class && isCertificateEntry(alias);
+    } catch (Exception e) {
+      failures.record("entryInstanceOf", e);
+      throw e;
     }
-    if (entryClass == KeyStore.SecretKeyEntry.class) {
-      return find(alias).stream().anyMatch(key -> !key.isPrivateKey());
-    }
-    return entryClass == KeyStore.TrustedCertificateEntry.class && engineIsCertificateEntry(alias);
   }
 
   @Override
   public Key engineGetKey(String alias, char[] password) throws UnrecoverableKeyException {
+    try {
+      return key(alias);
+    } catch (Exception e) {
+      failures.record("getKey", e);
+      throw e;
+    }
+  }
+
+  private Key key(String alias) throws UnrecoverableKeyException {
     List<KeyStoreEntry> all = searchForProgram(alias);
     List<KeyStoreEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
     List<KeyStoreEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
-      connection.observer().refused("one-label-for-a-pair", "", Work.NONE);
-      throw new UnrecoverableKeyException(
-          onlyOneKey(alias)
-              + ", but "
-              + found.size()
-              + " keys in the HSM have this label. Give each its own:"
-              + " `hsmbridge keys` lists them, and"
-              + " `hsmbridge key set-attribute --filter key-reference=0x… --name label --value NEW` renames one.");
+      throw Refusal.of(
+          "one-label-for-a-pair",
+          "",
+          Work.NONE,
+          new UnrecoverableKeyException(
+              onlyOneKey(alias)
+                  + ", but "
+                  + found.size()
+                  + " keys in the HSM have this label. Give each its own:"
+                  + " `hsmbridge keys` lists them, and"
+                  + " `hsmbridge key set-attribute --filter key-reference=0x… --name label --value NEW` renames one."));
     }
     if (all.size() > 1 && JvmFindings.TOOL.isEmpty()) {
       connection.recordFinding(
           "one-label-for-a-pair",
           "",
-          e -> new UnrecoverableKeyException(onlyOneKey(alias) + ". " + e.getMessage()));
+          e ->
+              ExceptionMapping.withCause(
+                  new UnrecoverableKeyException(onlyOneKey(alias) + ". " + e.getMessage()), e));
     } else if (all.size() > 1) {
       // Unchecked, because the tools report an UnrecoverableKeyException as a wrong password.
       connection.recordFinding("one-label-for-a-pair", "");
@@ -193,8 +265,17 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   @Override
   public KeyStore.Entry engineGetEntry(String alias, KeyStore.ProtectionParameter protection)
       throws KeyStoreException, UnrecoverableKeyException {
-    Key key = engineIsCertificateEntry(alias) ? null : engineGetKey(alias, null);
-    Certificate[] chain = engineGetCertificateChain(alias);
+    try {
+      return entry(alias);
+    } catch (Exception e) {
+      failures.record("getEntry", e);
+      throw e;
+    }
+  }
+
+  private KeyStore.Entry entry(String alias) throws KeyStoreException, UnrecoverableKeyException {
+    Key key = isCertificateEntry(alias) ? null : key(alias);
+    Certificate[] chain = certificateChain(alias);
 
     if (key instanceof PublicKey publicKey) {
       return new PublicKeyEntry(publicKey);
@@ -203,18 +284,20 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
       return new KeyStore.SecretKeyEntry((SecretKey) key);
     }
     if (key != null && chain == null) {
-      throw new KeyStoreException(
-          "The key \""
-              + Quoting.printable(alias)
-              + "\" has no certificate in this keystore, so it is no"
-              + " complete PrivateKeyEntry. Use getKey, or give it a certificate chain with setKeyEntry"
-              + " or `hsmbridge import`.");
+      throw Refusal.ofThisProvider(
+          "getEntry for a key without a certificate",
+          new KeyStoreException(
+              "The key \""
+                  + Quoting.printable(alias)
+                  + "\" has no certificate in this keystore, so it is no"
+                  + " complete PrivateKeyEntry. Use getKey, or give it a certificate chain with setKeyEntry"
+                  + " or `hsmbridge import`."));
     }
     if (key != null) {
       return privateKeyEntry(alias, (PrivateKey) key, chain);
     }
 
-    Certificate certificate = engineGetCertificate(alias);
+    Certificate certificate = certificate(alias);
     return certificate == null ? null : new KeyStore.TrustedCertificateEntry(certificate);
   }
 
@@ -238,12 +321,30 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Certificate[] engineGetCertificateChain(String alias) {
+    try {
+      return certificateChain(alias);
+    } catch (Exception e) {
+      failures.record("getCertificateChain", e);
+      throw e;
+    }
+  }
+
+  private Certificate[] certificateChain(String alias) {
     List<Certificate> chain = chainOf(alias, find(alias));
     return chain.isEmpty() ? null : chain.toArray(new Certificate[0]);
   }
 
   @Override
   public Certificate engineGetCertificate(String alias) {
+    try {
+      return certificate(alias);
+    } catch (Exception e) {
+      failures.record("getCertificate", e);
+      throw e;
+    }
+  }
+
+  private Certificate certificate(String alias) {
     List<KeyStoreEntry> found = find(alias);
     List<Certificate> chain = found.isEmpty() ? certificates.chain(alias) : chainOf(alias, found);
     if (chain.isEmpty()) {
@@ -262,51 +363,91 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Date engineGetCreationDate(String alias) {
-    List<KeyStoreEntry> found = keysOfEntry(alias);
-    if (!found.isEmpty()) {
-      return found.get(0).created();
+    try {
+      List<KeyStoreEntry> found = keysOfEntry(alias);
+      if (!found.isEmpty()) {
+        return found.get(0).created();
+      }
+      Certificate certificate = certificate(alias);
+      return certificate instanceof X509Certificate x509 ? x509.getNotBefore() : null;
+    } catch (Exception e) {
+      failures.record("getCreationDate", e);
+      throw e;
     }
-    Certificate certificate = engineGetCertificate(alias);
-    return certificate instanceof X509Certificate x509 ? x509.getNotBefore() : null;
   }
 
   @Override
   public void engineSetKeyEntry(String alias, Key key, char[] password, Certificate[] chain)
       throws KeyStoreException {
-    setter.set(alias, key, chain);
+    try {
+      setter.set(alias, key, chain);
+    } catch (Exception e) {
+      failures.record("setKeyEntry", e);
+      throw e;
+    }
   }
 
   @Override
   public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain) {
-    throw new UnsupportedOperationException(
-        "A CloudHSM keystore takes keys as objects, not as encrypted bytes: use setKeyEntry with a Key.");
+    throw failures.record(
+        "setKeyEntry",
+        Refusal.of(
+            "unsupported-algorithm",
+            "setKeyEntry with bytes",
+            Work.NONE,
+            new UnsupportedOperationException(
+                "A CloudHSM keystore takes keys as objects, not as encrypted bytes: use setKeyEntry with a Key.")));
   }
 
   @Override
   public void engineSetEntry(
       String alias, KeyStore.Entry entry, KeyStore.ProtectionParameter protection)
       throws KeyStoreException {
-    if (entry instanceof KeyStore.PrivateKeyEntry pair) {
-      setter.set(alias, pair.getPrivateKey(), pair.getCertificateChain());
-    } else if (entry instanceof KeyStore.SecretKeyEntry secret) {
-      setter.set(alias, secret.getSecretKey(), null);
-    } else if (entry instanceof KeyStore.TrustedCertificateEntry trusted) {
-      engineSetCertificateEntry(alias, trusted.getTrustedCertificate());
-    } else {
-      throw new KeyStoreException(
-          "A CloudHSM keystore has no entries of " + Quoting.type(entry) + ".");
+    try {
+      if (entry instanceof KeyStore.PrivateKeyEntry pair) {
+        setter.set(alias, pair.getPrivateKey(), pair.getCertificateChain());
+      } else if (entry instanceof KeyStore.SecretKeyEntry secret) {
+        setter.set(alias, secret.getSecretKey(), null);
+      } else if (entry instanceof KeyStore.TrustedCertificateEntry trusted) {
+        setCertificate(alias, trusted.getTrustedCertificate());
+      } else {
+        throw Refusal.ofAnyProvider(
+            new KeyStoreException(
+                "A CloudHSM keystore has no entries of " + Quoting.type(entry) + "."));
+      }
+    } catch (Exception e) {
+      failures.record("setEntry", e);
+      throw e;
     }
   }
 
   @Override
   public void engineSetCertificateEntry(String alias, Certificate certificate)
       throws KeyStoreException {
+    try {
+      setCertificate(alias, certificate);
+    } catch (Exception e) {
+      failures.record("setCertificateEntry", e);
+      throw e;
+    }
+  }
+
+  private void setCertificate(String alias, Certificate certificate) throws KeyStoreException {
     setter.requireFree(alias);
     certificates.put(alias, false, List.of(certificate));
   }
 
   @Override
   public void engineDeleteEntry(String alias) throws KeyStoreException {
+    try {
+      delete(alias);
+    } catch (Exception e) {
+      failures.record("deleteEntry", e);
+      throw e;
+    }
+  }
+
+  private void delete(String alias) throws KeyStoreException {
     // A public key stays without a refusal: nobody has seen AWS refuse that.
     List<KeyStoreEntry> found = find(alias);
     List<Certificate> inFile = certificates.chain(alias);
@@ -318,13 +459,16 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
       // A command does not see the session keys of a program.
       String command =
           key.isPersistent() ? "`hsmbridge key delete " + key.filter() + "`, or with " : "";
-      connection.observer().refused("refused-entry", "deleteEntry", Work.NONE);
-      throw new KeyStoreException(
-          "The keystore never destroys HSM keys. Remove \""
-              + Quoting.printable(alias)
-              + "\" with "
-              + command
-              + "Destroyable.destroy() of the key object.");
+      throw Refusal.of(
+          "refused-entry",
+          "deleteEntry",
+          Work.NONE,
+          new KeyStoreException(
+              "The keystore never destroys HSM keys. Remove \""
+                  + Quoting.printable(alias)
+                  + "\" with "
+                  + command
+                  + "Destroyable.destroy() of the key object."));
     }
 
     certificates.put(alias, false, List.of());

@@ -3,11 +3,13 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.SoftwareKeys;
@@ -27,6 +29,7 @@ import javax.crypto.SecretKey;
 final class HsmMac extends MacSpi {
 
   private final Connection connection;
+  private final Failures failures;
   private final long mechanism;
   private final int length;
   private final long keyType;
@@ -36,6 +39,7 @@ final class HsmMac extends MacSpi {
 
   private HsmMac(Connection connection, long mechanism, int length, long keyType) {
     this.connection = connection;
+    this.failures = new Failures(connection, "Mac");
     this.mechanism = mechanism;
     this.length = length;
     this.keyType = keyType;
@@ -58,13 +62,19 @@ final class HsmMac extends MacSpi {
   @Override
   protected void engineInit(Key newKey, AlgorithmParameterSpec parameters)
       throws InvalidKeyException, InvalidAlgorithmParameterException {
-    if (parameters != null) {
-      throw new InvalidAlgorithmParameterException("This algorithm has no parameters.");
+    try {
+      if (parameters != null) {
+        throw Refusal.ofAnyProvider(
+            new InvalidAlgorithmParameterException("This algorithm has no parameters."));
+      }
+      engineReset();
+      key = KeyInUse.release(key);
+      requireKind(newKey);
+      key = new KeyInUse(connection, newKey, Map.of(Attributes.KEY_TYPE, keyType));
+    } catch (Exception e) {
+      failures.recordInit("init", e, newKey);
+      throw e;
     }
-    engineReset();
-    key = KeyInUse.release(key);
-    requireKind(newKey);
-    key = new KeyInUse(connection, newKey, Map.of(Attributes.KEY_TYPE, keyType));
   }
 
   @Override
@@ -74,22 +84,44 @@ final class HsmMac extends MacSpi {
 
   @Override
   protected void engineUpdate(byte[] input, int offset, int count) {
+    try {
+      update(input, offset, count);
+    } catch (Exception e) {
+      failures.record("update", e);
+      throw e;
+    }
+  }
+
+  private void update(byte[] input, int offset, int count) {
     int room = Engine.MAX_DATA - data.size();
     data.write(input, offset, Math.min(count, room));
     if (count > room) {
       // The engine refuses the buffered data if the algorithm has a lower limit.
-      engineDoFinal();
-      connection.observer().refused("too-much-data", "DATA_LEN_RANGE", Work.NONE);
-      throw new ProviderException(
-          "The HSM authenticates at most " + Engine.MAX_DATA + " bytes in one piece.", null);
+      finish();
+      throw Refusal.of(
+          "too-much-data",
+          "DATA_LEN_RANGE",
+          Work.NONE,
+          new ProviderException(
+              "The HSM authenticates at most " + Engine.MAX_DATA + " bytes in one piece.", null));
     }
   }
 
   @Override
   protected byte[] engineDoFinal() {
+    try {
+      return finish();
+    } catch (Exception e) {
+      failures.record("doFinal", e);
+      throw e;
+    }
+  }
+
+  private byte[] finish() {
     if (key == null) {
-      throw new IllegalStateException(
-          "The message authentication code has no key: call init first.");
+      throw Refusal.ofAnyProvider(
+          new IllegalStateException(
+              "The message authentication code has no key: call init first."));
     }
     uses.finishes();
     try {
@@ -116,12 +148,17 @@ final class HsmMac extends MacSpi {
     boolean fits =
         algorithm.isEmpty() || (cmac ? algorithm.equals("AES") : !algorithm.equals("DESede"));
     if (!(candidate instanceof SecretKey) || !fits) {
-      throw new InvalidKeyException(
+      String message =
           "This algorithm needs a secret key for "
               + (cmac ? "AES" : "HMAC, GenericSecret or AES")
               + ", not "
               + SoftwareKeys.describe(candidate)
-              + ".");
+              + ".";
+      if (candidate instanceof SecretKey) {
+        throw Refusal.ofThisProvider(
+            "a MAC with a key of another type", new InvalidKeyException(message));
+      }
+      throw Refusal.ofAnyProvider(new InvalidKeyException(message));
     }
   }
 }

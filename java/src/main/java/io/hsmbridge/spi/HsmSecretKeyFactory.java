@@ -6,10 +6,11 @@ import com.amazonaws.cloudhsm.jce.provider.spec.HkdfParameterSpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.HmacKdfParameterSpec;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.DerivationSpec;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.finding.Work;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;
@@ -31,12 +32,19 @@ import javax.crypto.spec.SecretKeySpec;
 final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverFactory {
 
   private final Connection connection;
+  private final Failures failures;
   private final SecretAlgorithm algorithm;
   private volatile boolean logsRefusals;
 
   HsmSecretKeyFactory(Connection connection, SecretAlgorithm algorithm) {
     this.connection = connection;
+    this.failures = new Failures(connection, "SecretKeyFactory");
     this.algorithm = algorithm;
+  }
+
+  @Override
+  public Failures failures() {
+    return failures;
   }
 
   @Override
@@ -52,6 +60,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
       if (logsRefusals) {
         ProviderSearch.logRefusal(spec, e);
       }
+      failures.record("generateSecret", e, ProviderSearch.needsHsm(spec));
       throw e;
     }
   }
@@ -63,12 +72,14 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
 
     if (spec instanceof SecretKeySpec key) {
       if (!accepts(key.getAlgorithm())) {
-        throw new InvalidKeySpecException(
-            "This factory makes keys for "
-                + algorithm.standardName
-                + "; the specification is of a key for "
-                + key.getAlgorithm()
-                + ".");
+        throw Refusal.ofThisProvider(
+            "a SecretKeySpec of another algorithm",
+            new InvalidKeySpecException(
+                "This factory makes keys for "
+                    + algorithm.standardName
+                    + "; the specification is of a key for "
+                    + key.getAlgorithm()
+                    + "."));
       }
       return importKey(null, key.getEncoded());
     }
@@ -85,20 +96,29 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
       return deriveKey(derivation);
     }
 
-    throw new InvalidKeySpecException(
-        "A key for "
-            + algorithm.standardName
-            + " is made from a KeyAttributesMap with VALUE, a SecretKeySpec or an"
-            + " AesCmacKdfParameterSpec, not from "
-            + Quoting.type(spec)
-            + ".");
+    throw Refusal.ofAnyProvider(
+        new InvalidKeySpecException(
+            "A key for "
+                + algorithm.standardName
+                + " is made from a KeyAttributesMap with VALUE, a SecretKeySpec or an"
+                + " AesCmacKdfParameterSpec, not from "
+                + Quoting.type(spec)
+                + "."));
   }
 
   @Override
   protected KeySpec engineGetKeySpec(SecretKey key, Class<?> kind) throws InvalidKeySpecException {
+    try {
+      return keySpec(key, kind);
+    } catch (Exception e) {
+      failures.record("getKeySpec", e, ProviderSearch.needsHsm(key));
+      throw e;
+    }
+  }
+
+  private KeySpec keySpec(SecretKey key, Class<?> kind) throws InvalidKeySpecException {
     byte[] encoded = key == null ? null : key.getEncoded();
     if (encoded == null) {
-      connection.observer().refused("key-not-extractable", "getKeySpec", Work.NONE);
       throw ExceptionMapping.notExtractable();
     }
 
@@ -116,24 +136,35 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
       Arrays.fill(encoded, (byte) 0);
     }
 
-    throw new InvalidKeySpecException(
-        "A key for "
-            + algorithm.standardName
-            + " is described by a SecretKeySpec, not by "
-            + (kind == null ? "null" : kind.getSimpleName())
-            + ".");
+    throw Refusal.ofAnyProvider(
+        new InvalidKeySpecException(
+            "A key for "
+                + algorithm.standardName
+                + " is described by a SecretKeySpec, not by "
+                + (kind == null ? "null" : kind.getSimpleName())
+                + "."));
   }
 
   @Override
   protected SecretKey engineTranslateKey(SecretKey key) throws InvalidKeyException {
+    try {
+      return translate(key);
+    } catch (Exception e) {
+      failures.record("translateKey", e, ProviderSearch.needsHsm(key));
+      throw e;
+    }
+  }
+
+  private SecretKey translate(SecretKey key) throws InvalidKeyException {
     boolean own = key instanceof HsmKey inside && inside.belongsTo(connection);
     if (key == null || !accepts(key.getAlgorithm()) || own && !isStoredAs(key.getAlgorithm())) {
-      throw new InvalidKeyException(
-          "This factory takes keys for "
-              + algorithm.standardName
-              + ", not "
-              + SoftwareKeys.describe(key)
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "This factory takes keys for "
+                  + algorithm.standardName
+                  + ", not "
+                  + SoftwareKeys.describe(key)
+                  + "."));
     }
 
     try {

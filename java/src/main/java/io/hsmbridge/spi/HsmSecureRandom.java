@@ -3,8 +3,10 @@ package io.hsmbridge.spi;
 import io.hsmbridge.caller.Calls;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.io.NotSerializableException;
@@ -21,10 +23,12 @@ final class HsmSecureRandom extends SecureRandomSpi {
   private static final int MAX_REQUEST = 1 << 16;
 
   private final transient Connection connection;
+  private final transient Failures failures;
   private final transient boolean anySource = Calls.isInNewSecureRandom();
 
   HsmSecureRandom(Connection connection) {
     this.connection = connection;
+    this.failures = new Failures(connection, "SecureRandom");
   }
 
   /** Does nothing: the HSM seeds its generator itself. */
@@ -46,7 +50,7 @@ final class HsmSecureRandom extends SecureRandomSpi {
       }
     } catch (HsmException e) {
       if (!anySource || e.code() != ReturnCodes.USER_NOT_LOGGED_IN) {
-        throw ExceptionMapping.unchecked(e);
+        throw failures.record("nextBytes", ExceptionMapping.unchecked(e));
       }
       Software.nextBytes(bytes);
     }
@@ -60,6 +64,10 @@ final class HsmSecureRandom extends SecureRandomSpi {
   }
 
   private Object writeReplace() throws NotSerializableException {
-    throw new NotSerializableException("The random number generator stays in the HSM.");
+    throw failures.record(
+        "writeReplace",
+        Refusal.ofThisProvider(
+            "serialising a SecureRandom",
+            new NotSerializableException("The random number generator stays in the HSM.")));
   }
 }

@@ -2,9 +2,11 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.SoftwareKeys;
 import java.nio.ByteBuffer;
@@ -18,6 +20,7 @@ import java.security.ProviderException;
 import java.security.PublicKey;
 import java.security.SignatureException;
 import java.security.SignatureSpi;
+import java.security.interfaces.RSAKey;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +30,7 @@ import java.util.zip.CRC32;
 class HsmSignature extends SignatureSpi {
 
   final Connection connection;
+  private final Failures failures;
 
   final Uses uses;
 
@@ -44,6 +48,7 @@ class HsmSignature extends SignatureSpi {
   HsmSignature(
       Connection connection, long mechanism, SignatureInput input, String... keyAlgorithms) {
     this.connection = connection;
+    this.failures = new Failures(connection, "Signature");
     this.mechanism = mechanism;
     this.input = input;
     this.keyAlgorithms = List.of(keyAlgorithms);
@@ -53,12 +58,16 @@ class HsmSignature extends SignatureSpi {
   void requireKey(Key candidate) throws InvalidKeyException {
     String algorithm = candidate == null ? "" : String.valueOf(candidate.getAlgorithm());
     if (keyAlgorithms.stream().noneMatch(algorithm::equalsIgnoreCase)) {
-      throw new InvalidKeyException(
+      String message =
           "This signature needs a key for "
               + keyAlgorithms.get(0)
               + ", not "
               + SoftwareKeys.describe(candidate)
-              + ".");
+              + ".";
+      if (candidate instanceof RSAKey && keyAlgorithms.contains("RSA")) {
+        throw Refusal.ofThisProvider("a key for RSASSA-PSS", new InvalidKeyException(message));
+      }
+      throw Refusal.ofAnyProvider(new InvalidKeyException(message));
     }
   }
 
@@ -86,12 +95,22 @@ class HsmSignature extends SignatureSpi {
 
   @Override
   protected final void engineInitSign(PrivateKey privateKey) throws InvalidKeyException {
-    use(privateKey);
+    try {
+      use(privateKey);
+    } catch (Exception e) {
+      failures.recordInit("initSign", e, privateKey);
+      throw e;
+    }
   }
 
   @Override
   protected final void engineInitVerify(PublicKey publicKey) throws InvalidKeyException {
-    use(publicKey);
+    try {
+      use(publicKey);
+    } catch (Exception e) {
+      failures.recordInit("initVerify", e, publicKey);
+      throw e;
+    }
   }
 
   private void use(Key candidate) throws InvalidKeyException {
@@ -123,9 +142,14 @@ class HsmSignature extends SignatureSpi {
 
   @Override
   protected final void engineUpdate(byte[] data, int offset, int length) throws SignatureException {
-    input().update(data, offset, length);
-    checksum.update(data, offset, length);
-    started = true;
+    try {
+      input().update(data, offset, length);
+      checksum.update(data, offset, length);
+      started = true;
+    } catch (Exception e) {
+      failures.record("update", e);
+      throw e;
+    }
   }
 
   @Override
@@ -133,13 +157,22 @@ class HsmSignature extends SignatureSpi {
     try {
       input();
     } catch (SignatureException e) {
-      throw new ProviderException(e.getMessage(), e);
+      throw failures.record("update", new ProviderException(e.getMessage(), e));
     }
     super.engineUpdate(data);
   }
 
   @Override
   protected final byte[] engineSign() throws SignatureException {
+    try {
+      return sign();
+    } catch (Exception e) {
+      failures.record("sign", e);
+      throw e;
+    }
+  }
+
+  private byte[] sign() throws SignatureException {
     // The high bit keeps it from being 0, which stands for unknown data.
     long message = 1L << Integer.SIZE | checksum.getValue();
     byte[] data = finish();
@@ -147,7 +180,8 @@ class HsmSignature extends SignatureSpi {
       connection.observer().beginsSignature(message);
       return encode(key.sign(mechanism, parameter(), data));
     } catch (HsmException e) {
-      reportIfTooLong(data, "sign");
+      decideIfTooLong(e, data, "sign");
+      failures.recordFinding(e); // first, because the message is noted for the latest refusal
       connection.observer().failedSignature(message);
       throw ExceptionMapping.signature(e);
     } catch (IllegalStateException e) {
@@ -157,6 +191,15 @@ class HsmSignature extends SignatureSpi {
 
   @Override
   protected final boolean engineVerify(byte[] signature) throws SignatureException {
+    try {
+      return verify(signature);
+    } catch (Exception e) {
+      failures.record("verify", e);
+      throw e;
+    }
+  }
+
+  private boolean verify(byte[] signature) throws SignatureException {
     byte[] data = finish();
     byte[] decoded = decode(signature);
     if (decoded == null) {
@@ -173,24 +216,25 @@ class HsmSignature extends SignatureSpi {
       if (e.code() == ReturnCodes.SIGNATURE_INVALID) {
         return false;
       }
-      reportIfTooLong(data, "verify");
+      decideIfTooLong(e, data, "verify");
       throw ExceptionMapping.signature(e);
     } catch (IllegalStateException e) {
       throw new SignatureException(e.getMessage(), e);
     }
   }
 
-  /** Records the refusal of data that fit into no request, and so have not reached the engine. */
-  private void reportIfTooLong(byte[] data, String operation) {
+  /** Decides the refusal of data that fit into no request, and so have not reached the engine. */
+  private static void decideIfTooLong(HsmException refusal, byte[] data, String operation) {
     if (data.length > Engine.MAX_DATA) {
-      connection.observer().refused("too-much-data", "DATA_LEN_RANGE", new Work(operation, 0));
+      Refusal.of("too-much-data", "DATA_LEN_RANGE", new Work(operation, 0), refusal);
     }
   }
 
   private SignatureInput input() throws SignatureException {
     if (input == null) {
-      throw new SignatureException(
-          "Parameters required for RSASSA-PSS signatures: call setParameter first.");
+      throw Refusal.ofAnyProvider(
+          new SignatureException(
+              "Parameters required for RSASSA-PSS signatures: call setParameter first."));
     }
     return input;
   }
@@ -201,7 +245,8 @@ class HsmSignature extends SignatureSpi {
     checksum.reset();
     byte[] data = input().finish();
     if (key == null) {
-      throw new SignatureException("The signature has no key: call initSign or initVerify first.");
+      throw Refusal.ofAnyProvider(
+          new SignatureException("The signature has no key: call initSign or initVerify first."));
     }
     return data;
   }
@@ -209,18 +254,25 @@ class HsmSignature extends SignatureSpi {
   /** Accepts the algorithm's parameters; most algorithms have none. */
   void setParameters(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     if (parameters != null) {
-      throw new InvalidAlgorithmParameterException("This signature algorithm has no parameters.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException("This signature algorithm has no parameters."));
     }
   }
 
   @Override
   protected final void engineSetParameter(AlgorithmParameterSpec parameters)
       throws InvalidAlgorithmParameterException {
-    if (started && engineGetParameters() != null) {
-      throw new ProviderException(
-          "Cannot set parameters during operations: data was given already.");
+    try {
+      if (started && engineGetParameters() != null) {
+        throw Refusal.ofAnyProvider(
+            new ProviderException(
+                "Cannot set parameters during operations: data was given already."));
+      }
+      setParameters(parameters);
+    } catch (Exception e) {
+      failures.recordInit("setParameter", e, null);
+      throw e;
     }
-    setParameters(parameters);
   }
 
   @Override
@@ -231,14 +283,20 @@ class HsmSignature extends SignatureSpi {
   @Deprecated
   @Override
   protected final void engineSetParameter(String name, Object value) {
-    throw new InvalidParameterException(
-        "Parameters are set as an AlgorithmParameterSpec, not by name.");
+    throw failures.record(
+        "setParameter",
+        Refusal.ofAnyProvider(
+            new InvalidParameterException(
+                "Parameters are set as an AlgorithmParameterSpec, not by name.")));
   }
 
   @Deprecated
   @Override
   protected final Object engineGetParameter(String name) {
-    throw new InvalidParameterException(
-        "getParameters() returns the parameters; they have no names.");
+    throw failures.record(
+        "getParameter",
+        Refusal.ofAnyProvider(
+            new InvalidParameterException(
+                "getParameters() returns the parameters; they have no names.")));
   }
 }

@@ -1,5 +1,6 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.Quoting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -54,11 +55,15 @@ final class JdkPkcs12 {
   static KeyStore open(byte[] content, char[] password) throws IOException {
     String foreign = foreignFormat(content);
     if (foreign != null) {
-      throw new IOException(
+      String message =
           "A CloudHSM keystore is a PKCS#12 file, but this is "
               + foreign
               + ". Name another file; `hsmbridge import FILE` moves the keys of a JKS, JCEKS, PKCS#12 or PEM file into"
-              + " the HSM.");
+              + " the HSM.";
+      if (foreign.endsWith("keystore")) {
+        throw Refusal.ofThisProvider(foreign, new IOException(message));
+      }
+      throw Refusal.ofAnyProvider(new IOException(message));
     }
 
     try {
@@ -74,8 +79,9 @@ final class JdkPkcs12 {
 
       if (isAboutCertificate(cause)) {
         String reason = cause.getMessage().replaceFirst(".*Exception: ", "");
-        throw new IOException(
-            "Java cannot read all certificates of the keystore file (" + reason + ").");
+        throw Refusal.ofAnyProvider(
+            new IOException(
+                "Java cannot read all certificates of the keystore file (" + reason + ")."));
       }
 
       for (Provider other : Security.getProviders("KeyStore.PKCS12")) {

@@ -4,6 +4,8 @@ import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.MldsaSet;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
@@ -96,8 +98,12 @@ class KeyEncoder {
   static byte[] bytes(KeyAttributesMap map, KeyAttribute part) throws InvalidKeySpecException {
     Object value = part(map, part);
     if (!(value instanceof byte[])) {
-      throw new InvalidKeySpecException(
-          part + " of this key is a byte[], not " + Quoting.type(value) + ".");
+      throw Refusal.of(
+          "refused-attribute",
+          part.name(),
+          Work.IMPORT,
+          new InvalidKeySpecException(
+              part + " of this key is a byte[], not " + Quoting.type(value) + "."));
     }
     return (byte[]) value;
   }
@@ -112,10 +118,14 @@ class KeyEncoder {
   }
 
   static AttributeException incomplete(KeyAttribute missing) {
-    return new AttributeException(
-        "Attributes being specified are incomplete: Incomplete template. The key lacks "
-            + missing
-            + ".",
-        null);
+    return Refusal.of(
+        "refused-attribute",
+        missing.name(),
+        Work.IMPORT,
+        new AttributeException(
+            "Attributes being specified are incomplete: Incomplete template. The key lacks "
+                + missing
+                + ".",
+            null));
   }
 }

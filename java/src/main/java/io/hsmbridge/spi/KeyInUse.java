@@ -6,6 +6,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Janitor;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.SoftwareKeys;
@@ -68,11 +69,13 @@ final class KeyInUse {
     if (key instanceof HsmKey hsmKey
         && (hsmKey.belongsTo(connection) || !(key instanceof PublicKey))) {
       if (!hsmKey.belongsTo(connection)) {
-        throw new InvalidKeyException(
-            "The " + hsmKey + " was made through another provider instance; use that one.");
+        throw Refusal.ofThisProvider(
+            "a key of another provider instance",
+            new InvalidKeyException(
+                "The " + hsmKey + " was made through another provider instance; use that one."));
       }
       if (hsmKey.isDestroyed()) {
-        throw new InvalidKeyException("The " + hsmKey + " is destroyed.");
+        throw Refusal.ofAnyProvider(new InvalidKeyException("The " + hsmKey + " is destroyed."));
       }
       own = hsmKey;
       handle = hsmKey.handle();
@@ -121,8 +124,9 @@ final class KeyInUse {
   /** Runs an operation with the key's handle, and keeps key and session alive meanwhile. */
   <T> T use(LongFunction<T> operation) {
     if (own != null && own.isDestroyed()) {
-      throw new IllegalStateException(
-          "The " + own + " was destroyed after the operation was initialised.");
+      throw Refusal.ofAnyProvider(
+          new IllegalStateException(
+              "The " + own + " was destroyed after the operation was initialised."));
     }
     if (isSoftwareSecret) {
       connection

@@ -8,6 +8,7 @@ import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.HsmPublicKey;
@@ -44,10 +45,13 @@ final class KeyStoreEntrySetter {
 
   synchronized void set(String alias, Key key, Certificate[] chain) throws KeyStoreException {
     if (key instanceof PrivateKey && (chain == null || chain.length == 0)) {
-      throw new KeyStoreException("In a keystore, a private key needs a certificate chain.");
+      throw Refusal.ofAnyProvider(
+          new KeyStoreException("In a keystore, a private key needs a certificate chain."));
     }
     if (alias.isEmpty()) {
-      throw new KeyStoreException("A key needs an alias, which becomes its label in the HSM.");
+      throw Refusal.ofThisProvider(
+          "an empty alias",
+          new KeyStoreException("A key needs an alias, which becomes its label in the HSM."));
     }
     reportEcInTool(key, KeyStoreEntrySetter::toKeyStoreException);
 
@@ -55,10 +59,13 @@ final class KeyStoreEntrySetter {
       if (!(key instanceof HsmKey own)) {
         importKey(alias, key, chain);
       } else if (key instanceof HsmPublicKey) {
-        throw new KeyStoreException(
-            "A keystore holds private and secret keys, not the " + key + ".");
+        throw Refusal.ofAnyProvider(
+            new KeyStoreException(
+                "A keystore holds private and secret keys, not the " + key + "."));
       } else if (!own.belongsTo(connection)) {
-        throw new KeyStoreException("The " + key + " was made through another provider instance.");
+        throw Refusal.ofThisProvider(
+            "a key of another provider instance",
+            new KeyStoreException("The " + key + " was made through another provider instance."));
       } else {
         setOwn(alias, own, chain);
       }
@@ -85,6 +92,11 @@ final class KeyStoreEntrySetter {
     }
   }
 
+  private void persistLater(long handle) {
+    toPersist.add(handle);
+    connection.observer().addedEntry(handle);
+  }
+
   synchronized void clearPending() {
     toPersist.clear();
   }
@@ -100,6 +112,7 @@ final class KeyStoreEntrySetter {
         }
       }
       toPersist.remove(handle);
+      connection.observer().settledEntry(handle);
     }
   }
 
@@ -145,14 +158,17 @@ final class KeyStoreEntrySetter {
                   + Quoting.forShell(alias)
                   + "`."
               : "generate it with the alias as its label.";
-      connection.observer().refused("refused-entry", "setKeyEntry", Work.NONE);
-      throw new KeyStoreException(
-          "The given alias \""
-              + Quoting.printable(alias)
-              + "\" does not match label \""
-              + Quoting.printable(label)
-              + "\". Use the key's label as the alias, or "
-              + other);
+      throw Refusal.of(
+          "refused-entry",
+          "setKeyEntry",
+          Work.NONE,
+          new KeyStoreException(
+              "The given alias \""
+                  + Quoting.printable(alias)
+                  + "\" does not match label \""
+                  + Quoting.printable(label)
+                  + "\". Use the key's label as the alias, or "
+                  + other));
     } else {
       requireOnly(alias, entry);
       // A private key may get a new chain: keytool makes the same call when it imports a CA's
@@ -164,15 +180,17 @@ final class KeyStoreEntrySetter {
     }
 
     if (!entry.isPersistent()) {
-      toPersist.add(entry.handle());
+      persistLater(entry.handle());
     }
   }
 
   private static void requireCertificate(KeyStoreEntry entry, String key, Certificate[] chain)
       throws KeyStoreException {
     if (entry.isPrivateKey() && !entry.isCertifiedBy(Arrays.asList(chain))) {
-      throw new KeyStoreException(
-          "The first certificate of the chain does not belong to " + key + ".");
+      throw Refusal.ofThisProvider(
+          "another key's certificate",
+          new KeyStoreException(
+              "The first certificate of the chain does not belong to " + key + "."));
     }
   }
 
@@ -206,7 +224,7 @@ final class KeyStoreEntrySetter {
       throw e;
     }
 
-    toPersist.add(handle);
+    persistLater(handle);
     System.err.println(
         "Warning: the key \""
             + Quoting.printable(alias)
@@ -237,8 +255,11 @@ final class KeyStoreEntrySetter {
   }
 
   private KeyStoreException inUse(String alias, String user) {
-    connection.observer().refused("refused-entry", "setKeyEntry", Work.NONE);
-    return new KeyStoreException(
-        "The alias \"" + Quoting.printable(alias) + "\" is in use by " + user + ".");
+    return Refusal.of(
+        "refused-entry",
+        "setKeyEntry",
+        Work.NONE,
+        new KeyStoreException(
+            "The alias \"" + Quoting.printable(alias) + "\" is in use by " + user + "."));
   }
 }

@@ -1,6 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.engine.Log;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
 import java.io.ByteArrayOutputStream;
@@ -172,12 +173,14 @@ public final class KeyStoreFile {
 
   /** Returns the exception for a file with a real private key; the alias is quoted for a shell. */
   private static IOException holdsKeys(String alias) {
-    return new IOException(
-        "This PKCS#12 file holds private keys, but those of a CloudHSM keystore are in the HSM. Move the keys into the"
-            + " HSM with `hsmbridge import FILE`. If the HSM has a key with the same alias already, or the one in the"
-            + " file was made without -storetype CloudHSM by mistake, remove that: `keytool -delete -alias "
-            + alias
-            + " -keystore FILE`.");
+    return Refusal.ofThisProvider(
+        "a keystore file with private keys",
+        new IOException(
+            "This PKCS#12 file holds private keys, but those of a CloudHSM keystore are in the HSM. Move the keys into the"
+                + " HSM with `hsmbridge import FILE`. If the HSM has a key with the same alias already, or the one in the"
+                + " file was made without -storetype CloudHSM by mistake, remove that: `keytool -delete -alias "
+                + alias
+                + " -keystore FILE`."));
   }
 
   private static List<Certificate> chain(KeyStore file, String name) throws KeyStoreException {
@@ -207,9 +210,11 @@ public final class KeyStoreFile {
   public byte[] write(char[] password) throws IOException {
     synchronized (chains) {
       if (loadedWithoutPassword) {
-        throw new IOException(
-            "The keystore was loaded without its password, so its certificates were not read and storing it would lose"
-                + " them. Load it again with the password.");
+        throw Refusal.ofThisProvider(
+            "store after load without the password",
+            new IOException(
+                "The keystore was loaded without its password, so its certificates were not read and storing it would lose"
+                    + " them. Load it again with the password."));
       }
       try {
         return encode(password);
@@ -260,8 +265,9 @@ public final class KeyStoreFile {
       for (String alias : foreignKeys) {
         if (!(last.getKey(name(alias), password) instanceof PrivateKey key)
             || chains.chain(alias).isEmpty()) {
-          throw new KeyStoreException(
-              "the entry " + name(alias) + " would be lost; register BouncyCastle last");
+          throw Refusal.malfunction(
+              new KeyStoreException(
+                  "the entry " + name(alias) + " would be lost; register BouncyCastle last"));
         }
         KeyStore.Entry entry =
             new KeyStore.PrivateKeyEntry(key, chains.chain(alias).toArray(new Certificate[0]));

@@ -3,10 +3,10 @@ package io.hsmbridge.spi;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.key.MldsaSet;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidParameterException;
-import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.NamedParameterSpec;
 import java.util.Map;
@@ -27,9 +27,10 @@ final class MldsaKeyPairGenerator extends HsmKeyPairGenerator {
   }
 
   @Override
-  public void initialize(int bits, SecureRandom random) {
-    throw new InvalidParameterException(
-        "An ML-DSA key has a parameter set, not a size: give a NamedParameterSpec or a KeyPairAttributesMap.");
+  void useSize(int bits) {
+    throw Refusal.ofAnyProvider(
+        new InvalidParameterException(
+            "An ML-DSA key has a parameter set, not a size: give a NamedParameterSpec or a KeyPairAttributesMap."));
   }
 
   @Override
@@ -37,9 +38,10 @@ final class MldsaKeyPairGenerator extends HsmKeyPairGenerator {
     String name = parameters instanceof NamedParameterSpec named ? named.getName() : "";
     MldsaSet set = MldsaSet.ofName(name).orElse(null);
     if (set == null) {
-      throw new InvalidAlgorithmParameterException(
-          "An ML-DSA key pair needs a NamedParameterSpec of ML-DSA-44, ML-DSA-65 or ML-DSA-87, or a"
-              + " KeyPairAttributesMap.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "An ML-DSA key pair needs a NamedParameterSpec of ML-DSA-44, ML-DSA-65 or ML-DSA-87, or a"
+                  + " KeyPairAttributesMap."));
     }
     if (fixedSet != null && set != fixedSet) {
       throw wrongSet(set.standardName);
@@ -66,11 +68,12 @@ final class MldsaKeyPairGenerator extends HsmKeyPairGenerator {
   }
 
   private InvalidAlgorithmParameterException wrongSet(String requested) {
-    return new InvalidAlgorithmParameterException(
-        "This generator makes "
-            + fixedSet.standardName
-            + " keys; the parameter set "
-            + requested
-            + " differs. Use the algorithm ML-DSA for any parameter set.");
+    return Refusal.ofAnyProvider(
+        new InvalidAlgorithmParameterException(
+            "This generator makes "
+                + fixedSet.standardName
+                + " keys; the parameter set "
+                + requested
+                + " differs. Use the algorithm ML-DSA for any parameter set."));
   }
 }

@@ -5,6 +5,7 @@ import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.key.MldsaSet;
 import java.security.InvalidKeyException;
 
@@ -27,11 +28,12 @@ final class MldsaSignature extends HsmSignature {
       throw ExceptionMapping.invalidKey(e);
     }
     if (!Long.valueOf(fixedSet.number).equals(set)) {
-      throw new InvalidKeyException(
-          "This signature needs a key for "
-              + fixedSet.standardName
-              + "; the key has another parameter set of ML-DSA."
-              + " Use the algorithm ML-DSA for any parameter set.");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "This signature needs a key for "
+                  + fixedSet.standardName
+                  + "; the key has another parameter set of ML-DSA."
+                  + " Use the algorithm ML-DSA for any parameter set."));
     }
   }
 }

@@ -2,6 +2,8 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
@@ -25,30 +27,45 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       return this;
     }
     if (!(spec instanceof OAEPParameterSpec other)) {
-      throw new InvalidAlgorithmParameterException(
-          "Wrong parameter type: OAEP takes an OAEPParameterSpec, not " + Quoting.type(spec) + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "Wrong parameter type: OAEP takes an OAEPParameterSpec, not "
+                  + Quoting.type(spec)
+                  + "."));
     }
 
     Hash requested = Hash.require(other.getDigestAlgorithm());
     if (!anyHash && requested != hash) {
-      throw new InvalidAlgorithmParameterException(
-          "The transformation is for "
-              + hash.standardName
-              + " and the parameters are for "
-              + requested.standardName
-              + "; name the same hash in both.");
+      throw Refusal.of(
+          "unsupported-algorithm",
+          "OAEPParameterSpec",
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              "The transformation is for "
+                  + hash.standardName
+                  + " and the parameters are for "
+                  + requested.standardName
+                  + "; name the same hash in both."));
     }
 
     if (!"MGF1".equalsIgnoreCase(other.getMGFAlgorithm())
         || !(other.getMGFParameters() instanceof MGF1ParameterSpec mgf)) {
-      throw new InvalidAlgorithmParameterException(
-          "The mask generation function of OAEP is MGF1 with an MGF1ParameterSpec, not "
-              + other.getMGFAlgorithm()
-              + ".");
+      throw Refusal.of(
+          "unsupported-algorithm",
+          "OAEPParameterSpec",
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              "The mask generation function of OAEP is MGF1 with an MGF1ParameterSpec, not "
+                  + other.getMGFAlgorithm()
+                  + "."));
     }
     if (!(other.getPSource() instanceof PSource.PSpecified ofCaller)) {
-      throw new InvalidAlgorithmParameterException(
-          "The source of OAEP's label is a PSource.PSpecified.");
+      throw Refusal.of(
+          "unsupported-algorithm",
+          "OAEPParameterSpec",
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              "The source of OAEP's label is a PSource.PSpecified."));
     }
 
     Hash mask = Hash.require(mgf.getDigestAlgorithm());

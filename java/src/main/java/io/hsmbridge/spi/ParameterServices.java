@@ -28,6 +28,9 @@ final class ParameterServices {
 
   private static Algorithm parameters(String algorithm, String... aliases) {
     return Algorithm.of(
-        "AlgorithmParameters", algorithm, connection -> new SoftwareParameters(algorithm), aliases);
+        "AlgorithmParameters",
+        algorithm,
+        connection -> new SoftwareParameters(connection, algorithm),
+        aliases);
   }
 }

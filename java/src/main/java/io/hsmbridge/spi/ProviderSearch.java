@@ -3,12 +3,15 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.caller.JdkProviderLoader;
 import io.hsmbridge.caller.ServiceRequest;
+import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.DerivationSpec;
 import io.hsmbridge.engine.Log;
+import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.software.Software;
 import java.security.KeyPairGeneratorSpi;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
+import java.security.PublicKey;
 import java.security.spec.KeySpec;
 import java.util.logging.Level;
 
@@ -37,32 +40,54 @@ final class ProviderSearch {
   }
 
   /** Returns the SPI for such a search. */
-  static Object spi(Provider.Service service, String algorithm, OwnSpi own)
+  static Object spi(Provider.Service service, String algorithm, OwnSpi own, Connection connection)
       throws NoSuchAlgorithmException {
     String type = service.getType();
     if (type.equals("KeyGenerator")) {
       return new FailoverKeyGenerator(
-          () -> (HsmKeyGenerator) own.create(false),
-          new DeferredGenerator<>(service, () -> (HsmKeyGenerator) own.create(true)));
+          () -> inSearch((HsmKeyGenerator) own.create(false)),
+          new DeferredGenerator<>(
+              service, connection, () -> inSearch((HsmKeyGenerator) own.create(true))));
     }
 
     if (type.equals("KeyPairGenerator")) {
       Provider.Service inSoftware = Software.service(type, algorithm).orElseThrow();
       return new FailoverPairGenerator(
           (KeyPairGeneratorSpi) inSoftware.newInstance(null),
-          new DeferredGenerator<>(service, () -> (HsmKeyPairGenerator) own.create(true)));
+          new DeferredGenerator<>(
+              service, connection, () -> inSearch((HsmKeyPairGenerator) own.create(true))));
     }
 
     Object spi = own.create(false);
-    if (spi instanceof FailoverFactory factory && !ServiceRequest.isFirstTrial()) {
-      factory.logRefusals();
+    if (spi instanceof FailoverFactory factory) {
+      factory.failures().joinSearch();
+      if (!ServiceRequest.isFirstTrial()) {
+        factory.logRefusals();
+      }
     }
     return spi;
   }
 
+  private static HsmKeyGenerator inSearch(HsmKeyGenerator generator) {
+    generator.failures.joinSearch();
+    return generator;
+  }
+
+  private static HsmKeyPairGenerator inSearch(HsmKeyPairGenerator generator) {
+    generator.failures.joinSearch();
+    return generator;
+  }
+
+  /** Returns whether no other provider's factory can take a specification or a key. */
+  static boolean needsHsm(Object given) {
+    return given instanceof KeyAttributesMap
+        || given instanceof DerivationSpec
+        || given instanceof HsmKey && !(given instanceof PublicKey);
+  }
+
   /** Logs a factory's refusal of a specification that only AWS's provider understands. */
   static void logRefusal(KeySpec spec, Exception refusal) {
-    if (spec instanceof KeyAttributesMap || spec instanceof DerivationSpec) {
+    if (needsHsm(spec)) {
       Log.LOGGER.log(
           Level.WARNING,
           "CloudHSM has refused a key: {0} The exception may be that of another provider; pass"

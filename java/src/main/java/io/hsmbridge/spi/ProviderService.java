@@ -6,6 +6,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.connection.Observer;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.quorum.ApprovalHandler;
@@ -82,20 +83,23 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   @Override
   public Object newInstance(Object constructorParameter) throws NoSuchAlgorithmException {
     if (constructorParameter != null) {
-      throw new NoSuchAlgorithmException(
-          getType() + " " + row.algorithm().name() + " of the HSM takes no parameters.");
+      throw Refusal.ofAnyProvider(
+          new NoSuchAlgorithmException(
+              getType() + " " + row.algorithm().name() + " of the HSM takes no parameters."));
     }
     // The JDK fails without its random source, which handles this case itself.
     if (SoftwareOnlyThreads.isMarked() && !getType().equals("SecureRandom")) {
-      throw new NoSuchAlgorithmException(
-          "The connection with the HSM needs algorithms of other providers.");
+      throw Refusal.ofLookUp(
+          new NoSuchAlgorithmException(
+              "The connection with the HSM needs algorithms of other providers."));
     }
     if (isKeptFromTheJdk() && ServiceRequest.isForTheJdk()) {
-      throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
+      throw Refusal.ofLookUp(
+          new NoSuchAlgorithmException("The JDK's own operations do not use the HSM."));
     }
 
     if (WITHOUT_KEY.contains(getType()) && ProviderSearch.isUnderWay(getType(), requested)) {
-      return ProviderSearch.spi(this, requested, this::createSpi);
+      return ProviderSearch.spi(this, requested, this::createSpi, connection);
     }
     return createSpi(finding != null && isNeeded());
   }

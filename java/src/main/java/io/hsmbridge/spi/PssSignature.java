@@ -4,6 +4,7 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
@@ -48,7 +49,7 @@ final class PssSignature extends HsmSignature {
     if (hash != null && !fits(hash, saltLength)) {
       String needed = describeMinimumSize(hash, saltLength);
       modulusBits = 0; // the next parameters are for another key
-      throw new InvalidKeyException("The key is too short: " + needed);
+      throw Refusal.ofAnyProvider(new InvalidKeyException("The key is too short: " + needed));
     }
   }
 
@@ -78,42 +79,46 @@ final class PssSignature extends HsmSignature {
     try {
       return Hash.require(name);
     } catch (InvalidAlgorithmParameterException e) {
-      connection.observer().refused("unsupported-algorithm", "PSS with " + name, Work.NONE);
-      throw e;
+      throw Refusal.of("unsupported-algorithm", "PSS with " + name, Work.NONE, e);
     }
   }
 
   @Override
   void setParameters(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     if (!(parameters instanceof PSSParameterSpec pss)) {
-      throw new InvalidAlgorithmParameterException(
-          "RSA PSS takes a PSSParameterSpec, not " + Quoting.type(parameters) + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "RSA PSS takes a PSSParameterSpec, not " + Quoting.type(parameters) + "."));
     }
 
     Hash requested = hashOf(pss.getDigestAlgorithm());
     if (fixed != null && requested != fixed) {
-      throw new InvalidAlgorithmParameterException(
-          "This signature algorithm hashes with "
-              + fixed.standardName
-              + ", not with "
-              + pss.getDigestAlgorithm()
-              + "; RSASSA-PSS takes any hash.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "This signature algorithm hashes with "
+                  + fixed.standardName
+                  + ", not with "
+                  + pss.getDigestAlgorithm()
+                  + "; RSASSA-PSS takes any hash."));
     }
 
     if (!"MGF1".equalsIgnoreCase(pss.getMGFAlgorithm())
         || !(pss.getMGFParameters() instanceof MGF1ParameterSpec mgf)) {
-      throw new InvalidAlgorithmParameterException(
-          "The mask generation function of RSA PSS is MGF1 with an MGF1ParameterSpec, not "
-              + pss.getMGFAlgorithm()
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "The mask generation function of RSA PSS is MGF1 with an MGF1ParameterSpec, not "
+                  + pss.getMGFAlgorithm()
+                  + "."));
     }
     if (pss.getTrailerField() != PSSParameterSpec.TRAILER_FIELD_BC) {
-      throw new InvalidAlgorithmParameterException(
-          "The trailer field of RSA PSS is 1, not " + pss.getTrailerField() + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "The trailer field of RSA PSS is 1, not " + pss.getTrailerField() + "."));
     }
     if (!fits(requested, pss.getSaltLength())) {
-      throw new InvalidAlgorithmParameterException(
-          "The salt is too long: " + describeMinimumSize(requested, pss.getSaltLength()));
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "The salt is too long: " + describeMinimumSize(requested, pss.getSaltLength())));
     }
 
     use(requested, hashOf(mgf.getDigestAlgorithm()), pss.getSaltLength());

@@ -5,7 +5,9 @@ import static io.hsmbridge.engine.ReturnCodes.ENCRYPTED_DATA_INVALID;
 import static io.hsmbridge.engine.ReturnCodes.ENCRYPTED_DATA_LEN_RANGE;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.finding.Refusal;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
 import java.security.spec.AlgorithmParameterSpec;
@@ -45,7 +47,8 @@ final class RsaCipher extends HsmCipher {
         oaep = defaults.with(spec, anyHash);
       } catch (InvalidAlgorithmParameterException e) {
         if (spec instanceof OAEPParameterSpec) {
-          refuse("with other hashes");
+          throw Refusal.of(
+              "unsupported-algorithm", transformation.name() + " with other hashes", work(), e);
         }
         throw e;
       }
@@ -57,8 +60,10 @@ final class RsaCipher extends HsmCipher {
         uses.recordFinding("oaep-label", transformation.name());
       }
     } else if (spec != null && spec.getClass().getSimpleName().equals(TLS_SECRET)) {
-      throw new UnsupportedOperationException(
-          transformation.name() + " unwraps no secrets of TLS; decrypt them.");
+      throw Refusal.ofThisProvider(
+          "unwrapping a secret of TLS",
+          new UnsupportedOperationException(
+              transformation.name() + " unwraps no secrets of TLS; decrypt them."));
     } else {
       super.start(spec);
     }
@@ -68,14 +73,15 @@ final class RsaCipher extends HsmCipher {
   CipherInput newInput() throws InvalidKeyException {
     int modulus = modulusBytes();
     if (oaep != null && modulus < oaep.minModulusBytes()) {
-      throw new InvalidKeyException(
-          "The key is too short: "
-              + transformation.name()
-              + " with these parameters needs one of "
-              + oaep.minModulusBytes() * Byte.SIZE
-              + " bits, and this one has "
-              + modulus * Byte.SIZE
-              + ".");
+      throw Refusal.ofAnyProvider(
+          new InvalidKeyException(
+              "The key is too short: "
+                  + transformation.name()
+                  + " with these parameters needs one of "
+                  + oaep.minModulusBytes() * Byte.SIZE
+                  + " bits, and this one has "
+                  + modulus * Byte.SIZE
+                  + "."));
     }
     return new SinglePartInput(data -> apply(data, modulus), size -> modulus);
   }
@@ -86,7 +92,8 @@ final class RsaCipher extends HsmCipher {
       return apply(data);
     } catch (HsmException e) {
       if (e.code() == ENCRYPTED_DATA_LEN_RANGE && data.length < modulus) {
-        throw new HsmException(ENCRYPTED_DATA_INVALID, e.getMessage());
+        throw ExceptionMapping.withCause(
+            new HsmException(ENCRYPTED_DATA_INVALID, e.getMessage()), e);
       }
       throw e;
     }

@@ -3,6 +3,8 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import java.math.BigInteger;
 import java.security.spec.InvalidKeySpecException;
@@ -46,11 +48,15 @@ final class RsaKeyEncoder extends KeyEncoder {
   @Override
   byte[] privateKey(KeySpec spec) throws InvalidKeySpecException {
     if (!(spec instanceof RSAPrivateCrtKeySpec)) {
-      throw new InvalidKeySpecException(
-          "The HSM holds RSA private keys with their primes: give an RSAPrivateCrtKeySpec, a PKCS8EncodedKeySpec or a"
-              + " KeyAttributesMap, not "
-              + Quoting.type(spec)
-              + ".");
+      throw Refusal.of(
+          "unsupported-key",
+          "RSA without primes",
+          Work.NONE,
+          new InvalidKeySpecException(
+              "The HSM holds RSA private keys with their primes: give an RSAPrivateCrtKeySpec, a PKCS8EncodedKeySpec or a"
+                  + " KeyAttributesMap, not "
+                  + Quoting.type(spec)
+                  + "."));
     }
     return super.privateKey(spec);
   }

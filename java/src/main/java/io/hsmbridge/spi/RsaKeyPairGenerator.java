@@ -4,9 +4,9 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
 import java.math.BigInteger;
 import java.security.InvalidAlgorithmParameterException;
-import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.RSAKeyGenParameterSpec;
 import java.util.Map;
@@ -20,7 +20,7 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   }
 
   @Override
-  public void initialize(int bits, SecureRandom random) {
+  void useSize(int bits) {
     use(bits, RSAKeyGenParameterSpec.F4);
     check(ExceptionMapping::generation);
   }
@@ -28,12 +28,14 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   @Override
   void use(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     if (!(parameters instanceof RSAKeyGenParameterSpec spec)) {
-      throw new InvalidAlgorithmParameterException(
-          "An RSA key pair needs an RSAKeyGenParameterSpec or a KeyPairAttributesMap.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "An RSA key pair needs an RSAKeyGenParameterSpec or a KeyPairAttributesMap."));
     }
     if (spec.getKeyParams() != null) {
-      throw new InvalidAlgorithmParameterException(
-          "An RSA key pair of this HSM has no parameters of its own.");
+      throw Refusal.ofAnyProvider(
+          new InvalidAlgorithmParameterException(
+              "An RSA key pair of this HSM has no parameters of its own."));
     }
     use(spec.getKeysize(), spec.getPublicExponent());
   }

@@ -2,6 +2,8 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Mechanisms;
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import java.security.InvalidAlgorithmParameterException;
 import java.util.Arrays;
 import java.util.Map;
@@ -76,8 +78,12 @@ enum SecretAlgorithm {
     AttributeTemplates.putExpected(template, Attributes.KEY_TYPE, keyType);
     Object bytes = template.get(Attributes.VALUE_LEN);
     if (bytes == null && naturalBits == 0) {
-      throw new InvalidAlgorithmParameterException(
-          "The attributes of a new " + standardName + " key lack SIZE, its length in bits.");
+      throw Refusal.of(
+          "refused-attribute",
+          "SIZE",
+          Work.NONE,
+          new InvalidAlgorithmParameterException(
+              "The attributes of a new " + standardName + " key lack SIZE, its length in bits."));
     }
     long bits = bytes == null ? naturalBits : bits((Long) bytes * Byte.SIZE);
     template.put(Attributes.VALUE_LEN, bits / Byte.SIZE);

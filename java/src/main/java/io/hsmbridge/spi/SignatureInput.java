@@ -1,6 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.engine.Hash;
+import io.hsmbridge.finding.Refusal;
 import java.io.ByteArrayOutputStream;
 import java.security.MessageDigest;
 import java.security.SignatureException;
@@ -92,11 +93,12 @@ abstract class SignatureInput {
     byte[] finish() throws SignatureException {
       try {
         if (tooLong) {
-          throw new SignatureException(
-              "The message digest is longer than "
-                  + maxLength
-                  + " bytes; this algorithm signs a digest, not the"
-                  + " message.");
+          throw Refusal.ofAnyProvider(
+              new SignatureException(
+                  "The message digest is longer than "
+                      + maxLength
+                      + " bytes; this algorithm signs a digest, not the"
+                      + " message."));
         }
         return data.toByteArray();
       } finally {

@@ -1,5 +1,7 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntUnaryOperator;
@@ -78,10 +80,14 @@ final class SinglePartInput implements CipherInput {
       byte[] result = operation.apply(all);
       if (overflowed || taken < length) {
         Arrays.fill(result, (byte) 0);
-        throw new IllegalBlockSizeException(
-            "The data is longer than the "
-                + CAPACITY
-                + " bytes that are collected for one call; cut it into parts.");
+        throw Refusal.of(
+            "too-much-data",
+            "DATA_LEN_RANGE",
+            Work.NONE,
+            new IllegalBlockSizeException(
+                "The data is longer than the "
+                    + CAPACITY
+                    + " bytes that are collected for one call; cut it into parts."));
       }
       return result;
     } finally {

@@ -1,5 +1,7 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.software.Software;
 import java.io.IOException;
 import java.security.AlgorithmParameters;
@@ -15,40 +17,72 @@ import java.security.spec.InvalidParameterSpecException;
 final class SoftwareParameters extends AlgorithmParametersSpi {
 
   private final AlgorithmParameters parameters;
+  private final Failures failures;
 
-  SoftwareParameters(String algorithm) throws NoSuchAlgorithmException {
+  SoftwareParameters(Connection connection, String algorithm) throws NoSuchAlgorithmException {
+    failures = new Failures(connection, "AlgorithmParameters");
     parameters = Software.parameters(algorithm);
   }
 
   @Override
   protected void engineInit(AlgorithmParameterSpec spec) throws InvalidParameterSpecException {
-    parameters.init(spec);
+    try {
+      parameters.init(spec);
+    } catch (Exception e) {
+      failures.recordInit("init", e, null);
+      throw e;
+    }
   }
 
   @Override
   protected void engineInit(byte[] encoded) throws IOException {
-    parameters.init(encoded);
+    try {
+      parameters.init(encoded);
+    } catch (Exception e) {
+      failures.recordInit("init", e, null);
+      throw e;
+    }
   }
 
   @Override
   protected void engineInit(byte[] encoded, String format) throws IOException {
-    parameters.init(encoded, format);
+    try {
+      parameters.init(encoded, format);
+    } catch (Exception e) {
+      failures.recordInit("init", e, null);
+      throw e;
+    }
   }
 
   @Override
   protected <T extends AlgorithmParameterSpec> T engineGetParameterSpec(Class<T> kind)
       throws InvalidParameterSpecException {
-    return parameters.getParameterSpec(kind);
+    try {
+      return parameters.getParameterSpec(kind);
+    } catch (Exception e) {
+      failures.record("getParameterSpec", e);
+      throw e;
+    }
   }
 
   @Override
   protected byte[] engineGetEncoded() throws IOException {
-    return parameters.getEncoded();
+    try {
+      return parameters.getEncoded();
+    } catch (Exception e) {
+      failures.record("getEncoded", e);
+      throw e;
+    }
   }
 
   @Override
   protected byte[] engineGetEncoded(String format) throws IOException {
-    return parameters.getEncoded(format);
+    try {
+      return parameters.getEncoded(format);
+    } catch (Exception e) {
+      failures.record("getEncoded", e);
+      throw e;
+    }
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.hsmbridge.spi;
 
+import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.SoftwareKeys;
 import java.util.Set;
 import javax.crypto.Cipher;
@@ -40,19 +42,23 @@ record Transformation(String name, String keyAlgorithm, long mechanism, Set<Inte
    * Refuses a mode that the cipher lacks, with the exception that {@link Cipher#init} documents for
    * it.
    */
-  void requireMode(int mode) {
+  void requireMode(int mode, Work work) {
     if (!modes.contains(mode)) {
-      throw new UnsupportedOperationException(
-          name
-              + " does not "
-              + verb(mode)
-              + "; it can "
-              + modes.stream()
-                  .sorted()
-                  .map(Transformation::verb)
-                  .reduce((a, b) -> a + " and " + b)
-                  .orElseThrow()
-              + ".");
+      throw Refusal.of(
+          "unsupported-algorithm",
+          name + " to " + verb(mode),
+          work,
+          new UnsupportedOperationException(
+              name
+                  + " does not "
+                  + verb(mode)
+                  + "; it can "
+                  + modes.stream()
+                      .sorted()
+                      .map(Transformation::verb)
+                      .reduce((a, b) -> a + " and " + b)
+                      .orElseThrow()
+                  + "."));
     }
   }
 

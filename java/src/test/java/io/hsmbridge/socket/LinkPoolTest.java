@@ -103,6 +103,19 @@ class LinkPoolTest {
   }
 
   @Test
+  void takeOpenUsesAnIdleLinkAndNeverOpensOne() throws IOException {
+    long deadline = System.nanoTime() + TimeUnit.DAYS.toNanos(1);
+    Link link = take();
+    pool.release(link);
+    assertEquals(link, pool.takeOpen(deadline));
+
+    pool.release(link);
+    wires.get(link).quiet = false;
+    assertThrows(HsmException.class, () -> pool.takeOpen(deadline));
+    assertEquals(Set.of(link), wires.keySet());
+  }
+
+  @Test
   void reusesTheLinkThatWasUsedLast() throws IOException {
     Link first = take();
     Link second = take();

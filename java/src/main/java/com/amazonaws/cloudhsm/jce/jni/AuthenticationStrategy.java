@@ -1,5 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni;
 
+import io.hsmbridge.finding.ExtraMembers;
 import java.util.Objects;
 
 /** The name and password for a login. */
@@ -26,6 +27,9 @@ public final class AuthenticationStrategy {
    */
   public static AuthenticationStrategy createUsernamePasswordStrategy(
       UserType userType, String userName, char[] password) {
+    if (userType == UserType.ADMIN) {
+      ExtraMembers.used("UserType.ADMIN");
+    }
     return new AuthenticationStrategy(userType, userName, password);
   }
 
@@ -35,6 +39,7 @@ public final class AuthenticationStrategy {
    * @return the kind, never null
    */
   public UserType getUserType() {
+    ExtraMembers.called(AuthenticationStrategy.class);
     return userType;
   }
 
@@ -44,6 +49,7 @@ public final class AuthenticationStrategy {
    * @return the name as it was given, never null
    */
   public String getUserName() {
+    ExtraMembers.called(AuthenticationStrategy.class);
     return userName;
   }
 
@@ -53,6 +59,7 @@ public final class AuthenticationStrategy {
    * @return a new copy; wipe it after use
    */
   public char[] getPassword() {
+    ExtraMembers.called(AuthenticationStrategy.class);
     return password.clone();
   }
 }

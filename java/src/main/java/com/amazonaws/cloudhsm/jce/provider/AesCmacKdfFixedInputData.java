@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.ExtraMembers;
+
 /**
  * The fixed input data of the counter KDF with AES-CMAC (NIST SP 800-108): each block's input is
  * prefix, counter, suffix. The HSM adds only the counter; the caller encodes label, context and
@@ -31,6 +33,7 @@ public class AesCmacKdfFixedInputData {
    * @return the length in bits
    */
   public int getCounterWidth() {
+    ExtraMembers.called(AesCmacKdfFixedInputData.class);
     return counterWidth;
   }
 
@@ -40,6 +43,7 @@ public class AesCmacKdfFixedInputData {
    * @return a copy; empty if there are none
    */
   public byte[] getPrefix() {
+    ExtraMembers.called(AesCmacKdfFixedInputData.class);
     return prefix.clone();
   }
 
@@ -49,6 +53,7 @@ public class AesCmacKdfFixedInputData {
    * @return a copy; empty if there are none
    */
   public byte[] getSuffix() {
+    ExtraMembers.called(AesCmacKdfFixedInputData.class);
     return suffix.clone();
   }
 }

@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.engine.DerivationSpec;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.finding.ExtraMembers;
 import java.util.Objects;
 import javax.crypto.SecretKey;
 
@@ -39,6 +40,7 @@ public class AesCmacKdfParameterSpec extends DerivationSpec {
    * @return the input data, never null
    */
   public AesCmacKdfFixedInputData getFixedInputData() {
+    ExtraMembers.called(AesCmacKdfParameterSpec.class);
     return fixedInputData;
   }
 

@@ -1,5 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.ExtraMembers;
 import java.util.List;
 import java.util.Map;
 
@@ -37,6 +38,7 @@ public class CloudHsmCluster {
    * @return the name; null if it is not set
    */
   public String getClusterUniqueIdentifier() {
+    ExtraMembers.called(CloudHsmCluster.class);
     return uniqueIdentifier;
   }
 
@@ -46,6 +48,7 @@ public class CloudHsmCluster {
    * @return an absolute path; null if it is not set
    */
   public String getHsmCAFilePath() {
+    ExtraMembers.called(CloudHsmCluster.class);
     return hsmCaFilePath;
   }
 
@@ -55,6 +58,7 @@ public class CloudHsmCluster {
    * @return an unmodifiable map, which lacks the options that keep their default
    */
   public Map<OptionalParameters, Boolean> getOptions() {
+    ExtraMembers.called(CloudHsmCluster.class);
     return options;
   }
 
@@ -64,6 +68,7 @@ public class CloudHsmCluster {
    * @return an unmodifiable list, in the order in which they were added; may be empty
    */
   public List<CloudHsmServer> getServers() {
+    ExtraMembers.called(CloudHsmCluster.class);
     return servers;
   }
 }

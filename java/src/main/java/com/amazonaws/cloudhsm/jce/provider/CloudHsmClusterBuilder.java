@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.Outbox;
+import io.hsmbridge.finding.Refusal;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,8 +54,12 @@ public class CloudHsmClusterBuilder {
    */
   public CloudHsmClusterBuilder withHsmCAFilePath(String path) {
     if (path != null && !isAbsolute(path)) {
-      throw new IllegalArgumentException(
-          "withHsmCAFilePath: the path must be absolute, but is \"" + path + "\".");
+      throw Outbox.failed(
+          "withHsmCAFilePath",
+          Refusal.ofThisProvider(
+              "a relative path of the CA file",
+              new IllegalArgumentException(
+                  "withHsmCAFilePath: the path must be absolute, but is \"" + path + "\".")));
     }
     hsmCaFilePath = path;
     return this;
@@ -63,8 +69,10 @@ public class CloudHsmClusterBuilder {
     try {
       return Path.of(path).isAbsolute();
     } catch (InvalidPathException e) {
-      throw new IllegalArgumentException(
-          "withHsmCAFilePath: \"" + path + "\" is not a valid path.", e);
+      throw Outbox.failed(
+          "withHsmCAFilePath",
+          new IllegalArgumentException(
+              "withHsmCAFilePath: \"" + path + "\" is not a valid path.", e));
     }
   }
 
@@ -93,8 +101,11 @@ public class CloudHsmClusterBuilder {
    */
   public CloudHsmClusterBuilder withOptions(OptionalParameters option, Object value) {
     if (value != null && !(value instanceof Boolean)) {
-      throw new IllegalArgumentException(
-          "withOptions: " + option + " takes true or false, not \"" + value + "\".");
+      throw Outbox.failed(
+          "withOptions",
+          Refusal.ofAnyProvider(
+              new IllegalArgumentException(
+                  "withOptions: " + option + " takes true or false, not \"" + value + "\".")));
     }
     return value == null ? this : withOptions(option, ((Boolean) value).booleanValue());
   }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.ExtraMembers;
+
 /**
  * The settings for the log of connections and retries. If Python hosts the JVM, there is nothing to
  * log.
@@ -33,6 +35,7 @@ public class CloudHsmLoggingConfig {
    * @return its path, without the date that the provider appends; null if it is not set
    */
   public String getLogFile() {
+    ExtraMembers.called(CloudHsmLoggingConfig.class);
     return logFile;
   }
 
@@ -43,6 +46,7 @@ public class CloudHsmLoggingConfig {
    *     not set
    */
   public String getLogInterval() {
+    ExtraMembers.called(CloudHsmLoggingConfig.class);
     return logInterval;
   }
 
@@ -52,6 +56,7 @@ public class CloudHsmLoggingConfig {
    * @return file or term, in the letter case in which it was set; null if it is not set
    */
   public String getLogType() {
+    ExtraMembers.called(CloudHsmLoggingConfig.class);
     return logType;
   }
 
@@ -62,6 +67,7 @@ public class CloudHsmLoggingConfig {
    *     is not set
    */
   public String getLogLevel() {
+    ExtraMembers.called(CloudHsmLoggingConfig.class);
     return logLevel;
   }
 }

@@ -6,9 +6,12 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.Credentials;
 import io.hsmbridge.connection.DefaultProviders;
 import io.hsmbridge.connection.Environments;
+import io.hsmbridge.connection.Failures;
 import io.hsmbridge.connection.LoginCallbacks;
 import io.hsmbridge.connection.ReplaceableProvider;
 import io.hsmbridge.environment.Environment;
+import io.hsmbridge.finding.Outbox;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.software.OwnProvider;
 import io.hsmbridge.spi.Services;
@@ -147,13 +150,18 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
    */
   @Override
   public void login(Subject subject, CallbackHandler handler) throws LoginException {
-    connection.requireExplicitLogin();
-    CallbackHandler chosen = handler == null ? callbackHandler : handler;
-    if (chosen == null) {
-      chosen = LoginCallbacks.defaultHandler(connection);
-    }
-    try (Credentials credentials = LoginCallbacks.ask(chosen)) {
-      connection.login(credentials);
+    try {
+      connection.requireExplicitLogin("login");
+      CallbackHandler chosen = handler == null ? callbackHandler : handler;
+      if (chosen == null) {
+        chosen = LoginCallbacks.defaultHandler(connection);
+      }
+      try (Credentials credentials = LoginCallbacks.ask(chosen)) {
+        connection.login(credentials);
+      }
+    } catch (Exception e) {
+      new Failures(connection, "CloudHsmProvider").record("login", e);
+      throw e;
     }
   }
 
@@ -165,8 +173,13 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
    */
   @Override
   public void logout() throws LoginException {
-    connection.requireExplicitLogin();
-    connection.logout();
+    try {
+      connection.requireExplicitLogin("logout");
+      connection.logout();
+    } catch (Exception e) {
+      new Failures(connection, "CloudHsmProvider").record("logout", e);
+      throw e;
+    }
   }
 
   @Override
@@ -211,8 +224,12 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
    */
   private Object writeReplace() throws NotSerializableException {
     if (Security.getProvider(getName()) != this) {
-      throw new NotSerializableException(
-          this + " is not registered, and only its name could be written.");
+      throw Outbox.failed(
+          "CloudHsmProvider.writeReplace",
+          Refusal.ofThisProvider(
+              "serialising a provider that is not registered",
+              new NotSerializableException(
+                  this + " is not registered, and only its name could be written.")));
     }
     return new Registered(getName());
   }
@@ -227,7 +244,11 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     private Object readResolve() throws InvalidObjectException {
       Provider provider = Security.getProvider(name);
       if (provider == null) {
-        throw new InvalidObjectException("No provider " + name + " is registered in this JVM.");
+        throw Outbox.failed(
+            "CloudHsmProvider.readResolve",
+            Refusal.ofThisProvider(
+                "deserialising a provider that is not registered",
+                new InvalidObjectException("No provider " + name + " is registered in this JVM.")));
       }
       return provider;
     }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.ExtraMembers;
+
 /**
  * Configures a provider, for programs with more than one cluster or user.
  *
@@ -36,6 +38,7 @@ public class CloudHsmProviderConfig {
    * @return the cluster, never null
    */
   public CloudHsmCluster getCluster() {
+    ExtraMembers.called(CloudHsmProviderConfig.class);
     return cluster;
   }
 
@@ -45,6 +48,7 @@ public class CloudHsmProviderConfig {
    * @return the settings; null if those of the configuration file apply
    */
   public CloudHsmLoggingConfig getCloudHsmLogging() {
+    ExtraMembers.called(CloudHsmProviderConfig.class);
     return logging;
   }
 }

@@ -1,5 +1,8 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.Outbox;
+import io.hsmbridge.finding.Refusal;
+
 /** Builds a {@link CloudHsmProviderConfig}; a null argument means "not set". */
 public class CloudHsmProviderConfigBuilder {
 
@@ -51,8 +54,11 @@ public class CloudHsmProviderConfigBuilder {
    */
   public CloudHsmProviderConfig build() {
     if (cluster == null) {
-      throw new IllegalArgumentException(
-          "A CloudHsmProviderConfig needs a cluster: call withCluster.");
+      throw Outbox.failed(
+          "CloudHsmProviderConfigBuilder.build",
+          Refusal.ofAnyProvider(
+              new IllegalArgumentException(
+                  "A CloudHsmProviderConfig needs a cluster: call withCluster.")));
     }
     return new CloudHsmProviderConfig(cluster, logging);
   }

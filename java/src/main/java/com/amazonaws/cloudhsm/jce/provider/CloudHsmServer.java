@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.ExtraMembers;
+
 /**
  * The address of one HSM, where {@code hsmbridge serve --listen} listens. It is not used if Python
  * hosts the JVM.
@@ -29,6 +31,7 @@ public class CloudHsmServer {
    * @return an IP address or a host name, as it was set
    */
   public String getHostIP() {
+    ExtraMembers.called(CloudHsmServer.class);
     return hostIp;
   }
 
@@ -38,6 +41,7 @@ public class CloudHsmServer {
    * @return a number from 1 to 65535
    */
   public int getPort() {
+    ExtraMembers.called(CloudHsmServer.class);
     return port;
   }
 }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.Outbox;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.locate.Server;
 
 /** Builds a {@link CloudHsmServer}. */
@@ -31,8 +33,11 @@ public class CloudHsmServerBuilder {
    */
   public CloudHsmServerBuilder withPort(int port) {
     if (port < 1 || port > Server.LAST_PORT) {
-      throw new IllegalArgumentException(
-          "withPort: a port is a number from 1 to 65535, not " + port + ".");
+      throw Outbox.failed(
+          "withPort",
+          Refusal.ofAnyProvider(
+              new IllegalArgumentException(
+                  "withPort: a port is a number from 1 to 65535, not " + port + ".")));
     }
     this.port = port;
     return this;
@@ -46,7 +51,10 @@ public class CloudHsmServerBuilder {
    */
   public CloudHsmServer build() {
     if (hostIp == null) {
-      throw new IllegalArgumentException("A CloudHsmServer needs an address: call withHostIP.");
+      throw Outbox.failed(
+          "CloudHsmServerBuilder.build",
+          Refusal.ofAnyProvider(
+              new IllegalArgumentException("A CloudHsmServer needs an address: call withHostIP.")));
     }
     return new CloudHsmServer(hostIp, port);
   }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.finding.Outbox;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.locate.ClusterConfig;
 import io.hsmbridge.locate.LogConfig;
 import io.hsmbridge.locate.Server;
@@ -14,16 +16,27 @@ final class ConfigValues {
 
   static String notBlank(String method, String value) {
     if (value != null && value.isBlank()) {
-      throw new IllegalArgumentException(
-          method + ": the value is empty; leave the call out, or give one.");
+      throw Outbox.failed(
+          method,
+          Refusal.ofAnyProvider(
+              new IllegalArgumentException(
+                  method + ": the value is empty; leave the call out, or give one.")));
     }
     return value;
   }
 
   static String oneOf(String method, String value, List<String> allowed) {
     if (value != null && !allowed.contains(value.toLowerCase(Locale.ROOT))) {
-      throw new IllegalArgumentException(
-          method + ": \"" + value + "\" is not one of " + String.join(", ", allowed) + ".");
+      throw Outbox.failed(
+          method,
+          Refusal.ofAnyProvider(
+              new IllegalArgumentException(
+                  method
+                      + ": \""
+                      + value
+                      + "\" is not one of "
+                      + String.join(", ", allowed)
+                      + ".")));
     }
     return value;
   }

@@ -2,6 +2,9 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
+import io.hsmbridge.connection.Failures;
+import io.hsmbridge.finding.Outbox;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.spi.AttributeSearch;
 import io.hsmbridge.spi.HsmKeyStoreSpi;
 import java.security.Key;
@@ -30,10 +33,12 @@ import java.util.List;
 public class KeyStoreWithAttributes extends KeyStore {
 
   private final AttributeSearch search;
+  private final Failures failures;
 
   private KeyStoreWithAttributes(KeyStoreSpi spi, Provider provider, String type) {
     super(spi, provider, type);
     search = ((HsmKeyStoreSpi) spi).search();
+    failures = ((HsmKeyStoreSpi) spi).failures();
   }
 
   /**
@@ -49,13 +54,16 @@ public class KeyStoreWithAttributes extends KeyStore {
         return getInstance(type, provider);
       }
     }
-    throw new KeyStoreException(
-        "No registered provider has a keystore "
-            + type
-            + " with attributes. Register a CloudHsmProvider, and ask for"
-            + " the type "
-            + CloudHsmProvider.CLOUDHSM_KEYSTORE_TYPE
-            + ".");
+    throw Outbox.failed(
+        "KeyStoreWithAttributes.getInstance",
+        Refusal.ofAnyProvider(
+            new KeyStoreException(
+                "No registered provider has a keystore "
+                    + type
+                    + " with attributes. Register a CloudHsmProvider, and ask for"
+                    + " the type "
+                    + CloudHsmProvider.CLOUDHSM_KEYSTORE_TYPE
+                    + ".")));
   }
 
   /**
@@ -70,20 +78,25 @@ public class KeyStoreWithAttributes extends KeyStore {
   public static KeyStoreWithAttributes getInstance(String type, Provider provider)
       throws KeyStoreException {
     if (provider == null) {
-      throw new IllegalArgumentException("missing provider");
+      throw Outbox.failed(
+          "KeyStoreWithAttributes.getInstance",
+          Refusal.ofAnyProvider(new IllegalArgumentException("missing provider")));
     }
 
     Provider.Service service = provider.getService("KeyStore", type);
     if (!(provider instanceof CloudHsmProvider) || service == null) {
-      throw new KeyStoreException(
-          "The provider "
-              + provider.getName()
-              + " has no keystore "
-              + type
-              + " with attributes. Ask a"
-              + " CloudHsmProvider for the type "
-              + CloudHsmProvider.CLOUDHSM_KEYSTORE_TYPE
-              + ".");
+      throw Outbox.failed(
+          "KeyStoreWithAttributes.getInstance",
+          Refusal.ofAnyProvider(
+              new KeyStoreException(
+                  "The provider "
+                      + provider.getName()
+                      + " has no keystore "
+                      + type
+                      + " with attributes. Ask a"
+                      + " CloudHsmProvider for the type "
+                      + CloudHsmProvider.CLOUDHSM_KEYSTORE_TYPE
+                      + ".")));
     }
 
     try {
@@ -107,11 +120,15 @@ public class KeyStoreWithAttributes extends KeyStore {
   public static KeyStoreWithAttributes getInstance(String type, String provider)
       throws KeyStoreException, NoSuchProviderException {
     if (provider == null || provider.isEmpty()) {
-      throw new IllegalArgumentException("missing provider");
+      throw Outbox.failed(
+          "KeyStoreWithAttributes.getInstance",
+          Refusal.ofAnyProvider(new IllegalArgumentException("missing provider")));
     }
     Provider registered = Security.getProvider(provider);
     if (registered == null) {
-      throw new NoSuchProviderException("no such provider: " + provider);
+      throw Outbox.failed(
+          "KeyStoreWithAttributes.getInstance",
+          Refusal.ofAnyProvider(new NoSuchProviderException("no such provider: " + provider)));
     }
     return getInstance(type, registered);
   }
@@ -136,8 +153,13 @@ public class KeyStoreWithAttributes extends KeyStore {
           KeyStoreException,
           NoSuchAlgorithmException,
           UnrecoverableKeyException {
-    requireLoaded();
-    return search.getKey(spec);
+    try {
+      requireLoaded();
+      return search.getKey(spec);
+    } catch (Exception e) {
+      failures.record("getKey", e);
+      throw e;
+    }
   }
 
   /**
@@ -178,8 +200,13 @@ public class KeyStoreWithAttributes extends KeyStore {
    */
   public List<Key> getKeys(KeyAttributesMap attributes)
       throws InvalidKeySpecException, KeyStoreException {
-    requireLoaded();
-    return search.getKeys(attributes);
+    try {
+      requireLoaded();
+      return search.getKeys(attributes);
+    } catch (Exception e) {
+      failures.record("getKeys", e);
+      throw e;
+    }
   }
 
   /** Uses the superclass's check that the keystore is loaded; no key has the empty label. */

@@ -1,6 +1,9 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
+import io.hsmbridge.finding.ExtraMembers;
+import io.hsmbridge.finding.Outbox;
+import io.hsmbridge.finding.Refusal;
 import io.hsmbridge.text.Quoting;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.KeySpec;
@@ -38,6 +41,7 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
    * @param other the map to copy; null counts as an empty map
    */
   public KeyAttributesMap(KeyAttributesMap other) {
+    ExtraMembers.called(KeyAttributesMap.class);
     merge(other);
   }
 
@@ -62,19 +66,36 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
    */
   public Object put(KeyAttribute attribute, Object value) throws AddAttributeException {
     if (attribute == null) {
-      throw new AddAttributeException("The attribute is null: use a constant of KeyAttribute.");
+      throw Outbox.failed(
+          "KeyAttributesMap.put",
+          Refusal.ofAnyProvider(
+              new AddAttributeException("The attribute is null: use a constant of KeyAttribute.")));
     }
     if (!attribute.accepts(value)) {
-      throw new AddAttributeException(
-          "The attribute "
-              + attribute
-              + " takes a value of type "
-              + attribute.typeNames()
-              + ", not "
-              + Quoting.type(value)
-              + ".");
+      throw Outbox.failed(
+          "KeyAttributesMap.put",
+          Refusal.ofAnyProvider(
+              new AddAttributeException(
+                  "The attribute "
+                      + attribute
+                      + " takes a value of type "
+                      + attribute.typeNames()
+                      + ", not "
+                      + Quoting.type(value)
+                      + ".")));
     }
+    noteIfExtra(value);
     return values.put(attribute, copy(value));
+  }
+
+  private static void noteIfExtra(Object value) {
+    if (value instanceof MldsaAlgorithm) {
+      ExtraMembers.used("provider.attributes.MldsaAlgorithm");
+    } else if (value == KeyType.EC_EDWARDS) {
+      ExtraMembers.used("KeyType.EC_EDWARDS");
+    } else if (value == EcParams.EC_CURVE_PRIME224) {
+      ExtraMembers.used("EcParams.EC_CURVE_PRIME224 or EC_CURVE_SECP224");
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
+import io.hsmbridge.finding.ExtraMembers;
 import java.security.spec.KeySpec;
 
 /** Identifies a key by its key reference, its handle in the HSM. */
@@ -28,6 +29,7 @@ public final class KeyReferenceSpec implements KeySpec {
    * @return the key's handle in the HSM
    */
   public long getKeyReference() {
+    ExtraMembers.called(KeyReferenceSpec.class);
     return reference;
   }
 
@@ -37,6 +39,7 @@ public final class KeyReferenceSpec implements KeySpec {
    * @return the key's handle in the HSM
    */
   public long getHandle() {
+    ExtraMembers.called(KeyReferenceSpec.class);
     return reference;
   }
 

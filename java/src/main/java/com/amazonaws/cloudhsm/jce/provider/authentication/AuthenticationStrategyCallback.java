@@ -1,6 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider.authentication;
 
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
+import io.hsmbridge.finding.ExtraMembers;
 import javax.security.auth.callback.Callback;
 
 /**
@@ -30,6 +31,7 @@ public final class AuthenticationStrategyCallback implements Callback {
    * @return the credentials; null if the handler set none
    */
   public AuthenticationStrategy getAuthenticationStrategy() {
+    ExtraMembers.called(AuthenticationStrategyCallback.class);
     return strategy;
   }
 }

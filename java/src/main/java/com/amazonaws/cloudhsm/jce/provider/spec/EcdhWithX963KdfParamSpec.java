@@ -1,6 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider.spec;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import io.hsmbridge.finding.ExtraMembers;
 import java.security.spec.AlgorithmParameterSpec;
 
 /**
@@ -29,6 +30,7 @@ public class EcdhWithX963KdfParamSpec implements AlgorithmParameterSpec {
    * @return a copy; empty if there is none
    */
   public byte[] getSharedInfo() {
+    ExtraMembers.called(EcdhWithX963KdfParamSpec.class);
     return sharedInfo.clone();
   }
 
@@ -38,6 +40,7 @@ public class EcdhWithX963KdfParamSpec implements AlgorithmParameterSpec {
    * @return a copy, never null
    */
   public KeyAttributesMap getKeyAttributes() {
+    ExtraMembers.called(EcdhWithX963KdfParamSpec.class);
     return new KeyAttributesMap(keyAttributes);
   }
 }

@@ -1,6 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider.spec;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import io.hsmbridge.finding.ExtraMembers;
 import java.security.spec.AlgorithmParameterSpec;
 
 /**
@@ -33,6 +34,7 @@ public class UnwrapParameterSpec implements AlgorithmParameterSpec {
    * @return the object that was given; null for none
    */
   public AlgorithmParameterSpec getCipherParameters() {
+    ExtraMembers.called(UnwrapParameterSpec.class);
     return cipherParameters;
   }
 
@@ -42,6 +44,7 @@ public class UnwrapParameterSpec implements AlgorithmParameterSpec {
    * @return a copy, never null
    */
   public KeyAttributesMap getKeyAttributes() {
+    ExtraMembers.called(UnwrapParameterSpec.class);
     return new KeyAttributesMap(keyAttributes);
   }
 }
