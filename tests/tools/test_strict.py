@@ -7,6 +7,7 @@ from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
+from bridge.production.judge import judge
 from bridge.store.home.stored_counts import read_uses
 from support.cli import command
 from support.jvm.tools import STORE, STOREPASS
@@ -19,7 +20,7 @@ EC = ("-genkeypair", "-alias", "curve", "-keyalg", "EC", "-dname", "CN=curve")
 def used_findings(home: Path) -> set[str]:
     """Return the findings that were used, without the needs of production."""
     rows = {name for name, row in FINDINGS.items() if row.effect is not Effect.NEED}
-    return rows & {use.name for use in read_uses(home)}
+    return rows & {each["row"] for each in judge(read_uses(home)).findings}
 
 
 def switch_check_off(home: Path) -> None:
@@ -32,7 +33,7 @@ def test_rsa_key_is_generated_and_signs_once_the_availability_check_is_off(tools
     switch_check_off(home)
     strict.keytool(*RSA, *STORE)
     assert "jar signed" in strict.jarsigner(*STORE, tools.make_jar(), "signer")
-    assert used_findings(home) == {"keytool-inside"}
+    assert used_findings(home) == {"keytool-inside", "keystore-never-stored"}  # the first `store` was refused
 
 
 def test_throttled_operation_is_retried_unless_retries_are_off(tools, home):
