@@ -6,7 +6,7 @@ The HSMs only have the mark :data:`MARK`. What fails is in a file of the home, a
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
@@ -20,6 +20,7 @@ from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.state.membership import NO_FAULTS, Faults, Power
+from bridge.engine.state.session import SessionState
 from bridge.store.disk.errors import translate_errors
 from bridge.system.files import OWNER_ONLY
 
@@ -38,6 +39,9 @@ class Plan:
         throttled: the name of the operation that is throttled, if any.
         after: the number of such operations that pass before, in all threads together.
         threads: how many threads are throttled at most: the first, and those that come while it is.
+        interrupted_use: the use of a session key, counted from 1, before which its HSM is lost; 0 for none.
+        session_key_uses: the number of operations that have used one.
+        client_keys: the handles of software keys that a client has imported by itself, for one operation.
         tries: by operation and thread, how often it was tried.
         victims: by thread, how often it was throttled.
         refused_logins: by user.
@@ -47,9 +51,17 @@ class Plan:
     after: int = 0
     threads: int = 0
     refuses_logins: bool = False
+    interrupted_use: int = 0
+    session_key_uses: int = 0
+    client_keys: list[int] = field(default_factory=list)
     tries: dict[str, dict[str, int]] = field(default_factory=dict)
     victims: dict[str, int] = field(default_factory=dict)
     refused_logins: dict[str, int] = field(default_factory=dict)
+
+    @property
+    def most_refusals(self) -> int:
+        """The refused logins of the account that is closest to being locked."""
+        return max(self.refused_logins.values(), default=0)
 
     def check(self, operation: str, thread: str) -> None:
         """Count an operation.
@@ -68,6 +80,15 @@ class Plan:
         if self.victims.get(thread, _TRIES) < _TRIES:
             self.victims[thread] += 1
             raise HsmError(ReturnCode.DEVICE_BUSY, f"The drill has throttled the operation {operation}.")
+
+    def interrupts(self, operation: str, session_keys: set[int]) -> bool:
+        """Count an operation's use of session keys, and return whether their HSM is lost before it."""
+        # A key that is being destroyed has done its work. How AWS's client treats software keys is not documented.
+        if operation == "destroy" or session_keys.issubset(self.client_keys):
+            return False
+
+        self.session_key_uses += 1
+        return self.session_key_uses == self.interrupted_use
 
     def refuse_login(self, user: str) -> HsmError:
         """Count a login, and return the refusal that a real HSM has for a wrong password."""
@@ -125,18 +146,38 @@ def end_abandoned_drill(hsms: HsmGroup) -> None:
                 transaction.put(replace(membership, faults=faults, revision=membership.revision + 1))
 
 
-def with_drill(hsms: HsmGroup, session: int, name: str, operation: Callable[..., Any]) -> Callable[..., Any]:
+def _session_keys_among(arguments: Iterable[object], session: SessionState) -> set[int]:
+    return {each for each in arguments if type(each) is int and session.get(each) is not None}
+
+
+def _lose_session_keys(session: SessionState) -> None:
+    """Destroy all of them: a program cannot choose the HSM of a session key, so one HSM may have had them all."""
+    for key in session.all():
+        session.remove(key.handle)
+    session.program.forget_requests()
+
+
+def with_drill(hsms: HsmGroup, session: SessionState, name: str, operation: Callable[..., Any]) -> Callable[..., Any]:
     """Add the faults of a running drill to an operation of a session with the whole cluster."""
 
     def call(*arguments: Any, **keywords: Any) -> Any:
-        if _is_marked(hsms):
+        if not _is_marked(hsms):
+            return operation(*arguments, **keywords)
+
+        with edit_plan(hsms.home) as plan:
+            plan.check(name, f"{session.number} {CALLER.thread}")
+            if name == "login" and plan.refuses_logins:
+                role, user, *_ = arguments
+                # People type passwords as names, so the file gets only the numbers of real users.
+                known = hsms.first().find_user(role, user.lower())
+                raise plan.refuse_login(str(known.number) if known else "")
+            if plan.interrupts(name, _session_keys_among([*arguments, *keywords.values()], session)):
+                _lose_session_keys(session)
+
+        result = operation(*arguments, **keywords)
+        if name == "import_for_use":
             with edit_plan(hsms.home) as plan:
-                plan.check(name, f"{session} {CALLER.thread}")
-                if name == "login" and plan.refuses_logins:
-                    role, user, *_ = arguments
-                    # People type passwords as names, so the file gets only the numbers of real users.
-                    known = hsms.first().find_user(role, user.lower())
-                    raise plan.refuse_login(str(known.number) if known else "")
-        return operation(*arguments, **keywords)
+                plan.client_keys.append(result)
+        return result
 
     return call

@@ -34,6 +34,7 @@ _NOT_IN_PROTOCOL = {
     "make_iv",
     "token",
     "use_addition",
+    "is_restarting",
     "user_name",
 }
 """Methods that only the doors call, or that have their own form in :mod:`bridge.contract.request_dispatch`."""

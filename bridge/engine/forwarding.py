@@ -35,6 +35,7 @@ class ForwardingSession(Session, ABC):
         """Run the operation of that name, or read the property."""
 
     logged_in = forward_property(Session.logged_in)
+    is_restarting = forward_property(Session.is_restarting)
     user_name = forward_property(Session.user_name)
     mfa_token = forward(Session.mfa_token)
     login = forward(Session.login)

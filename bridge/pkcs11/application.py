@@ -117,7 +117,7 @@ class Application(ObjectCalls, Operations):
         except UnicodeDecodeError:
             user = ""
 
-        if self._session.logged_in:
+        if self._session.logged_in and not self._session.is_restarting:
             self._note(Request.LOGIN, hash(user), "C_Login")
             raise HsmError(ReturnCode.USER_ALREADY_LOGGED_IN, "A user is logged in to this slot already.")
         if not colon or not user:

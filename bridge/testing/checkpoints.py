@@ -173,7 +173,8 @@ class Checkpoints:
 
     def _announce(self, levels: Sequence[Level]) -> None:
         """Tell the processes that hold session keys."""
-        stack = CheckpointStack(self._next_revision(), tuple(levels))
+        restart = max(hsm.stack.restart for hsm in self._hsms.values())
+        stack = CheckpointStack(self._next_revision(), tuple(levels), restart)
         for hsm in self._hsms.values():
             hsm.put(stack)
         self._levels = list(levels)

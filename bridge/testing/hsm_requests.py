@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from functools import partial
 from pathlib import Path
+from threading import TIMEOUT_MAX
 from typing import Any
 
 from bridge.cluster import Cluster
@@ -17,7 +18,7 @@ from bridge.production.judge import FailOn
 from bridge.testing.backlog import Backlog
 from bridge.testing.checkpoints import Checkpoints
 from bridge.testing.checks import Trial, parse_fail_on
-from bridge.testing.fault_drills import drill
+from bridge.testing.fault_drills import FAULT_TIMEOUT, drill
 from bridge.testing.key_operations import KeyOperations
 from bridge.testing.run_report import build_report, report_lines
 
@@ -55,7 +56,9 @@ class HsmRequests:
                 report = build_report(self.observations())
                 return {"text": "\n".join(report_lines(report))}
             case ["drill", name]:
-                return self._drill(name.lower().replace("_", "-"))
+                return self._drill(name, FAULT_TIMEOUT)
+            case ["drill", name, seconds]:
+                return self._drill(name, float(seconds))
             case ["check", fail_on, test]:
                 return self._check(parse_fail_on(fail_on), test)
             case ["accept", *reasons]:
@@ -90,10 +93,14 @@ class HsmRequests:
         self._operations = KeyOperations(self.home)
         return observations
 
-    def _drill(self, name: str) -> Answer:
+    def _drill(self, name: str, patience: float) -> Answer:
+        if not patience > 0:
+            raise ValueError(f"The patience of a drill is more than 0 seconds, not {patience:g}.")
+
+        name = name.lower().replace("_", "-")
         try:
             with closing(Cluster(self.home)) as cluster:
-                outcome = drill(cluster, name, self._call_program)
+                outcome = drill(cluster, name, self._call_program, min(patience, TIMEOUT_MAX))
         except DrillStopped:
             return {}
         return vars(outcome) | {"errors": list(map(str, outcome.errors)), "sentence": str(outcome)}

@@ -31,7 +31,7 @@ AnySession = Session | RemoteSession
 
 
 # Only the daemon calls these, for itself, for C programs or for Java.
-NOT_FOR_CLIENTS = {"admit", "check_use", "record_end", "enter", "make_iv", "token", "user_name"}
+NOT_FOR_CLIENTS = {"admit", "check_use", "record_end", "enter", "is_restarting", "make_iv", "token", "user_name"}
 
 
 def public_members(kind: type) -> dict[str, Any]:

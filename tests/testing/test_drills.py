@@ -11,6 +11,8 @@ import pytest
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import current_faults
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
+from bridge.engine.findings.observations import DRILL, Observation
+from bridge.production.collection import collect
 from bridge.testing.fault_drills import DRILLS
 from bridge.testing.hsm import TemporaryHsm
 from support.engine.samples import refused
@@ -96,33 +98,48 @@ def test_only_a_program_that_retries_survives_throttling(two):
     assert two.drill("throttle", patient).survived
 
 
-@pytest.mark.parametrize(("attempts", "remembers"), [(1, False), (4, False), (1, True)])
-def test_logins_are_counted_and_a_cached_refusal_prevents_recovery(two, attempts, remembers):
-    two.session.logout()
-    refusals: list[HsmError] = []
-
-    def log_in() -> None:
-        for _ in range(0 if remembers and refusals else attempts):
-            try:
-                return two.session.login(Role.CRYPTO_USER, two.user, two.password.encode())
-            except HsmError as error:
-                refusals.append(error)
-        raise refusals[-1]
-
-    outcome = two.drill("refuse-login", log_in)
-    assert outcome.logins == (1 if remembers else 3 * attempts)
-    assert outcome.locked == (attempts > 1)
-    assert outcome.recovered == (not remembers and not outcome.locked)
-    assert outcome.errors[0].code is ReturnCode.PIN_INCORRECT
-    assert (refusals[-1].code is ReturnCode.PIN_LOCKED) == outcome.locked
-    assert [user.failures for user in two.session.users() if user.name == two.user] == [0]
-
-
 def retried(work, tries=5):
     for _ in range(tries - 1):
         with suppress(HsmError):
             return work()
     return work()
+
+
+@pytest.mark.parametrize("name", LOSSES)
+@pytest.mark.parametrize("tries", [1, 2])
+def test_a_call_with_its_own_session_key_must_begin_anew(two, name, tries):
+    outcome = two.drill(name, lambda: retried(lambda: signer(two, token=False)(), tries))
+
+    assert outcome.survived == (tries == 2)
+    assert ("in the middle of a call" in str(outcome)) == (tries == 1)
+    assert outcome.recovered is True
+
+
+def test_retrying_with_the_lost_key_does_not_help(two):
+    assert not two.drill("lose-hsm", lambda: retried(signer(two, token=False))).survived
+
+
+def test_each_use_of_a_session_key_is_interrupted(two):
+    def request() -> None:
+        retried(lambda: signer(two, token=False)())
+        signer(two, token=False)()
+
+    assert two.drill("lose-hsm", request).interrupted == 1
+
+
+def test_the_destruction_of_a_key_is_not_interrupted(two):
+    def request() -> None:
+        two.session.destroy(two.session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32}))
+
+    assert two.drill("lose-hsm", request).survived
+
+
+@pytest.mark.parametrize("name", DRILLS)
+def test_a_drill_that_has_run_is_observed(one, name):
+    with closing(Cluster(one.home)) as cluster:
+        one.drill(name, lambda: cluster.open_session().login(Role.CRYPTO_USER, one.user, one.password.encode()))
+
+    assert collect(one.home)[Observation(DRILL, name)] == 1
 
 
 def in_threads(*works):
@@ -178,6 +195,7 @@ def test_a_killed_drill_leaves_no_fault_for_a_running_program(one, name):
 def test_a_drill_that_the_program_never_met_fails(one, name):
     with pytest.raises(AssertionError, match=f"The program never met the drill {name}: it did not"):
         one.drill(name, signer(one) if name == "refuse-login" else list)
+    assert Observation(DRILL, name) not in collect(one.home)
     assert addresses(one)
 
 

@@ -66,6 +66,8 @@ def test_a_check_without_findings_has_an_empty_answer(client):
     ("request_words", "error"),
     [
         ("restore", "There is no checkpoint to restore"),
+        ("drill refuse-login 0", "The patience of a drill is more than 0 seconds, not 0."),
+        ("drill refuse-login nan", "The patience of a drill is more than 0 seconds, not nan."),
         ("check always test", "A check fails on may-fail, fails, never; not on 'always'."),
         ("accept ecdsa-p1336=Soon", "Did you mean ecdsa-p1363?"),
         ("accept ecdsa-p1363", "or expected without a reason"),

@@ -51,7 +51,8 @@ def temporary(aws: bool, **values: Any) -> None:
     Requests:
       NAME            remove the HSM
       NAME OPTIONS    inject faults, with the options of `hsmbridge fault`
-      NAME drill KIND while the answer is {"call": true}, call the program,
+      NAME drill KIND [SECONDS]
+                      while the answer is {"call": true}, call the program,
                       and send "returned", "threw MESSAGE" or "stop"
       NAME reset      make it as it was when it was new
       NAME save       add a checkpoint; `NAME restore` returns to the last

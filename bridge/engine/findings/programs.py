@@ -81,6 +81,11 @@ class Program(Locking):
         self.is_watched |= self.session_keys.has_many() or self.repetitions.is_counting
         self._lock.release()
 
+    def forget_requests(self) -> None:
+        """Count no earlier request as repeated: a drill makes the program begin anew. This takes the lock itself."""
+        with self:
+            self.repeats = Repeats(self.observations)
+
     def used(self, operation: str, key: int, data: bytes) -> None:
         """Note that the calling thread has signed, verified, encrypted or decrypted. This takes the lock itself."""
         if self.repetitions.is_counting:

@@ -28,6 +28,11 @@ class Login(Part):
         return self._context.session.user is not None
 
     @property
+    def is_restarting(self) -> bool:
+        """Whether a drill has restarted the program, whose next login then replaces the present one."""
+        return self._context.session.is_restarting
+
+    @property
     def user_name(self) -> str:
         """The name of the user who is logged in, or empty."""
         user = self._context.session.user
@@ -80,7 +85,7 @@ class Login(Part):
             self._context.require_open()
             self._hsm.refresh()
             self._context.require_certificate()
-            if session.user is not None:
+            if session.user is not None and not session.is_restarting:
                 raise already_logged_in(session.user)
 
             digest = session.challenge(None)

@@ -2,6 +2,7 @@
 
 Session keys live in the memory of the processes that use a cluster. So the process that makes the checkpoints stores
 their stack in each HSM, and the others follow it when they next read the HSM, which they do before each operation.
+The drill ``restart`` reaches them in the same way.
 """
 
 from __future__ import annotations
@@ -27,10 +28,14 @@ class Level(NamedTuple):
 
 @dataclass(frozen=True)
 class CheckpointStack:
-    """The checkpoints, the oldest first. ``revision`` grows with each change. An HSM outside of tests has none."""
+    """The checkpoints, the oldest first. ``revision`` grows with each change. An HSM outside of tests has none.
+
+    ``restart`` is the revision at which a drill last restarted the programs. Until the next one, they may log in again.
+    """
 
     revision: int = 0
     levels: tuple[Level, ...] = ()
+    restart: int = 0
 
 
 class SessionCheckpoints(Locking):
@@ -77,7 +82,17 @@ class SessionCheckpoints(Locking):
                 self._saved.append(_Saved({session: session.save_keys() for session in self._sessions}))
                 if level.resets:
                     self._return_to(self._saved[0])
+
+            self._follow_restart(stack)
             self._stack = stack
+
+    def _follow_restart(self, stack: CheckpointStack) -> None:
+        # The logins stay, because the test shares them, and a static initializer cannot run again.
+        for session in self._sessions:
+            session.is_restarting = stack.restart == stack.revision
+            if stack.restart > self._stack.revision:
+                session.restore_keys(SavedKeys({}, {}))
+                session.program.forget_requests()
 
     def _return_to(self, saved: _Saved) -> None:
         for session in self._sessions:

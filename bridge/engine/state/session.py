@@ -52,6 +52,7 @@ class SessionState(Locking):
         version: changes with the login and the session keys, and never repeats.
         before_login: the findings from before the login.
         program: the process that the session belongs to.
+        is_restarting: whether a drill has restarted the program since the login, so that it may log in once more.
     """
 
     def __init__(self, presence: Presence) -> None:
@@ -61,6 +62,7 @@ class SessionState(Locking):
         self.version = 0
         self.before_login = PendingCounts()
         self.program = Program(NO_COUNTS)
+        self.is_restarting = False
 
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}
@@ -74,7 +76,7 @@ class SessionState(Locking):
         self._exclusive = threading.Lock()
 
     def log_in(self, user: Actor) -> None:
-        """Set the user.
+        """Set the user. After a restart, the same user keeps the session keys that were made since.
 
         Raises:
             HsmError: ``SESSION_CLOSED`` after :meth:`close`, ``USER_ALREADY_LOGGED_IN`` if there is a login.
@@ -82,11 +84,15 @@ class SessionState(Locking):
         with self._lock:
             if self.closed:
                 raise session_closed()
-            if self.user is not None:
+            if self.user is not None and not self.is_restarting:
                 raise already_logged_in(self.user)
 
-            self._presence.enter(user)
+            if self.user is not None and (self.user.role, self.user.name) != (user.role, user.name):
+                self._end_login(self.user)
+            if self.user is None:
+                self._presence.enter(user)
             self.user = user
+            self.is_restarting = False
             self._bump_version()
 
     def log_out(self) -> None:

@@ -191,7 +191,8 @@ def decode_membership(readable: bytes) -> Membership:
 def decode_checkpoints(readable: bytes) -> CheckpointStack:
     """Decode the checkpoints of a test's cluster."""
     content = json.loads(readable)
-    return CheckpointStack(content["revision"], tuple(Level(*level) for level in content["levels"]))
+    levels = tuple(Level(*level) for level in content["levels"])
+    return CheckpointStack(content["revision"], levels, content.get("restart", 0))
 
 
 def encode_user(user: User) -> bytes:

@@ -16,7 +16,8 @@ from aws.kms.key_store import PASSWORD, set_password
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.first_state import FirstState
 from bridge.aws.iam.identities import FIRST_REGION
-from bridge.engine import HsmError
+from bridge.engine import Attribute, HsmError, MechanismType
+from bridge.engine.findings.observations import DRILL, Observation
 from bridge.production.collection import collect
 from bridge.store.disk.layout import CUSTOMER_CA, IDENTITY
 from support.aws.container import Container
@@ -176,6 +177,18 @@ def test_drill_replaces_the_hsms_and_reset_brings_them_back(control):
     control.reset()
 
     assert control.clusters() == clusters
+
+
+def test_restart_ends_the_session_keys_and_reaches_the_report(control):
+    with session_in(control.home, "alice") as session:
+        key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
+        answer = control.request("drill RESTART 10")
+        while "call" in answer:
+            assert key not in session.find({})
+            answer = control.send("returned")
+
+    assert answer["succeeded"] == 3
+    assert collect(control.home)[Observation(DRILL, "restart")] == 1
 
 
 def test_drill_reports_the_exception_of_its_program(control):

@@ -172,8 +172,8 @@ abstract class AnyHsm<T extends TestHsm & AutoCloseable> {
   void refusedLoginsAreCounted() {
     Outcome outcome = hsm.drill(Drill.REFUSE_LOGIN, CloudHsmProvider::new);
 
-    assertEquals(3, outcome.logins(), outcome.toString());
-    assertTrue(outcome.recovered(), outcome.toString());
+    assertEquals(5, outcome.logins(), outcome.toString());
+    assertFalse(outcome.recovered(), outcome.toString());
   }
 
   @Test

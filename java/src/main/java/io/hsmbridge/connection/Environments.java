@@ -3,6 +3,7 @@ package io.hsmbridge.connection;
 import io.hsmbridge.environment.Environment;
 import io.hsmbridge.environment.OrdinaryEnvironment;
 import io.hsmbridge.run.PytestEnvironment;
+import io.hsmbridge.run.RestartEnvironment;
 import io.hsmbridge.run.TestEnvironment;
 
 /** Chooses the {@link Environment}. No other class of the provider knows the test fixtures. */
@@ -22,6 +23,11 @@ public final class Environments {
 
   /** Returns the environment that was chosen last. This is quick. */
   public static Environment current() {
+    return RestartEnvironment.orElse(usual());
+  }
+
+  /** Returns the same without asking for a drill's restart, for the path of each signature. */
+  public static Environment usual() {
     return PytestEnvironment.ifActive().or(TestEnvironment::ifFound).orElse(ORDINARY);
   }
 }

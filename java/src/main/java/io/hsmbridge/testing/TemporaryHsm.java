@@ -7,6 +7,7 @@ import io.hsmbridge.run.RunChecks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.Provider;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
@@ -182,6 +183,18 @@ public final class TemporaryHsm implements TestHsm, AutoCloseable {
   @Override
   public Outcome drill(Drill drill, Drill.Program program) {
     return hsm.control().drill(drill, program::call, Outcome::new);
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * @throws AssertionError if the program never met the fault, or failed before it
+   * @throws IllegalArgumentException unless the patience is positive
+   * @throws IllegalStateException if the HSM's hsmbridge is too old for a patience
+   */
+  @Override
+  public Outcome drill(Drill drill, Drill.Program program, Duration patience) {
+    return hsm.control().drill(drill, program::call, patience, Outcome::new);
   }
 
   /**

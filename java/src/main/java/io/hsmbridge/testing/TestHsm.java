@@ -4,6 +4,7 @@ import io.hsmbridge.fixture.Fixtures;
 import io.hsmbridge.run.LocalHsm;
 import java.nio.file.Path;
 import java.security.Provider;
+import java.time.Duration;
 import java.util.Map;
 
 /**
@@ -142,6 +143,22 @@ public interface TestHsm {
    * @throws AssertionError if the program never met the fault, or failed before it
    */
   Outcome drill(Drill drill, Drill.Program program);
+
+  /**
+   * Runs a drill with another patience than 30 seconds.
+   *
+   * @param drill the fault
+   * @param program as for {@link #drill(Drill, Drill.Program)}
+   * @param patience the fault ends when one call has run so long. {@link Drill#REFUSE_LOGIN} also
+   *     waits so long for the program to work again, after it has refused logins until the program
+   *     paused for a tenth of that time.
+   * @return how the program did
+   * @throws AssertionError if the program never met the fault, or failed before it
+   * @throws IllegalArgumentException unless the patience is positive
+   */
+  default Outcome drill(Drill drill, Drill.Program program, Duration patience) {
+    throw new UnsupportedOperationException(getClass().getName() + " takes no patience.");
+  }
 
   /**
    * Returns what the HSM has done with the keys of a label, since the test began or the HSM was

@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.Provider;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -491,6 +492,18 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> imp
   @Override
   public Outcome drill(Drill drill, Drill.Program program) {
     return requests().drill(drill, program::call, Outcome::new);
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * @throws AssertionError if the program never met the fault, or failed before it
+   * @throws IllegalArgumentException unless the patience is positive
+   * @throws IllegalStateException if the HSM's hsmbridge is too old for a patience
+   */
+  @Override
+  public Outcome drill(Drill drill, Drill.Program program, Duration patience) {
+    return requests().drill(drill, program::call, patience, Outcome::new);
   }
 
   private synchronized HsmControl requests() {

@@ -187,7 +187,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     if (whenAskedForName != null) {
       whenAskedForName.run();
     }
-    return Environments.current().nameOf(this, super.getName());
+    return Environments.usual().nameOf(this, super.getName());
   }
 
   @Override
