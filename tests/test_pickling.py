@@ -12,6 +12,7 @@ from bridge.aws.kms.xks_client import _UNREACHABLE
 from bridge.engine import ReturnCode
 
 SAMPLES = {
+    "Context | None": None,
     "ReturnCode": ReturnCode.PIN_INCORRECT,
     "str": "a text",
     "str | None": "another text",
@@ -39,8 +40,9 @@ def test_exceptions_survive_pickling_and_copying():
     assert {"HsmError", "NotActivated", "NoJdk", "InvalidInput"} <= {kind.__name__ for kind in kinds}
     for kind in kinds:
         annotations = inspect.get_annotations(kind.__init__) if inspect.isfunction(kind.__init__) else {"text": "str"}
+        keywords = getattr(kind.__init__, "__kwdefaults__", None) or {}
         error = kind(
-            *(SAMPLES[annotation] for name, annotation in annotations.items() if name not in ("return", "finding"))
+            *(SAMPLES[annotation] for name, annotation in annotations.items() if name not in ("return", *keywords))
         )
         error.add_note("a note")
         for again in pickle.loads(pickle.dumps(error)), copy.copy(error):  # noqa: S301 - our own bytes

@@ -45,7 +45,7 @@ class Target(Route):
         rules: dict[str, bool | str] = {"component": self.component.name, **dict.fromkeys(self.switches, True)}
 
         try:
-            return open_session(link, min_hsms=self.min_hsms, rules=rules, system=system_name())
+            return open_session(link, min_hsms=self.min_hsms, rules=rules, system=system_name(), failures="client")
         except HsmError as error:
             if isinstance(error.__context__, OSError):
                 raise self.hello_error(server, error.__context__) from None

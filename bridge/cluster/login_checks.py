@@ -7,6 +7,8 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
+from bridge.engine.errors import NO_FINDING
+from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.model.passwords import password_is_right
 from bridge.engine.model.users import FIRST_ADMIN
 from bridge.quoting import for_shell
@@ -46,7 +48,7 @@ def login_error(error: HsmError, home: Path, hsms: Sequence[Hsm], is_owner: bool
     hint = ""
     if is_owner and SHELL.script(home / LOGIN).is_file():
         hint = f"; `{SHELL.read_script(home / LOGIN)}` sets the login that was kept there"
-    return HsmError(error.code, f"{error.message}{WHICH_HSM}{home}{hint}.")
+    return restated(error, message=f"{error.message}{WHICH_HSM}{home}{hint}.")
 
 
 def require_initialized(home: Path) -> None:
@@ -81,6 +83,7 @@ def require_same_password(hsms: Sequence[Hsm], role: Role, name: str, password: 
                 ReturnCode.ARGUMENTS_BAD,
                 f"HSM {hsm.membership.identifier} has the {role} {name!r} with another password, "
                 "and others miss this user: give that password, or delete the user first.",
+                finding=NO_FINDING,
             )
 
 

@@ -100,8 +100,14 @@ def encode_success(number: int, result: object) -> bytes:
     return _LENGTH.pack(len(body)) + body
 
 
-def encode_refusal(number: int, code: ReturnCode, message: str) -> bytes:
-    """Return the frame of an error; the number is 0 if it belongs to no request."""
+def encode_refusal(number: int, code: ReturnCode, message: str, finding: str = "") -> bytes:
+    """Return the frame of an error; the number is 0 if it belongs to no request.
+
+    Give a ``finding`` only to a client that has asked for it: released ones expect the message alone.
+    """
+    text = message[:_MAX_MESSAGE]
+    content = (text, finding) if finding else text
+
     # Use a small buffer, because the error may be a lack of memory.
     packer = msgpack.Packer(buf_size=1024, unicode_errors="replace")
-    return encode_frame(packer.pack((number, int(code), message[:_MAX_MESSAGE])))
+    return encode_frame(packer.pack((number, int(code), content)))

@@ -9,11 +9,14 @@ from types import NoneType
 from typing import Any, NamedTuple
 
 from bridge import __version__
+from bridge.contract.failed_calls import record_if_finding
 from bridge.contract.operation_table import OPERATIONS, PARAMETER_INDEX, Codec, Operation, codec_of, operations_of
 from bridge.contract.protocol_frames import encode_refusal, encode_success
 from bridge.contract.value_encoding import InvalidValue, from_wire
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.callers import CALLER
+from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.findings.strict_mode import Strictness, strictness_of
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.model.quorum import Service, approval_of
@@ -182,11 +185,16 @@ METHODS: Mapping[str, Method] = {
 }
 
 
+def _record_finding(session: Any, _method: str, error: HsmError) -> None:
+    record_if_finding(session, error)
+
+
 class RequestContext(NamedTuple):
     """The session that requests go to, the home, the client's name for the log, and the methods on offer.
 
     ``reword`` makes the message of a refusal name the commands that this client has. With ``names_threads``, the
-    number of a request is that of the client's thread; otherwise all its threads count as one.
+    number of a request is that of the client's thread; otherwise all its threads count as one. ``record`` gets
+    the session, the method and the error of each refused request. With ``tells_findings``, answers name the finding.
     """
 
     session: Any
@@ -195,6 +203,8 @@ class RequestContext(NamedTuple):
     methods: Mapping[str, Method] = METHODS
     reword: Callable[[str], str] = str
     names_threads: bool = False
+    record: Callable[[Any, str, HsmError], None] = _record_finding
+    tells_findings: bool = False
 
 
 class Interface(NamedTuple):
@@ -204,12 +214,14 @@ class Interface(NamedTuple):
         begin: creates the object that executes the requests, from the context and the options of ``hello``.
         rules: returns the rules of a new session for those options.
         reword: :attr:`RequestContext.reword` for its clients outside a tree.
+        record: :attr:`RequestContext.record`; it gets the HSM's session.
     """
 
     methods: Mapping[str, Method]
     begin: Callable[[RequestContext, Mapping[str, object]], Any]
     rules: Callable[[Mapping[str, object]], Mapping[str, object]] = lambda _options: {}
     reword: Callable[[str], str] = str
+    record: Callable[[Any, str, HsmError], None] = _record_finding
 
 
 def interface_of(cls: Callable[[RequestContext, Mapping[str, object]], Any]) -> Interface:
@@ -237,8 +249,19 @@ def execute(number: int, name: str, context: RequestContext, arguments: tuple[ob
             result = call(context, *arguments)
         return encode_success(number, result), False
     except Exception as error:
-        code, message = refusal(name, error)
-        return encode_refusal(number, code, context.reword(message)), True
+        return _refuse(number, name, context, error), True
+
+
+def _refuse(number: int, name: str, context: RequestContext, error: Exception) -> bytes:
+    """Record what nobody has recorded about a failed request, and return its response."""
+    finding = NO_FINDING
+    if isinstance(error, HsmError):
+        context.record(context.session, name, error)
+        if context.tells_findings:
+            finding = finding_of(error)
+
+    code, message = refusal(name, error)
+    return encode_refusal(number, code, context.reword(message), finding)
 
 
 def refusal(name: str, error: Exception) -> tuple[ReturnCode, str]:

@@ -8,7 +8,7 @@ from bridge.quoting import message_line
 from bridge.typing_override import override
 
 NO_FINDING = ""
-"""For an error that a software provider has too, or that is recorded already."""
+"""The decision that no rule of CloudHSM causes an error: any provider has it too, or it is hsmbridge's own."""
 
 
 class ReturnCode(IntEnum):
@@ -98,11 +98,23 @@ class HsmError(Picklable):
 
     Attributes:
         finding: the rule of CloudHSM that the report names for it, or :data:`NO_FINDING`. With None, the code decides;
-            see :mod:`bridge.engine.findings.rules.refusals`.
+            :mod:`bridge.engine.findings.rules.refusals` lists the codes that cannot.
+        detail: of the finding, such as an algorithm; with None, the report shows the code.
+        is_recorded: whether the report has it already, so that no door records it again.
     """
 
-    def __init__(self, code: ReturnCode, message: str, *, finding: str | None = None) -> None:
+    def __init__(
+        self,
+        code: ReturnCode,
+        message: str,
+        *,
+        finding: str | None = None,
+        detail: str | None = None,
+        is_recorded: bool = False,
+    ) -> None:
         self.code = code
         self.finding = finding
+        self.detail = detail
+        self.is_recorded = is_recorded
         self.message = message_line(message)
         super().__init__(self.message)

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-from bridge.engine import Attribute, HsmError, ReturnCode, Role
+from bridge.contract.failed_calls import record_if_finding
+from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.programs import Request
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
 from bridge.engine.operations.marks import operation
 from bridge.pkcs11.attributes import long_bytes
-from bridge.pkcs11.constants import CK_UNAVAILABLE_INFORMATION, CkfToken, Cks, Cku
+from bridge.pkcs11.constants import CK_UNAVAILABLE_INFORMATION, CkfToken, Ckr, Cks, Cku
 from bridge.pkcs11.crypto_operations import Operations
 from bridge.pkcs11.mechanisms import find_mechanism
 from bridge.pkcs11.objects import ObjectCalls
@@ -26,6 +28,9 @@ _MODEL = "LS2"
 _HARDWARE = (5, 4)
 _FIRMWARE = (10, 23)
 _NO_TIME = b" " * 16
+
+_CODE_NAMES = {int(code): f"CKR_{code.name}" for code in (*ReturnCode, *Ckr)}
+_MAX_FUNCTION = 24  # characters; Cryptoki has no longer name
 
 _OPTIONAL_FUNCTIONS = frozenset(
     {
@@ -82,7 +87,7 @@ class Application(ObjectCalls, Operations):
     @operation(quick=True)
     def mechanism(self, _session: int, number: int) -> list[int]:
         """Return the key sizes and the flags of a mechanism."""
-        row = find_mechanism(self._mechanisms, number)
+        row = find_mechanism(self._mechanisms, number, NO_FINDING)  # the program only asks
         return [*row.sizes, row.flags]
 
     def callback(self, _session: int) -> None:
@@ -93,6 +98,11 @@ class Application(ObjectCalls, Operations):
         """Record a call that the module has refused by itself."""
         if detail not in _OPTIONAL_FUNCTIONS:
             self._session.record_refusal(name, detail, "", None)
+
+    @operation(quick=True)
+    def failed(self, _session: int, function: str, code: int) -> None:
+        """Record a call that has failed without a finding, in the module or here."""
+        self._session.record_failure(function[:_MAX_FUNCTION], _CODE_NAMES.get(code, hex(code)), self._program_name)
 
     def login(self, session: int, user_type: int, pin: bytes) -> None:
         """Log a crypto user in, whose PIN is ``user:password``.
@@ -106,10 +116,14 @@ class Application(ObjectCalls, Operations):
         """
         if user_type == Cku.SO and self._session.logged_in:
             raise HsmError(ReturnCode.USER_ANOTHER_ALREADY_LOGGED_IN, "A crypto user is logged in already.")
-        if user_type == Cku.SO:
-            self._session.record_refusal("not-permitted", "CKU_SO", "", None)
         if user_type != Cku.USER:
-            raise HsmError(ReturnCode.USER_TYPE_INVALID, "Crypto users log in here, with CKU_USER.")
+            finding = "not-permitted" if user_type == Cku.SO else NO_FINDING
+            raise HsmError(
+                ReturnCode.USER_TYPE_INVALID,
+                "Crypto users log in here, with CKU_USER.",
+                finding=finding,
+                detail="CKU_SO",
+            )
 
         name, colon, password = pin.partition(b":")
         try:
@@ -163,3 +177,11 @@ class Application(ObjectCalls, Operations):
                     self._note(Request.ABANDONED_KEY, key, "C_CloseSession")
                     self._session.destroy(key)
             self._keys.forget(key)
+
+
+def record_error(session: Session, _method: str, error: HsmError) -> None:
+    """Record the finding of a refused request. The module reports other failures, because it knows the function."""
+    record_if_finding(session, error)
+    if error.code is ReturnCode.DEVICE_REMOVED:  # the module ends its connection on this answer
+        with suppress(HsmError):  # the home itself may be gone
+            session.record_failure("PKCS#11", _CODE_NAMES[error.code], "")

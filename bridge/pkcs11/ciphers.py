@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
+from bridge.contract.failed_calls import record_if_finding
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.findings.fallbacks import Work, fingerprint
 from bridge.engine.keys.attributes import Attributes, number
@@ -130,12 +131,14 @@ class Ciphering:
 
         work = Work("encrypt" if self.encrypts else "decrypt", self._key, fingerprint(data))
         if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
-            self._session.record_refusal("too-much-data", self._range_code.name, "", work)
-            raise HsmError(
+            error = HsmError(
                 self._range_code,
                 f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: "
                 "split them, and encrypt each piece with an IV of its own.",
+                finding="too-much-data",
             )
+            record_if_finding(self._session, error, work)
+            raise error
 
         if self._mechanism in _WITH_PUBLISHED_LIMIT:
             why = f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: send them in parts."

@@ -162,6 +162,16 @@ class Ckm(IntEnum):
     CLOUDHSM_AES_KEY_WRAP_ZERO_PAD = 0x8000_216F
 
 
+class Ckr(IntEnum):
+    """The failures that only the native module has."""
+
+    HOST_MEMORY = 0x02
+    SLOT_ID_INVALID = 0x03
+    CANT_LOCK = 0x0A
+    FUNCTION_NOT_PARALLEL = 0x51
+    SESSION_PARALLEL_NOT_SUPPORTED = 0xB4
+
+
 class Cks(IntEnum):
     """The states of a session."""
 

@@ -12,6 +12,7 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.fallbacks import GET_INSTANCE, Work
 from bridge.engine.findings.programs import Request
 from bridge.engine.model.profiles import Mode
@@ -116,10 +117,8 @@ class Operations(Calls):
         try:
             with map_codes(_DATA_CODES):
                 yield operations[name]
-        except HsmError as error:
+        except HsmError:
             del operations[name]
-            if error.finding:
-                self._session.record_refusal(error.finding, error.code.name, "", None)
             raise
 
     def _begin_parts(self, session: int, name: str) -> None:
@@ -294,4 +293,6 @@ class Operations(Calls):
 
 
 def _single_part_error() -> HsmError:
-    return HsmError(ReturnCode.FUNCTION_NOT_SUPPORTED, "The mechanism does not support data in parts.")
+    return HsmError(
+        ReturnCode.FUNCTION_NOT_SUPPORTED, "The mechanism does not support data in parts.", finding=NO_FINDING
+    )

@@ -56,7 +56,9 @@ def _key_class(template: Mapping[int, object]) -> int:
             return number
         if number:
             code = ReturnCode.ATTRIBUTE_VALUE_INVALID
-    raise HsmError(code, "An object to create needs CLASS: a public, a private or a secret key.")
+    raise HsmError(
+        code, "An object to create needs CLASS: a public, a private or a secret key.", finding="refused-attribute"
+    )
 
 
 def _get_bytes(template: Mapping[int, object], number: int) -> bytes:

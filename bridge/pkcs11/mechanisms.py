@@ -90,7 +90,7 @@ class Row(NamedTuple):
         if self.parse is not None:
             return self.parse(sent, key)
         if sent is not None:
-            raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, "The mechanism takes no parameter.")
+            raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, "The mechanism takes no parameter.", finding=NO_FINDING)
         return None
 
 
@@ -235,12 +235,17 @@ ONLY_STANDARD: Mapping[int, Refusal] = {
 }
 
 
-def find_mechanism(mechanisms: Mapping[int, Row], number: int) -> Row:
+def find_mechanism(mechanisms: Mapping[int, Row], number: int, finding: str) -> Row:
     """Return a mechanism by its ``CKM_`` number.
 
     Raises:
-        HsmError: ``MECHANISM_INVALID`` if the table lacks it.
+        HsmError: ``MECHANISM_INVALID`` with this finding, if the table lacks it.
     """
     if (row := mechanisms.get(number)) is None:
-        raise HsmError(ReturnCode.MECHANISM_INVALID, f"The module has no mechanism 0x{number:x}.", finding=NO_FINDING)
+        raise HsmError(
+            ReturnCode.MECHANISM_INVALID,
+            f"The module has no mechanism 0x{number:x}.",
+            finding=finding,
+            detail=f"mechanism 0x{number:x}",
+        )
     return row

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, limits
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import Attributes, number
 from bridge.engine.keys.material import encode
 from bridge.engine.mechanisms.parameter_hashes import hash_of
@@ -50,7 +51,7 @@ def iv_of_length(length: int) -> Parser:
 
     def parse(sent: Any, _key: Attributes) -> Parameter:
         if not isinstance(sent, bytes) or len(sent) != length:
-            raise _invalid_parameter(f"an IV of {length} bytes")
+            raise _invalid_parameter(f"an IV of {length} bytes", NO_FINDING)
         return Iv(sent)
 
     return parse
@@ -59,11 +60,11 @@ def iv_of_length(length: int) -> Parser:
 def counter(sent: Any, _key: Attributes) -> Parameter:
     """Parse ``CK_AES_CTR_PARAMS``."""
     if not isinstance(sent, bytes) or len(sent) != LONG_BYTES + _AES_BLOCK_BYTES:
-        raise _invalid_parameter("CK_AES_CTR_PARAMS")
+        raise _invalid_parameter("CK_AES_CTR_PARAMS", NO_FINDING)
 
     counter_bits = parse_long(sent[:LONG_BYTES])
     if not 1 <= counter_bits <= 8 * _AES_BLOCK_BYTES:
-        raise _invalid_parameter("CK_AES_CTR_PARAMS")
+        raise _invalid_parameter("CK_AES_CTR_PARAMS", NO_FINDING)
     return Iv(sent[LONG_BYTES:])
 
 
@@ -80,12 +81,12 @@ def gcm(sent: Any, _key: Attributes) -> Parameter:
 def default_iv(sent: Any, _key: Attributes) -> None:
     """Accept no IV, or the default one of RFC 3394."""
     if sent not in (None, _KEY_WRAP_IV):
-        raise _invalid_parameter("the IV is 8 bytes 0xA6; give it or none")
+        raise _invalid_parameter("the IV is 8 bytes 0xA6; give it or none", "unsupported-algorithm")
 
 
 def _mgf(number: int) -> int:
     if number not in _MGF:
-        raise _invalid_parameter("mgf")
+        raise _invalid_parameter("mgf", "unsupported-algorithm")
     return _MGF[number]
 
 
@@ -100,7 +101,7 @@ def pss(required_hash: int | None = None) -> Parser:
         is_other_hash = required_hash is not None and digest != required_hash
         is_salt_too_long = isinstance(bits, int) and salt > bits // 8 - size - 2  # RFC 8017, section 9.1.1
         if is_other_hash or is_salt_too_long:
-            raise _invalid_parameter("hashAlg or sLen")
+            raise _invalid_parameter("hashAlg or sLen", NO_FINDING)
         return Pss(digest, _mgf(mgf), salt)
 
     return parse
@@ -137,12 +138,12 @@ def ecdh(sent: Any, key: Attributes) -> Parameter:
     kdf, shared, public = _fields(sent, 3)
     params = key.get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDH derives from EC private keys.")
+        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDH derives from EC private keys.", finding=NO_FINDING)
 
     try:
         info = encode(parse_point(params, public))
     except ValueError:
-        raise _invalid_parameter("pPublicData") from None
+        raise _invalid_parameter("pPublicData", NO_FINDING) from None
 
     # AWS's header has numbers of its own for the KDFs of X9.63.
     return Ecdh(kdf % VENDOR_DEFINED, shared, info)
@@ -155,7 +156,7 @@ def eddsa(sent: Any, _key: Attributes) -> Parameter:
 
     prehashed, context = _fields(sent, 2)
     if context:
-        raise _invalid_parameter("a context, which the HSM does not support")
+        raise _invalid_parameter("a context, which the HSM does not support", "unsupported-algorithm")
     return Eddsa(prehashed)
 
 
@@ -170,7 +171,7 @@ def counter_kdf(sent: Any, key: Attributes) -> Parameter:
     length_format = data.get(KdfData.DKM_FORMAT, b"")
     has_duplicates = len(data) < len(elements)
     if len(counter_format) != LONG_BYTES or len(length_format) != 2 * LONG_BYTES or has_duplicates:
-        raise _invalid_parameter("pDataParams")
+        raise _invalid_parameter("pDataParams", "unsupported-algorithm")
 
     counter_bits = parse_long(counter_format)
     length_method = parse_long(length_format[:LONG_BYTES])
@@ -194,7 +195,7 @@ def _ordered_counter_kdf(prf: int, elements: Any, size: int) -> Parameter:
             before_counter += _fixed_input(kind, value, size)
 
     if prf != M.AES_CMAC:
-        raise _invalid_parameter("prftype, which is AES-CMAC for data in their order")
+        raise _invalid_parameter("prftype, which is AES-CMAC for data in their order", "unsupported-algorithm")
     return CounterKdf(counter_bits, before_counter, after_counter)
 
 
@@ -207,14 +208,16 @@ def _fixed_input(kind: int, value: bytes, size: int) -> bytes:
     width = parse_long(value[LONG_BYTES:])
     if kind == KdfData.DKM_FORMAT and is_sum_of_keys and width in (8, 16, 32, 64) and size < 1 << width:
         return size.to_bytes(width // 8)
-    raise _invalid_parameter("pDataParams")
+    raise _invalid_parameter("pDataParams", "unsupported-algorithm")
 
 
 def _fields(sent: Any, count: int) -> tuple[Any, ...]:
     if not isinstance(sent, tuple) or len(sent) != count:
-        raise _invalid_parameter("missing")
+        raise _invalid_parameter("missing", NO_FINDING)
     return sent
 
 
-def _invalid_parameter(what: str) -> HsmError:
-    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is invalid: {what}.")
+def _invalid_parameter(what: str, finding: str) -> HsmError:
+    return HsmError(
+        ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is invalid: {what}.", finding=finding
+    )

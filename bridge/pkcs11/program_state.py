@@ -7,12 +7,13 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from bridge.contract.failed_calls import record_if_finding
 from bridge.contract.request_dispatch import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.errors import NO_FINDING
 from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.programs import Request
-from bridge.engine.findings.rules.refusals import finding_of
+from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.keys.attributes import Attributes
@@ -55,9 +56,7 @@ def map_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
 
 def with_mapped_code(error: HsmError, codes: Mapping[ReturnCode, ReturnCode]) -> HsmError:
     """Return a refusal with the code that PKCS#11 specifies."""
-    return HsmError(
-        codes.get(error.code) or _CODES_2_40.get(error.code, error.code), error.message, finding=finding_of(error)
-    )
+    return restated(error, code=codes.get(error.code) or _CODES_2_40.get(error.code))
 
 
 @dataclass
@@ -94,7 +93,11 @@ class Calls:
         behavior = _words(options, "behavior")
         configuration = _words(options, "configuration")
         if unknown := ", ".join(sorted(behavior - {"", "standard", "certificates", _AVAILABILITY})):
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"HSMBRIDGE_PKCS11 is `standard` or not set, not {unknown!r}.")
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD,
+                f"HSMBRIDGE_PKCS11 is `standard` or not set, not {unknown!r}.",
+                finding=NO_FINDING,
+            )
 
         self._wants_standard = "standard" in behavior
         self._standard = self._wants_standard and self._session.strictness is Strictness.OFF
@@ -126,8 +129,7 @@ class Calls:
         try:
             yield
         except HsmError as error:
-            if name := finding_of(error):
-                self._session.record_refusal(name, error.code.name, "", self._work)
+            record_if_finding(self._session, error, self._work)
             raise
         finally:
             self._work = None
@@ -151,10 +153,9 @@ class Calls:
             self._record_finding(name, detail, code)
             return
 
-        self._session.record_refusal(name, detail, "", self._work)
         if self._session.strictness is Strictness.OFF:
             message += " HSMBRIDGE_PKCS11=standard allows it."
-        raise HsmError(code, message, finding=NO_FINDING)
+        raise HsmError(code, message, finding=name, detail=detail)
 
     def _key_attributes(self, key: int, row: str = "foreign-handle") -> Attributes:
         """Return the attributes of a key that a call names, and record it if the library never gave out its handle.
@@ -176,7 +177,11 @@ class Calls:
     def _state(self, session: int) -> SessionState:
         if session not in self._states:
             if len(self._states) >= MAX_PKCS11_SESSIONS:
-                raise HsmError(ReturnCode.SESSION_COUNT, f"The limit is {MAX_PKCS11_SESSIONS} sessions: close some.")
+                raise HsmError(
+                    ReturnCode.SESSION_COUNT,
+                    f"The limit is {MAX_PKCS11_SESSIONS} sessions: close some.",
+                    finding="quota",
+                )
             self._states[session] = SessionState()
         return self._states[session]
 
@@ -207,13 +212,11 @@ class Calls:
                     name, advice = mechanisms.ONLY_STANDARD[number]
                     self._refuse_as_aws(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID, advice)
 
-                if number not in self._mechanisms:
-                    self._session.record_refusal("unsupported-algorithm", f"mechanism 0x{number:x}", "", self._work)
-                row = mechanisms.find_mechanism(self._mechanisms, number)
+                row = mechanisms.find_mechanism(self._mechanisms, number, "unsupported-algorithm")
                 if isinstance(parameter, tuple):
                     parameter = self._translate_parameter(row.engine, parameter)
                 return row, parameter
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, "A mechanism is its number and its parameter.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, "A mechanism is its number and its parameter.", finding=NO_FINDING)
 
     def _translate_parameter(self, engine: MechanismType | None, parameter: tuple[object, ...]) -> tuple[object, ...]:
         """Translate the vendor numbers in a mechanism's parameter into ours."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 from bridge import __version__
 from bridge.contract.operation_table import OPERATIONS, Operation
@@ -123,6 +123,7 @@ def connect(
     timeout: float = TIMEOUT,
     min_hsms: int | None = None,
     rules: Mapping[str, bool | str] | None = None,
+    failures: Literal["client", "daemon"] = "daemon",
 ) -> RemoteSession:
     """Open a session in a daemon, without a login.
 
@@ -135,6 +136,7 @@ def connect(
         timeout: seconds for connecting, and for each request with its response.
         min_hsms: see :class:`bridge.engine.SessionRules`.
         rules: further options of ``hello``, which the daemon must apply; ``$HSMBRIDGE_AS_AWS`` adds ``as_aws``.
+        failures: who records the calls that fail without a finding, for the report.
 
     Raises:
         HsmError: as :func:`bridge.server.endpoint.dial`, or if the daemon refuses ``hello``;
@@ -145,7 +147,7 @@ def connect(
     connection = dial(endpoint, ca, certificate, key, timeout)
     link = Link(connection, endpoint, timeout)
     try:
-        return open_session(link, cluster=cluster, min_hsms=min_hsms, rules=rules)
+        return open_session(link, cluster=cluster, min_hsms=min_hsms, rules=rules, failures=failures)
     except HsmError as error:
         is_dropped = error.code is ReturnCode.DEVICE_REMOVED and isinstance(error.__context__, OSError)
         if is_dropped and not has_client_identity(endpoint, certificate):
@@ -160,6 +162,7 @@ def open_session(
     min_hsms: int | None = None,
     rules: Mapping[str, bool | str] | None = None,
     system: str | None = None,
+    failures: Literal["client", "daemon"] = "daemon",
 ) -> RemoteSession:
     """Open a session over a new connection, or close that; :func:`connect` describes the other arguments.
 
@@ -174,6 +177,7 @@ def open_session(
         if as_aws is not Strictness.OFF:
             rules = {"as_aws": as_aws.value, **(rules or {})}
         options = {"numbers": "threads", "cluster": cluster, "min_hsms": min_hsms, "system": system, **(rules or {})}
+        options["failures"] = failures
         options["run_variables"] = run_variables() or None
         chosen_options = {name: value for name, value in options.items() if value is not None}
 

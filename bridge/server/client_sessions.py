@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any
 
 from bridge.cluster import Cluster, Clusters
+from bridge.contract.failed_calls import record_failed_call
 from bridge.contract.protocol_frames import MAX_FRAME, VERSION
 from bridge.contract.remedies import for_component
 from bridge.contract.request_dispatch import RULES, Interface, RequestContext, session_rules
@@ -128,6 +129,11 @@ class Sessions:
 
         names_threads = options.get("numbers") == "threads"
         served = RequestContext(session, str(cluster.home), client_name, reword=reword, names_threads=names_threads)
+        if options.get("failures") == "client":
+            served = served._replace(tells_findings=True)
+        elif options.get("failures") == "daemon":
+            served = served._replace(record=record_failed_call)
+
         entry = Entry(name, identity, cluster, state, served)
         self._add(entry, is_owner=door.is_owner)
         return entry
@@ -235,8 +241,12 @@ def _served_for(
 ) -> RequestContext:
     """Return a connection's view of its session: through its interface, and without the home for remote peers."""
     if interface is not None:
-        session = interface.begin(served, options)
-        served = served._replace(session=session, methods=interface.methods)
+        session = served.session
+        served = served._replace(
+            session=interface.begin(served, options),
+            methods=interface.methods,
+            record=lambda _calls, method, error: interface.record(session, method, error),
+        )
     if door_of(identity).reveals_home:
         return served
     return served._replace(home="")

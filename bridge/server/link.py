@@ -17,7 +17,7 @@ from bridge.contract.protocol_frames import (
     length_of,
     unpack,
 )
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.callers import CALLER
 from bridge.server.endpoint import UNIX, failure_reason
 
@@ -105,6 +105,7 @@ class Link:
             raise HsmError(
                 ReturnCode.DATA_LEN_RANGE,
                 f"A request has at most {limit} bytes{when}, and this one has {len(body)}: send it in pieces.",
+                finding="too-much-data" if self.logged_in else NO_FINDING,
             )
         return encode_frame(body)
 
@@ -131,10 +132,18 @@ class Link:
 
 
 def _refusal(code: int, content: object) -> HsmError:
-    message = content if isinstance(content, str) else ""
+    message = ""
+    finding = NO_FINDING
+    match content:
+        case str():
+            message = content
+        case (str(text), str(name)):
+            message = text
+            finding = name
+
     if code not in set(ReturnCode):  # a daemon of a later release may have more codes
-        return HsmError(ReturnCode.GENERAL_ERROR, message)
-    return HsmError(ReturnCode(code), message)
+        code = ReturnCode.GENERAL_ERROR
+    return HsmError(ReturnCode(code), message, finding=finding, is_recorded=bool(finding))
 
 
 def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int, int, object]:

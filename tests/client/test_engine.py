@@ -14,9 +14,11 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_pem_public_key
 
+from bridge.store.home.stored_counts import clear_uses
 from support.client_trees import PIN, Ran, Tree
 from support.needs import needs
 from support.ports import free_port
+from support.recorded import errors_in
 from support.waiting import until
 
 _KINDS = {
@@ -105,11 +107,14 @@ def test_rsa_signs_with_pss_and_decrypts_but_not_with_oaep(tree):
     assert "does not decrypt with OAEP" in refusal(tree, f"{decrypt} -pkeyopt rsa_padding_mode:oaep")
 
 
-def test_it_refuses_what_the_engine_of_aws_refuses(tree):
+def test_it_refuses_what_the_engine_of_aws_refuses(tree, cluster):
+    home = cluster.home / "clusters" / cluster.identifier
+    clear_uses(home)
     make_key(tree, "secp521r1")
     assert "P-256, P-384 and secp256k1 only" in refusal(tree, _SIGN.replace("sha384", "sha512"))
     assert "does no ECDH" in refusal(tree, "pkeyutl -engine cloudhsm -derive -inkey key.pem -peerkey public.pem")
     assert "no load function" in refusal(tree, "dgst -engine cloudhsm -keyform engine -sign priv data")
+    assert errors_in(home) == {"unsupported-key": 1, "unsupported-algorithm": 1}
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,7 @@ import os
 import shlex
 import subprocess
 import sys
+from collections.abc import Iterator
 from contextlib import closing
 from functools import partial
 from pathlib import Path
@@ -11,8 +12,10 @@ from pathlib import Path
 import pytest
 
 from bridge.engine import Role
+from bridge.engine.findings.observations import FAILED
 from bridge.jvm import find_jdk
 from bridge.store import open_home
+from bridge.store.home.stored_counts import clear_uses, read_uses
 from pkcs11 import debian13
 from support.cli import command
 from support.docs.pages import block
@@ -33,6 +36,14 @@ def _key(module: Module) -> None:
     """A key pair for all tools."""
     with closing(open_home(module.daemon.home)) as hsm:
         new_pair(log_in(hsm, "alice"), TOKEN=True, LABEL="tools", ID=b"\7")
+
+
+@pytest.fixture(autouse=True)
+def _no_failures(module: Module) -> Iterator[None]:
+    """What a tool meets on its way to success must not be listed as a failure."""
+    clear_uses(module.daemon.home)
+    yield
+    assert [use.detail for use in read_uses(module.daemon.home) if use.name == FAILED] == []
 
 
 def configuration(module: Module, folder: Path, *kind: str) -> Path:

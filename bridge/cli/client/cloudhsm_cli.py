@@ -7,6 +7,7 @@ from typing import Any
 
 import click
 
+from bridge.cli.cloudhsm_cli.early_refusals import recording_early_refusals
 from bridge.cli.session.selection import TREE_OPTIONS, in_tree
 from bridge.cli.terminal.help import SETTINGS
 from bridge.cli.terminal.output import readable_usage
@@ -36,6 +37,13 @@ class _Cli(Verbs):
     def make_context(self, *arguments: Any, **extra: Any) -> click.Context:
         with readable_usage():
             return super().make_context(*arguments, **extra)
+
+    @override
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        with recording_early_refusals(args):
+            return super().resolve_command(ctx, args)
 
     @override
     def invoke(self, ctx: click.Context) -> object:

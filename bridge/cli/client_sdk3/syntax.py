@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from getpass import getpass
 from pathlib import Path
-from typing import Generic, TypeVar
+from typing import Generic, Protocol, TypeVar
 
 import click
 
@@ -19,7 +19,17 @@ from bridge.quoting import message_line
 from bridge.system.streams import is_terminal
 from bridge.text import decode_text, lines
 
-_Tool = TypeVar("_Tool")
+
+class Tool(Protocol):
+    """A running tool; ``command`` is the name of its current command."""
+
+    command: str
+
+    def record_error(self, error: HsmError) -> None:
+        """Record the error of the current command for the report."""
+
+
+_Tool = TypeVar("_Tool", bound=Tool)
 
 _WORD = re.compile(r'"([^"]*)"|(\S+)')
 _PART = re.compile(r"(?P<optional>\[?)(?:(?P<option>-\w+)(?: <(?P<value>[^>]+)>)?|<(?P<argument>[^>]+)>)")
@@ -145,7 +155,11 @@ class Table(Generic[_Tool]):
                 self._refuse_unsupported(rest[0])
                 # Do not quote the word: it may be part of a password.
                 raise CommandError("Too many arguments.")
+            tool.command = name
             command.run(tool, args)
+        except HsmError as error:
+            tool.record_error(error)
+            raise
         except CommandError as error:
             raise CommandError(f"{error} Usage: {name} {command.syntax}".rstrip()) from None
         return rest

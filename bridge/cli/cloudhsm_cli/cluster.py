@@ -15,6 +15,7 @@ from bridge.cli.session.login import aws_login_role, new_password, session_with_
 from bridge.cli.terminal.files import read
 from bridge.cli.terminal.options import choice_option, file_option
 from bridge.engine import HsmError, ReturnCode, Role, Session
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.model.quorum import Approval
 from bridge.engine.model.settings import MtlsEnforcement, TrustAnchor
 from bridge.engine.model.users import FIRST_ADMIN
@@ -67,7 +68,7 @@ def deregister(certificate_reference: str, approval: Approval | None) -> dict[st
         number = int(certificate_reference, 16)
     except ValueError:
         why = f"{certificate_reference!r} is not a certificate reference; list-trust-anchors shows them."
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, why) from None
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, why, finding=NO_FINDING) from None
 
     with session_with_login(Role.ADMIN) as session:
         session.deregister_trust_anchor(number, approval=approval)

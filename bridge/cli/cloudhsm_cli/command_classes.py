@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from contextlib import suppress
 from typing import Any
 
 import click
 
+from bridge.cli.cloudhsm_cli.early_refusals import recording_early_refusals
 from bridge.cli.session.envelope import JsonCommand
-from bridge.cli.session.findings import note_refusal
-from bridge.cli.session.login import session_without_login
 from bridge.cli.session.selection import CONNECTION_OPTIONS, FOR_ONE_COMMAND, TREE_OPTIONS, tree_cli
 from bridge.cli.terminal.help import Command, HelpGroup, environment
 from bridge.contract.remedies import for_component
-from bridge.engine import HsmError
 from bridge.typing_override import override
 
 _ENVIRONMENT = environment(
@@ -34,9 +31,6 @@ _TREE_ENVIRONMENT = environment("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSMBRIDGE_AS_A
 
 _OWN_OPTIONS = (*CONNECTION_OPTIONS, "as_admin")
 """The options that AWS's cloudhsm-cli lacks, and so a tree's."""
-
-_LIMITED_CHOICES = {"--curve": "unsupported-key", "--hash-function": "unsupported-algorithm"}
-"""The finding for a value of an option that CloudHSM lacks."""
 
 
 class ConnectedCommand(Command):
@@ -105,25 +99,24 @@ class ConnectedCommand(Command):
             super().format_epilog(ctx, formatter)
 
 
-class HsmCommand(ConnectedCommand, JsonCommand):
-    """A command of cloudhsm-cli, with all connection options."""
-
-    where = tuple(CONNECTION_OPTIONS)
+class _RecordedCommand(Command):
+    """A command whose errors reach the report. It comes after :class:`JsonCommand`, which turns them into output."""
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        given = list(args)
-        try:
+        with recording_early_refusals(args):
             return super().parse_args(ctx, args)
-        except click.BadParameter as error:
-            option = error.param.opts[0] if error.param else ""
-            if option in _LIMITED_CHOICES and not isinstance(error, click.MissingParameter):
-                # The options after the wrong one may say where the HSM is.
-                ctx.resilient_parsing = True
-                super().parse_args(ctx, given)
-                with suppress(HsmError, click.ClickException), session_without_login() as session:
-                    note_refusal(session, _LIMITED_CHOICES[option], option)
-            raise
+
+    @override
+    def invoke(self, ctx: click.Context) -> Any:
+        with recording_early_refusals():
+            return super().invoke(ctx)
+
+
+class HsmCommand(ConnectedCommand, JsonCommand, _RecordedCommand):
+    """A command of cloudhsm-cli, with all connection options."""
+
+    where = tuple(CONNECTION_OPTIONS)
 
 
 class HomeCommand(ConnectedCommand, JsonCommand):
@@ -147,6 +140,13 @@ class HsmGroup(ConnectedCommand, HelpGroup):
         if tree_cli() and isinstance(command, HomeCommand):
             return None
         return command
+
+    @override
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        with recording_early_refusals(args):
+            return super().resolve_command(ctx, args)
 
     @override
     def list_commands(self, ctx: click.Context) -> list[str]:

@@ -13,6 +13,7 @@ from bridge.cli.formats.token_files import read_approval
 from bridge.cli.session.selection import tree_cli
 from bridge.cli.terminal.options import Decorator, VariadicOption, file_option, options
 from bridge.engine import Attribute, HsmError, KeyType, ReturnCode, Role, Session
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import Attributes, Value
 from bridge.engine.model.objects import describe
 from bridge.engine.model.quorum import Approval
@@ -42,7 +43,9 @@ def _parse_template(terms: Sequence[str]) -> Attributes:
     if Attribute.TOKEN in template and tree_cli():
         # AWS's text, which has no remedy: a key is persistent unless --session is given.
         raise HsmError(
-            ReturnCode.TEMPLATE_INCONSISTENT, "Token key attribute cannot be supplied via optional attributes"
+            ReturnCode.TEMPLATE_INCONSISTENT,
+            "Token key attribute cannot be supplied via optional attributes",
+            finding="token-attribute",
         )
     return template
 
@@ -115,6 +118,7 @@ class KeyFilter(NamedTuple):
             f"Key selection criteria matched {len(matching)} keys. Refine selection criteria to select a single key. "
             f"{wanted} matches {_key_names(session, matching)}: "
             "add a term, such as attr.class=private-key, or give a key-reference.",
+            finding=NO_FINDING,
         )
 
 

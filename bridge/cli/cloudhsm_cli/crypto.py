@@ -14,6 +14,7 @@ from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import base64_text, option_bytes, random_option_bytes
 from bridge.cli.terminal.options import bytes_options, options
 from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.model.quorum import Approval
 
 _KEY_AND_DATA = options(filter_option("--key-filter"), bytes_options("--data", "data"))
@@ -56,7 +57,7 @@ def _add_commands(name: str, signing: Signing) -> None:
             except HsmError as error:
                 if error.code not in (ReturnCode.SIGNATURE_INVALID, ReturnCode.SIGNATURE_LEN_RANGE):
                     raise
-                raise HsmError(error.code, "Signature verification failed") from None
+                raise restated(error, message="Signature verification failed") from None
         return {"message": "Signature verified successfully"}
 
 

@@ -14,6 +14,7 @@ from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import aws_login_role, session_with_login
 from bridge.cli.terminal.options import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.model.quorum import Approval
 from bridge.engine.operations.search import describe_keys
 
@@ -83,7 +84,9 @@ def _page_start(token: str | None, matching: list[int]) -> int:
     try:
         last = int(token, 16)
     except ValueError:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{token!r} is not the next_token of a page.") from None
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD, f"{token!r} is not the next_token of a page.", finding=NO_FINDING
+        ) from None
     return sum(handle <= last for handle in matching)
 
 

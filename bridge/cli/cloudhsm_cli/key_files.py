@@ -14,11 +14,12 @@ from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option,
 from bridge.cli.formats.json import new_key_json, reference
 from bridge.cli.formats.key_defaults import template
 from bridge.cli.formats.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
-from bridge.cli.session.findings import note_finding, note_refusal
+from bridge.cli.session.findings import note_finding
 from bridge.cli.session.login import session_with_login
 from bridge.cli.terminal.files import read, write
 from bridge.cli.terminal.options import choice_option, file_option
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.operations.search import describe_keys
 from bridge.pem import blocks, public_key
@@ -85,9 +86,10 @@ def _public_key(path: Path, content: bytes, expected: KeyType) -> tuple[bytes, K
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             f"{path}: its key type is unknown. "
             "If it has explicit curve parameters, convert it with `openssl ec -pubin -in FILE -param_enc named_curve`.",
+            finding="unsupported-key",
         ) from None
     except ValueError as error:
-        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{path}: {error}.") from None
+        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{path}: {error}.", finding=NO_FINDING) from None
 
     info = key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
     if expected is KeyType.EC and isinstance(key, Ed25519PublicKey):
@@ -142,11 +144,12 @@ def _write_key_file(session: Session, key: KeyInfo, encoding: str, path: Path) -
     elif key.attributes[Attribute.CLASS] == ObjectClass.PUBLIC_KEY:
         write(path, encode_pem("PUBLIC KEY", session.export(key.handle)))
     else:
-        note_refusal(session, "key-not-extractable", "--encoding pem")
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"Key {reference(key.handle)} is not a public key, as pem requires: "
             "use reference-pem for private keys of RSA and EC, "
             "and cloudhsm-reference-pem for those of Ed25519 and ML-DSA. "
             "Such a file only names the key, and is no backup: a key leaves the HSM with `key wrap`, if extractable.",
+            finding="key-not-extractable",
+            detail="--encoding pem",
         )

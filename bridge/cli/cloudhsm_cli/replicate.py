@@ -12,11 +12,13 @@ import click
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, user_options
 from bridge.cli.formats.json import new_key_json, user_json
-from bridge.cli.session.findings import note_finding, note_login
+from bridge.cli.session.findings import note_finding, note_login, recording_errors
 from bridge.cli.session.login import Credentials, credentials, interactive_session, open_session
 from bridge.cli.session.selection import Connection, cluster_id, connection, home_of
 from bridge.cli.terminal.options import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role, Session
+from bridge.engine.errors import NO_FINDING
+from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.model.profiles import HsmType
 from bridge.engine.model.quorum import Approval
 
@@ -90,7 +92,7 @@ def _log_in(cluster: str, session: Session, login: Credentials) -> None:
     try:
         replace(login, saved_in=None).log_in(session)  # keep a saved password even if a clone refuses it
     except HsmError as error:
-        raise HsmError(error.code, f"Cluster {cluster}: {error.message}") from None
+        raise restated(error, message=f"Cluster {cluster}: {error.message}") from None
 
 
 @contextmanager
@@ -110,9 +112,9 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
     source_home = home_of(at_source)
     if source == destination or (source_home is not None and source_home == home_of(at_destination)):
         why = f"Clusters {source} and {destination} are the same home: name the home of each in HSMBRIDGE_CLUSTERS."
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, why, finding=NO_FINDING)
 
-    with _reuse_or_open(at_source) as origin, _reuse_or_open(at_destination) as target:
+    with _reuse_or_open(at_source) as origin, _reuse_or_open(at_destination) as target, recording_errors(origin):
         if origin.lineage != target.lineage:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,

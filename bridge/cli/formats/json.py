@@ -16,6 +16,10 @@ from bridge.text import hex_bytes
 _INCONSISTENT = "inconsistent"
 
 
+class UnknownAttribute(click.UsageError):
+    """An option names an attribute that CloudHSM's keys lack."""
+
+
 def _parse_template(text: str) -> Template:
     """Parse a nested template: ``NAME=VALUE`` terms, separated by commas."""
     if not text:
@@ -33,10 +37,11 @@ def parse_value(name: str, text: str) -> tuple[Attribute, Value]:
     """Parse an attribute's name and value, as cloudhsm-cli writes them.
 
     Raises:
-        click.UsageError: if the name is unknown, or the value does not fit it.
+        UnknownAttribute: if the name is unknown.
+        click.UsageError: if the value does not fit it.
     """
     if name not in FIELDS:
-        raise click.UsageError(f"There is no attribute {name!r}; there are {', '.join(FIELDS)}.")
+        raise UnknownAttribute(f"There is no attribute {name!r}; there are {', '.join(FIELDS)}.")
 
     field = FIELDS[name]
     parse = field.parse or _parse_template

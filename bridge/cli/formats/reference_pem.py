@@ -20,6 +20,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat,
 from bridge.cli.formats.json import reference
 from bridge.cli.terminal.files import base64_text
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import number
 from bridge.engine.model.objects import describe
 from bridge.pem import REFERENCE_MARK, Block
@@ -44,7 +45,7 @@ def reference_pem(key: KeyInfo) -> bytes:
     """
     info = key.attributes.get(Attribute.PUBLIC_KEY_INFO)
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY or not isinstance(info, bytes):
-        raise _key_error(key, "reference-pem is for private keys; --encoding pem writes a public one")
+        raise _key_error(key, "reference-pem is for private keys; --encoding pem writes a public one", NO_FINDING)
 
     public = load_der_public_key(info)
     placeholder = REFERENCE_MARK + key.handle.to_bytes(8, "big")
@@ -55,7 +56,7 @@ def reference_pem(key: KeyInfo) -> bytes:
         return encode_pem("EC PRIVATE KEY", _ec_placeholder(public, placeholder, params))
 
     key_type = KeyType(number(key.attributes, Attribute.KEY_TYPE))
-    raise _key_error(key, f"{key_type.title} keys have no reference-pem")
+    raise _key_error(key, f"{key_type.title} keys have no reference-pem", "unsupported-key")
 
 
 def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
@@ -83,7 +84,7 @@ def uri_pem(key: KeyInfo) -> bytes:
         HsmError: ``KEY_TYPE_INCONSISTENT`` for another class of key, or one with neither label nor ID.
     """
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
-        raise _key_error(key, "this encoding is for private keys")
+        raise _key_error(key, "this encoding is for private keys", NO_FINDING)
 
     parts = []
     key_id = key.attributes.get(Attribute.ID)
@@ -92,7 +93,7 @@ def uri_pem(key: KeyInfo) -> bytes:
     if label := str(key.attributes[Attribute.LABEL]):
         parts.append("object=" + quote(label, safe=""))
     if not parts:
-        raise _key_error(key, "programs find it by its label or ID, and it has neither")
+        raise _key_error(key, "programs find it by its label or ID, and it has neither", NO_FINDING)
 
     uri = f"pkcs11:{';'.join(parts)};type=private"
     mark = DerObject(_VISIBLE_STRING, b"PKCS#11 Provider URI v1.0")
@@ -107,7 +108,7 @@ def ksp_reference(key: KeyInfo) -> bytes:
         HsmError: ``KEY_TYPE_INCONSISTENT`` for another class of key.
     """
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
-        raise _key_error(key, "ksp-key-reference is for private keys")
+        raise _key_error(key, "ksp-key-reference is for private keys", NO_FINDING)
 
     info = key.attributes[Attribute.PUBLIC_KEY_INFO]
     if not isinstance(info, bytes):
@@ -137,6 +138,6 @@ def _ec_placeholder(public: EllipticCurvePublicKey, placeholder: bytes, params: 
     return DerSequence([_EC_VERSION, value, curve, DerBitString(point, explicit=1)]).encode()
 
 
-def _key_error(key: KeyInfo, why: str) -> HsmError:
+def _key_error(key: KeyInfo, why: str, finding: str) -> HsmError:
     label = str(key.attributes[Attribute.LABEL])
-    return HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, f"{describe(key.handle, label)}: {why}.")
+    return HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, f"{describe(key.handle, label)}: {why}.", finding=finding)

@@ -14,6 +14,7 @@ from pathlib import Path
 from bridge.cli.formats.json import reference
 from bridge.cli.terminal.files import base64_text, read, write
 from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.model.quorum import Approval, Service, Signature
 from bridge.text import base64_bytes, json_value
 
@@ -137,4 +138,4 @@ def _base64_field(path: Path, entry: Mapping[str, object], name: str) -> bytes:
 
 
 def _token_error(path: Path, text: str, why: str) -> HsmError:
-    return HsmError(ReturnCode.ARGUMENTS_BAD, f"{text}: {path}: {why}.")
+    return HsmError(ReturnCode.ARGUMENTS_BAD, f"{text}: {path}: {why}.", finding=NO_FINDING)

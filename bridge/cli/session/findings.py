@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import os
-from contextlib import closing, suppress
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 import click
 
 from bridge.cli.session import selection
+from bridge.cli.session.command_state import command_name, command_state
 from bridge.cli.session.option_findings import findings_of_options
 from bridge.cli.terminal.verbs import COMMANDS
 from bridge.cluster import Cluster
+from bridge.contract.failed_calls import record_failed_call
 from bridge.engine import HsmError, Session
 from bridge.engine.findings.fallbacks import fingerprint
 from bridge.engine.findings.programs import Request
+from bridge.engine.findings.rules.refusals import finding_of
+from bridge.engine.findings.rules.rule import Effect
 from bridge.engine.findings.rules.table import FINDINGS
 from bridge.engine.findings.strict_mode import record_finding, strictness_from_env
 from bridge.engine.model.profiles import HsmType
@@ -43,6 +48,12 @@ _FINDING_OF = {
 """The finding for each command or whole verb. None: it only creates a test HSM or makes one fail."""
 
 
+def finding_of_command(command: str) -> str | None:
+    """Return the finding for a command that cloudhsm-cli lacks, if it has one."""
+    verb = command.partition(" ")[0]
+    return _FINDING_OF.get(command) or _FINDING_OF.get(verb)
+
+
 def note_command(hsm: Session | Path) -> None:
     """Record the current command in a session or a home, before it runs.
 
@@ -51,10 +62,10 @@ def note_command(hsm: Session | Path) -> None:
         HsmError: with the finding's code, if the strict mode refuses another option.
     """
     context = click.get_current_context()
-    command = context.command_path.removeprefix(context.find_root().command_path).strip()
+    command = command_name()
     verb = command.partition(" ")[0]
 
-    if name := _FINDING_OF.get(command) or _FINDING_OF.get(verb):
+    if name := finding_of_command(command):
         _record(hsm, name, command, f"unrecognized subcommand '{context.info_name}'")
     elif verb in COMMANDS and command not in _FINDING_OF:
         _note_options(hsm, context)
@@ -82,10 +93,16 @@ def note_finding(session: Session, name: str, detail: str = "") -> None:
     _record(session, name, detail)
 
 
-def note_refusal(session: Session, name: str, detail: str) -> None:
-    """Record that a command itself refuses something, as cloudhsm-cli does."""
-    with suppress(HsmError):  # a daemon of an older release records nothing
-        session.record_refusal(name, detail, "", None)
+@contextmanager
+def recording_errors(session: Session) -> Iterator[None]:
+    """Record the error with which a command of cloudhsm-cli leaves the block."""
+    try:
+        yield
+    except HsmError as error:
+        record_failed_call(session, command_name(), error)
+        if finding_of(error):
+            command_state().with_records.add(session)
+        raise
 
 
 def note_message(session: Session, message: bytes) -> None:
@@ -118,6 +135,8 @@ def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") 
                 strictness = strictness_from_env().or_stricter(home_strictness(hsm))
                 record_finding(observations.of_run(named_run()), strictness, name, detail)
         else:
+            if FINDINGS[name].effect is not Effect.TELL:
+                command_state().with_records.add(hsm)
             hsm.record_finding(name, detail)
     except HsmError as error:
         is_refused = error.code is FINDINGS[name].code

@@ -15,7 +15,8 @@ import click
 
 from bridge.cli.session import login_file
 from bridge.cli.session.cluster_home import find_home
-from bridge.cli.session.findings import note_command, note_login
+from bridge.cli.session.command_state import command_state
+from bridge.cli.session.findings import note_command, note_login, recording_errors
 from bridge.cli.session.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VARIABLES, USER
 from bridge.cli.session.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cli.session.selection import DEFAULT_HSM, Connection, connection, home_of, named_cluster, tree_cli
@@ -55,6 +56,7 @@ class Credentials:
         Raises:
             HsmError: as :meth:`Session.login`. With ``PIN_INCORRECT``, the message says where the password came from.
         """
+        command_state().has_tried_login = True
         try:
             session.login(self.role, self.name, self.password, mfa_signature)
         except HsmError as error:
@@ -199,10 +201,17 @@ def tree_target(where: Connection) -> Target | None:
 
 @contextmanager
 def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
-    """Open a session, without a login, in a folder or at a daemon."""
+    """Open a session, without a login, in a folder or at a daemon, and record the command in it."""
+    with _connect(where) as session:
+        note_command(session)
+        yield session
+
+
+@contextmanager
+def _connect(where: Connection) -> Iterator[Session]:
+    command_state().has_connected = True
     if target := tree_target(where):
-        with closing(target.connect()) as remote:
-            note_command(remote)
+        with closing(target.connect()) as remote, _delivering_records(remote):
             yield remote
         return
 
@@ -223,25 +232,44 @@ def open_session(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
             key=where.key,
             cluster=where.cluster,
             min_hsms=min_hsms,
+            failures="client",
         )
-        with closing(remote):
-            note_command(remote)
+        with closing(remote), _delivering_records(remote):
             yield remote
         return
 
     with open_cluster(find_home(where.cluster)) as cluster:
         rules = SessionRules(min_hsms=min_hsms, repeats=repeats, as_aws=strictness_from_env(), run=named_run())
-        session = cluster.open_session(rules)
+        yield cluster.open_session(rules)
+
+
+@contextmanager
+def _delivering_records(session: Session) -> Iterator[None]:
+    """Log in after a block that has recorded something without a login: a daemon drops what strangers record."""
+    try:
+        yield
+    finally:
+        state = command_state()
+        has_variables = os.environ.get(_PIN) or (os.environ.get(USER) and os.environ.get(PASSWORD))
+        if session in state.with_records and has_variables and not state.has_tried_login:
+            with suppress(HsmError, click.UsageError):  # the command's own result matters more
+                credentials(Role.CRYPTO_USER).log_in(session)
+
+
+def bare_session() -> AbstractContextManager[Session]:
+    """Provide the interactive session, or else a new one, without recording the command."""
+    if interactive := interactive_session():
+        command_state().has_connected = True
+        return nullcontext(interactive.session)
+    return _connect(connection())
+
+
+@contextmanager
+def session_without_login() -> Iterator[Session]:
+    """Provide the interactive session, or else a new one. The command and its error are recorded in it."""
+    with bare_session() as session, recording_errors(session):
         note_command(session)
         yield session
-
-
-def session_without_login() -> AbstractContextManager[Session]:
-    """Provide the interactive session, or else a new one."""
-    if interactive := interactive_session():
-        note_command(interactive.session)
-        return nullcontext(interactive.session)
-    return open_session(connection())
 
 
 @contextmanager

@@ -55,7 +55,11 @@ def strictness_of(text: str) -> Strictness:
     """
     found = _SPELLINGS.get(strip_bom_and_newline(text).strip().lower())
     if found is None:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"as_aws or {VARIABLE} is true, limits or false, not {text[:32]!r}.")
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"as_aws or {VARIABLE} is true, limits or false, not {text[:32]!r}.",
+            finding=NO_FINDING,
+        )
     return found
 
 
@@ -85,7 +89,9 @@ def observation_of(name: str, detail: str, place: str, outcome: Outcome) -> Obse
         HsmError: ``ARGUMENTS_BAD`` if there is no such finding.
     """
     if name not in FINDINGS:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}: update hsmbridge.")
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD, f"There is no finding {name[:32]!r}: update hsmbridge.", finding=NO_FINDING
+        )
     detail = "" if name in _WITH_LABELS else short_detail(detail)
     return Observation(name, detail, short_place(place), outcome)
 
@@ -132,4 +138,4 @@ def strict_refusal(observations: ObservationCounts, name: str, detail: str) -> H
 
     if rule.text:
         message = f"{rule.text.format(detail)}. {message}"
-    return HsmError(rule.code, message, finding=NO_FINDING)
+    return HsmError(rule.code, message, finding=name, is_recorded=True)

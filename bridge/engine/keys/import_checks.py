@@ -219,7 +219,11 @@ def _require_type(key: PrivateKey | PublicKey, template: Attributes) -> PrivateK
     found = type_of(key)
     if expected is not None and expected != found:
         wanted = next((known.title for known in KeyType if known == expected), "the one that was asked for")
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, f"The type of this key is {found.title}, not {wanted}.")
+        raise HsmError(
+            ReturnCode.KEY_TYPE_INCONSISTENT,
+            f"The type of this key is {found.title}, not {wanted}.",
+            finding=NO_FINDING,
+        )
     return key
 
 

@@ -36,6 +36,7 @@ def secret_type(value: object) -> KeyType:
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
             "The type of a secret key is AES, triple DES or generic secret; another was asked for.",
+            finding="unsupported-key",
         )
     return KeyType(value)
 

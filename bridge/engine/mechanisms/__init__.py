@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.mechanisms import aes, aes_keywrap, derivation, des3, ec, eddsa, gcm, hmac, mldsa, mlkem, rsa
 from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
 from bridge.engine.mechanisms.parameters import Gcm, Parameter, decode, encode
@@ -45,7 +45,9 @@ def parameter_of(number: int, encoded: bytes | None) -> Parameter | None:
 
     kind = mechanism(number).parameter
     if kind is None:
-        raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism 0x{number:08x} takes no parameter.")
+        raise HsmError(
+            ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism 0x{number:08x} takes no parameter.", finding=NO_FINDING
+        )
     return decode(kind, encoded)
 
 

@@ -9,7 +9,7 @@ from typing import TypeVar
 from cryptography.hazmat.primitives.ciphers import BlockCipherAlgorithm, Cipher, CipherContext, modes
 from cryptography.hazmat.primitives.padding import PKCS7
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.mechanisms.parameters import Iv
 
 _PIECE = 1 << 16
@@ -98,6 +98,7 @@ class BlockCipher:
             raise HsmError(
                 ReturnCode.MECHANISM_PARAM_INVALID,
                 f"The IV of {self.name} has {self.block} bytes, as a block; {len(parameter.iv)} were given.",
+                finding=NO_FINDING,
             )
         return parameter.iv
 
@@ -106,6 +107,7 @@ class BlockCipher:
             raise HsmError(
                 code,
                 f"{self.name} without padding takes a multiple of {self.block} bytes; {len(data)} were given.",
+                finding=NO_FINDING,
             )
 
 

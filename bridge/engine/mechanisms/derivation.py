@@ -52,7 +52,11 @@ def _ecdh(key: ec.EllipticCurvePrivateKey, parameter: Ecdh, length: int | None) 
             finding="unsupported-algorithm",
         )
     if parameter.plain and parameter.shared_info:
-        raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, "ECDH takes shared info only with a KDF; leave it out.")
+        raise HsmError(
+            ReturnCode.MECHANISM_PARAM_INVALID,
+            "ECDH takes shared info only with a KDF; leave it out.",
+            finding=NO_FINDING,
+        )
 
     shared = _shared_secret(key, parameter.public_key_info)
     if not parameter.plain:
@@ -87,7 +91,7 @@ def _shared_secret(key: ec.EllipticCurvePrivateKey, public_key_info: bytes) -> b
 
 
 def _bad_peer(message: str) -> HsmError:
-    return HsmError(ReturnCode.PUBLIC_KEY_INVALID, message)
+    return HsmError(ReturnCode.PUBLIC_KEY_INVALID, message, finding=NO_FINDING)
 
 
 def _counter_kdf(key: bytes, parameter: CounterKdf, length: int | None) -> bytes:
@@ -159,7 +163,7 @@ def _check_labelled(parameter: LabelledKdf, size: int) -> None:
 
 
 def _bad_kdf(message: str) -> HsmError:
-    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, message)
+    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, message, finding="unsupported-algorithm")
 
 
 def _key_types_of(parameter: LabelledKdf) -> frozenset[KeyType]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
 from bridge.engine.keys.curves import ED25519_PARAMS
 from bridge.engine.limits import MAX_ED25519_MESSAGE_BYTES
@@ -91,12 +91,14 @@ def _check_input(parameter: Eddsa, data: bytes) -> None:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"EdDSA signs the message (0) or its digest (1); {parameter.prehashed} is neither.",
+            finding=NO_FINDING,
         )
 
     if parameter.prehashed and len(data) != _DIGEST_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"Ed25519ph signs a SHA-512 digest, {_DIGEST_BYTES} bytes; {len(data)} were given.",
+            finding=NO_FINDING,
         )
     if len(data) > MAX_ED25519_MESSAGE_BYTES:
         raise HsmError(

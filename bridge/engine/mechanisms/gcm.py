@@ -9,7 +9,7 @@ from functools import partial
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import KeyType
 from bridge.engine.mechanisms.numbers import DataLimit, Mechanism, MechanismType
 from bridge.engine.mechanisms.parameters import Gcm
@@ -62,6 +62,7 @@ def _open(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, iv: by
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             "AES-GCM decrypts with the IV that the data were encrypted with; give it.",
+            finding=NO_FINDING,
         )
 
     tag_bytes = parameter.tag_bits // 8

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
 from bridge.engine.keys.parameter_sets import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
 from bridge.engine.mechanisms.numbers import Mechanism, MechanismType, check_signature_length
@@ -58,6 +58,7 @@ def require_full_ml_dsa(what: str) -> None:
         raise HsmError(
             ReturnCode.FUNCTION_NOT_SUPPORTED,
             f"{what} needs cryptography 49 or newer. There is none for an Intel Mac: use the container image there.",
+            finding=NO_FINDING,
         )
 
 
@@ -67,6 +68,7 @@ def _check_mu(mu: bytes) -> None:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"ML-DSA with external mu signs mu (FIPS 204, algorithm 7), {_MU_BYTES} bytes; {len(mu)} were given.",
+            finding=NO_FINDING,
         )
 
 

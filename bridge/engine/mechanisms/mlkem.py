@@ -5,7 +5,7 @@ Encrypting empty data encapsulates: it returns the shared secret, then its ciphe
 
 from __future__ import annotations
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType
 from bridge.engine.keys.parameter_sets import ML_KEM_SETS, MlKemPrivateKey, MlKemPublicKey
 from bridge.engine.mechanisms.numbers import Mechanism, MechanismType
@@ -24,7 +24,9 @@ def _generate_pair(template: Attributes) -> MlKemPrivateKey:
 
 def _encapsulate(key: MlKemPublicKey, parameter: None, data: bytes) -> bytes:
     if data:
-        raise HsmError(ReturnCode.DATA_LEN_RANGE, "ML-KEM makes the secret itself: give it no data.")
+        raise HsmError(
+            ReturnCode.DATA_LEN_RANGE, "ML-KEM makes the secret itself: give it no data.", finding=NO_FINDING
+        )
 
     secret, ciphertext = key.encapsulate()
     return secret + ciphertext

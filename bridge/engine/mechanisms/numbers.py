@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attributes, KeyType
 from bridge.engine.keys.material import PrivateKey
 from bridge.engine.mechanisms.parameters import ParameterClass
@@ -143,4 +143,6 @@ def check_data_length(action: str, length: int, limit: int) -> None:
         HsmError: ``DATA_LEN_RANGE``.
     """
     if length > limit:
-        raise HsmError(ReturnCode.DATA_LEN_RANGE, f"{action} at most {limit} bytes; {length} were given.")
+        raise HsmError(
+            ReturnCode.DATA_LEN_RANGE, f"{action} at most {limit} bytes; {length} were given.", finding=NO_FINDING
+        )

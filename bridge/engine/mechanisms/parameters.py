@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import ClassVar, get_type_hints
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.limits import MAX_GCM_BYTES
 
 
@@ -177,6 +177,7 @@ def encode(parameter: Parameter) -> bytes:
             raise HsmError(
                 ReturnCode.MECHANISM_PARAM_INVALID,
                 f"The field {name} of the mechanism's parameter is not from 0 to {2**32 - 1}.",
+                finding=NO_FINDING,
             ) from None
 
     return encoded
@@ -193,4 +194,8 @@ def _fields(kind: ParameterClass) -> tuple[tuple[str, bool], ...]:
 
 
 def _malformed_error(where: str) -> HsmError:
-    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is malformed at its {where}.")
+    return HsmError(
+        ReturnCode.MECHANISM_PARAM_INVALID,
+        f"The mechanism's parameter is malformed at its {where}.",
+        finding=NO_FINDING,
+    )

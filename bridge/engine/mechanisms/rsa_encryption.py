@@ -7,7 +7,7 @@ import secrets
 from cryptography.hazmat.primitives.asymmetric.padding import MGF1, OAEP, PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPublicKey
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.limits import AES_KEY_BITS
 from bridge.engine.mechanisms.aes_keywrap import SEMIBLOCK, integrity_error, unwrap_zero_padded, wrap_zero_padded
 from bridge.engine.mechanisms.numbers import MechanismType, check_data_length
@@ -183,6 +183,7 @@ def _inner_oaep(parameter: RsaAesKeyWrap) -> Oaep:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"The temporary AES key has {one_of(AES_KEY_BITS)} bits; {parameter.aes_bits} were asked for.",
+            finding=NO_FINDING,
         )
     return Oaep(parameter.hash, parameter.mgf_hash, parameter.label)
 
@@ -199,4 +200,4 @@ def _wrong_ciphertext_length(key: RSAPrivateKey, data: bytes) -> HsmError:
 
 
 def _not_below_modulus(code: ReturnCode) -> HsmError:
-    return HsmError(code, "RSA without padding takes a number below the modulus; this one is not.")
+    return HsmError(code, "RSA without padding takes a number below the modulus; this one is not.", finding=NO_FINDING)

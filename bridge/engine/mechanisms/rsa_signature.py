@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.padding import MGF1, PSS, PKCS1v1
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPublicKey
 from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehashed
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.mechanisms.numbers import check_data_length, check_signature_length
 from bridge.engine.mechanisms.parameter_hashes import hash_of
 from bridge.engine.mechanisms.parameters import Pss
@@ -59,7 +59,7 @@ def sign_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
         return decrypt_raw(key, parameter, data)
     except HsmError as error:
         if error.code is ReturnCode.ENCRYPTED_DATA_LEN_RANGE:
-            raise HsmError(ReturnCode.DATA_LEN_RANGE, error.message) from None
+            raise HsmError(ReturnCode.DATA_LEN_RANGE, error.message, finding=NO_FINDING) from None
         raise HsmError(ReturnCode.DATA_INVALID, error.message) from None
 
 
@@ -111,6 +111,7 @@ def _pss_scheme(key: RSAPrivateKey | RSAPublicKey, parameter: Pss, digest: bytes
             ReturnCode.DATA_LEN_RANGE,
             f"RSA PSS signs a digest of the hash that its parameter names, {prehashed.digest_size} bytes; "
             f"{len(digest)} were given.",
+            finding=NO_FINDING,
         )
 
     limit = key.key_size // 8 - prehashed.digest_size - 2
@@ -119,6 +120,7 @@ def _pss_scheme(key: RSAPrivateKey | RSAPublicKey, parameter: Pss, digest: bytes
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"The salt of RSA PSS with a {key.key_size}-bit key and this hash has at most {limit} bytes; "
             f"{parameter.salt_length} were asked for.",
+            finding=NO_FINDING,
         )
     return padding, prehashed
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, KeyType
 from bridge.engine.limits import MAX_ASYMMETRIC_KEYS, MAX_KEYS, MAX_KEYS_HSM1, MAX_USERS, MAX_USERS_HSM1
 from bridge.engine.model.quorum import ADMIN_SERVICES, Service
@@ -99,5 +99,6 @@ def mode_of(hsm_type: HsmType, mode: Mode | None) -> Mode:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"An HSM of the type {hsm_type} does not exist in the mode {mode}: it has {', '.join(modes)}.",
+            finding=NO_FINDING,
         )
     return mode

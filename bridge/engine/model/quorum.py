@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.limits import APPROVER_KEY_BITS, MAX_QUORUM, MAX_TOKEN_SECONDS, MIN_QUORUM, MIN_TOKEN_SECONDS
 from bridge.engine.model.users import Actor, Role, User
 from bridge.pem import public_key
@@ -156,6 +156,7 @@ def _signature(given: object) -> Signature:
     raise HsmError(
         ReturnCode.ARGUMENTS_BAD,
         f"A signature is the approver's name, its role ({Role.ADMIN}, {Role.CRYPTO_USER} or none), and bytes.",
+        finding=NO_FINDING,
     )
 
 
@@ -213,6 +214,7 @@ def approver_key(encoded: bytes) -> bytes:
             ReturnCode.PUBLIC_KEY_INVALID,
             f"An approver's key is an RSA key of {APPROVER_KEY_BITS} bits, given as PEM: "
             f"`openssl genrsa -out key.pem {APPROVER_KEY_BITS}`, then `openssl rsa -in key.pem -pubout`.{why}",
+            finding="unsupported-key",
         )
     return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 

@@ -9,7 +9,7 @@ from weakref import ReferenceType, ref
 
 from cryptography.exceptions import InvalidSignature
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.fallbacks import Work, fingerprint
 from bridge.engine.findings.rules.refusals import finding_of
 from bridge.engine.keys.attributes import Attribute
@@ -187,7 +187,9 @@ class Crypto(Part):
             self._context.require_same_membership()
             if not 0 <= count <= MAX_DATA_BYTES:
                 raise HsmError(
-                    ReturnCode.ARGUMENTS_BAD, f"One call gives 0 to {MAX_DATA_BYTES} random bytes, not {count}."
+                    ReturnCode.ARGUMENTS_BAD,
+                    f"One call gives 0 to {MAX_DATA_BYTES} random bytes, not {count}.",
+                    finding=NO_FINDING,
                 )
 
         self._context.record_use(Opcode.GENERATE_RANDOM)

@@ -132,6 +132,7 @@ class Masking(Part):
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
                 f"This masked object is a {_NOUNS[type(found)]}, where a {_NOUNS[kind]} is inserted.",
+                finding=NO_FINDING,
             )
         return found
 
@@ -174,6 +175,7 @@ def _require_users(obj: HsmObject, names: Collection[str]) -> None:
             ReturnCode.ARGUMENTS_BAD,
             f"The destination of {obj} does not have {' and '.join(missing)}: "
             "replicate users first, with `hsmbridge user replicate`.",
+            finding=NO_FINDING,
         )
 
 

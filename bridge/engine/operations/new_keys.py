@@ -200,7 +200,9 @@ def _require_users(obj: HsmObject, names: Collection[str]) -> None:
     missing = sorted(obj.shared_with - set(names))
     if missing:
         raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"There is no crypto-user {missing[0]!r} any more to share {obj} with."
+            ReturnCode.ARGUMENTS_BAD,
+            f"There is no crypto-user {missing[0]!r} any more to share {obj} with.",
+            finding=NO_FINDING,
         )
 
 

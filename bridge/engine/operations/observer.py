@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from bridge.engine.errors import NO_FINDING, HsmError
+from bridge.engine.errors import HsmError
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import GET_INSTANCE, GET_SERVICE, Work
 from bridge.engine.findings.ivs import UNREAD_IV
@@ -20,7 +20,7 @@ from bridge.engine.findings.observations import (
     label_digest,
 )
 from bridge.engine.findings.rules.refusals import finding_of
-from bridge.engine.findings.rules.table import FORBIDDEN, depends_on_cluster
+from bridge.engine.findings.rules.table import detail_of
 from bridge.engine.findings.strict_mode import observation_of, outcome_of, strict_refusal
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.keys.material import size_name
@@ -85,10 +85,10 @@ class Observer:
 
     def observe_error(self, error: HsmError, work: Work | None = None) -> None:
         """Record an error, once, if a rule of CloudHSM is its cause."""
-        if name := finding_of(error):
-            error.finding = NO_FINDING
-            detail = FORBIDDEN if depends_on_cluster(name) else error.code.name
-            self.observe(Observation(name, detail, "", Outcome.REFUSED), work)
+        name = finding_of(error)
+        if name and not error.is_recorded:
+            error.is_recorded = True
+            self.observe(Observation(name, detail_of(error), "", Outcome.REFUSED), work)
 
     @contextmanager
     def attempt(self, work: Work) -> Iterator[None]:

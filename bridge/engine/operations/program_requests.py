@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.callers import CALLER
 from bridge.engine.findings.fallbacks import Work
 from bridge.engine.findings.ivs import HAS_NO_IV, locate_iv, read_iv
@@ -134,7 +134,7 @@ class ProgramRequests(Part):
             HsmError: ``ARGUMENTS_BAD`` unless it is one of the few findings for which they do so.
         """
         if name not in _WITHDRAWABLE:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A use of {name[:32]!r} cannot be withdrawn.")
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A use of {name[:32]!r} cannot be withdrawn.", finding=NO_FINDING)
         if self._context.session.user is None:
             return
 

@@ -58,6 +58,7 @@ class QuorumManagement(Part):
                 raise HsmError(
                     ReturnCode.ARGUMENTS_BAD,
                     f"The service {service} has no quorum value in this HSM; {', '.join(services)} have.",
+                    finding="not-permitted",
                 )
 
             with self._context.transaction(entry) as transaction:
@@ -122,9 +123,9 @@ class QuorumManagement(Part):
 
     def _check_token_request(self, actor: Actor, service: Service, key: int | None) -> None:
         if service in KEY_SERVICES and key is None:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A token for {service} needs a key.")
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A token for {service} needs a key.", finding=NO_FINDING)
         if service not in KEY_SERVICES and key is not None:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A token for {service} takes no key.")
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A token for {service} takes no key.", finding=NO_FINDING)
 
         _require_role(actor, service)
         if service in ADMIN_SERVICES and service not in self._hsm.profile.services:
@@ -209,7 +210,11 @@ class QuorumManagement(Part):
         for token in tokens:
             if actor.is_user(token.role, token.name) and token.service == service and token.key == key:
                 return token
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{actor.name!r} has no token for {service} that may still be used.")
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{actor.name!r} has no token for {service} that may still be used.",
+            finding=NO_FINDING,
+        )
 
     @operation(everywhere=True)
     def delete_tokens(self, everybodys: bool = False) -> int:

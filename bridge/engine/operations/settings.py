@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bridge import __version__
 from bridge.der import split_sequences, to_der
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.anchors import findings_of_anchor
 from bridge.engine.findings.strict_mode import Strictness
 from bridge.engine.limits import MAX_TRUST_ANCHOR_BYTES, MAX_TRUST_ANCHORS
@@ -169,6 +169,7 @@ class SettingsManagement(Part):
                     raise HsmError(
                         ReturnCode.ARGUMENTS_BAD,
                         f"There is no trust anchor 0x{reference:02x}; `cluster mtls list-trust-anchors` lists them.",
+                        finding=NO_FINDING,
                     )
                 self._put(transaction, approval, trust_anchors=left)
 
@@ -247,5 +248,6 @@ def _parse_anchor(given: bytes) -> str:
             ReturnCode.DATA_LEN_RANGE,
             "Oversized Certificate: Certificate is too long; "
             f"it has {len(text)} bytes, and at most {MAX_TRUST_ANCHOR_BYTES} are allowed.",
+            finding="quota",
         )
     return text

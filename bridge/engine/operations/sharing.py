@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, ObjectClass
 from bridge.engine.limits import MAX_KEY_SHARES
 from bridge.engine.model.audit import Opcode
@@ -40,7 +40,9 @@ class KeySharing(Part):
 
         def without(obj: HsmObject) -> HsmObject:
             if name.lower() not in obj.shared_with:
-                raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{obj} is not shared with a crypto user {name!r}.")
+                raise HsmError(
+                    ReturnCode.ARGUMENTS_BAD, f"{obj} is not shared with a crypto user {name!r}.", finding=NO_FINDING
+                )
 
             users = obj.shared_with - {name.lower()}
             require_key_quorum(obj.quorum, 1 + len(users))
@@ -84,6 +86,7 @@ def _with_shares(context: Context, obj: HsmObject, names: list[str]) -> HsmObjec
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"{obj} is shared with that crypto user already, or owned by it; name each once, and not the owner.",
+            finding=NO_FINDING,
         )
 
     if len(users) > MAX_KEY_SHARES:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any, TypeVar
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.keys.attributes import Attribute, KeyType, ObjectClass
 from bridge.engine.mechanisms import Mechanism, MechanismType, mechanism
 from bridge.engine.mechanisms.parameters import Parameter
@@ -113,15 +113,18 @@ def _wrong_parameter(entry: Mechanism, parameter: Parameter | None) -> HsmError:
         message = f"{entry.type.name} needs a parameter."
     else:
         message = f"{entry.type.name} takes another kind of parameter."
-    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, message)
+    return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, message, finding=NO_FINDING)
 
 
 def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType], mechanism: str) -> None:
     if obj.key_type not in key_types:
         either = " or ".join(key_type.title for key_type in sorted(key_types))
+        # A software provider computes an HMAC with the bytes of any secret key.
+        takes_any_secret = KeyType.GENERIC_SECRET in key_types and obj.object_class is ObjectClass.SECRET_KEY
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"{mechanism} works with {either} keys; the type of {obj} is {obj.key_type.title}.",
+            finding="unsupported-key" if takes_any_secret else NO_FINDING,
         )
 
     if usage not in obj.allowed:

@@ -316,6 +316,7 @@ def add_user(context: Context, transaction: Transaction, new: User, approval: Ap
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"User already exists. The {new.role.value} {new.name!r} exists already: choose another name.",
+            finding=NO_FINDING,
         )
 
     limit = context.hsm.profile.users
@@ -360,4 +361,5 @@ def require_managed_role(role: Role) -> None:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"Users are managed in the roles {' and '.join(each.value for each in _MANAGED_ROLES)}, not {role.value}.",
+            finding="not-permitted",
         )

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.fallbacks import Work, fingerprint
-from bridge.engine.findings.rules.refusals import finding_of
+from bridge.engine.findings.rules.refusals import restated
 from bridge.engine.keys.attributes import Attribute, Attributes, KeyType, ObjectClass, key_type_of, template
 from bridge.engine.keys.import_checks import import_value, parse_unwrapped
 from bridge.engine.keys.secret import derived_length
@@ -44,7 +44,7 @@ def _translate_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
     try:
         yield
     except HsmError as error:
-        raise HsmError(codes.get(error.code, error.code), error.message, finding=finding_of(error)) from None
+        raise restated(error, code=codes.get(error.code)) from None
 
 
 def wrapping_work(wrapping: int, handle: int) -> Work:

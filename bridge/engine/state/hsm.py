@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import TypeVar
 from weakref import WeakKeyDictionary
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.observations import NO_COUNTS
 from bridge.engine.findings.programs import Programs
 from bridge.engine.fork_safety import Locking, renew_locks_in_forks
@@ -143,7 +143,9 @@ class State(Locking):
         user = self._users.get((role, name.lower()))
         if user is None:
             raise HsmError(
-                ReturnCode.ARGUMENTS_BAD, f"There is no {role.value} {name!r}; `hsmbridge user list` lists the users."
+                ReturnCode.ARGUMENTS_BAD,
+                f"There is no {role.value} {name!r}; `hsmbridge user list` lists the users.",
+                finding=NO_FINDING,
             )
         return user
 

@@ -241,8 +241,7 @@ CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session) 
     pthread_mutex_unlock(&library.lock);
     pthread_mutex_unlock(&entry->opening);
     if (place >= MAX_SESSIONS) {
-        report_refusal(slot, "quota", "sessions");
-        return CKR_SESSION_COUNT;
+        return refuse_as_aws(slot, CKR_SESSION_COUNT, "quota", "sessions");
     }
     return CKR_OK;
 }
@@ -289,13 +288,6 @@ Call begin_slot_call(CK_SLOT_ID slot, const char *method, size_t arguments) {
     write_request(&call, method, 1 + arguments);
     write_number(&call.request, NO_SESSION);
     return call;
-}
-
-void report_refusal(CK_SLOT_ID slot, const char *finding, const char *detail) {
-    Call call = begin_slot_call(slot, "refused", 2);
-    write_text(&call.request, finding);
-    write_text(&call.request, detail);
-    (void)send_call(call);
 }
 
 Call begin_call(CK_SESSION_HANDLE session, const char *method, size_t arguments) {
@@ -405,6 +397,7 @@ bool exchange(Call *call) {
             entry->deferred = true;
         }
         pthread_mutex_unlock(&library.lock);
+        note_failed_request(call);
         return false;
     }
 
@@ -416,7 +409,12 @@ bool exchange(Call *call) {
         call_daemon(library.home, slot, link, call);
     }
     pthread_mutex_unlock(&link->lock);
-    return call->rv == CKR_OK;
+
+    if (call->rv != CKR_OK) {
+        note_failed_request(call);
+        return false;
+    }
+    return true;
 }
 
 CK_RV send_call(Call call) {

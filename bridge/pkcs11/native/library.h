@@ -1,6 +1,7 @@
 /* The library between C_Initialize and C_Finalize: its slots and its sessions. */
 #pragma once
 
+#include "failures.h"
 #include "link.h"
 #include "log.h"
 
@@ -23,9 +24,6 @@ CK_SESSION_HANDLE next_session(CK_SLOT_ID slot, CK_SESSION_HANDLE after);
 
 /* Begins a request of a session, or of the slot. */
 Call begin_slot_call(CK_SLOT_ID slot, const char *method, size_t arguments);
-
-/* Tells the report of a call that the module refuses by itself. An older daemon ignores it. */
-void report_refusal(CK_SLOT_ID slot, const char *finding, const char *detail);
 Call begin_call(CK_SESSION_HANDLE session, const char *method, size_t arguments);
 /* Sends the request, reads the answer's code, and returns whether the call succeeded. */
 bool exchange(Call *call);

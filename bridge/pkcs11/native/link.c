@@ -22,7 +22,7 @@ enum {
     PROTOCOL_VERSION = 1,
     REQUEST_HEAD_ELEMENTS = 2, /* number and method */
     ANSWER_ELEMENTS = 3,       /* number, code and result */
-    FIXED_HELLO_OPTIONS = 7,
+    FIXED_HELLO_OPTIONS = 8,
     ANSWER_MILLISECONDS = 1000 * ANSWER_SECONDS,
     MAX_PROGRAM_NAME = 96,
     MAX_STRICTNESS = 64,
@@ -104,6 +104,11 @@ static CK_RV read_answer(int socket, Call *call) {
     }
 
     if (code != CKR_OK) {
+        if (next_kind(&call->result) == ARRAY) { /* the reason and the finding */
+            read_array(&call->result);
+            call->has_finding = true;
+        }
+
         size_t reason_length;
         const uint8_t *reason = read_bytes(&call->result, &reason_length);
         /* After a deferred request has failed, its operation is not active: the first reason says why. */
@@ -231,6 +236,7 @@ static void write_hello(Call *call, const Slot *slot, bool join, const char *str
     write_option(&call->request, "program", program);
     write_option(&call->request, "run_variables", run_variables);
     write_option(&call->request, "numbers", "threads");
+    write_option(&call->request, "failures", "client");
     write_option(&call->request, "interface", "pkcs11");
     write_option(&call->request, "behavior", place->options);
     write_option(&call->request, "configuration", place->more);
@@ -352,7 +358,7 @@ void call_daemon(const char *home, Slot *slot, Link *link, Call *call) {
         disconnect(link);
     }
     if (link->socket < 0) {
-        call->rv = join(home, slot, link, call->method);
+        call->rv = call->is_optional ? CKR_DEVICE_REMOVED : join(home, slot, link, call->method);
     }
     if (call->rv == CKR_OK) {
         call->rv = round_trip(link->socket, call);

@@ -24,6 +24,8 @@ typedef struct {
     size_t link;
     size_t start; /* of the request, after a deferred one */
     const char *method;
+    bool is_optional; /* it is not worth a new connection */
+    bool has_finding; /* the daemon has refused it, and recorded a finding */
     Writer request;
     Writer answer;
     Reader result;

@@ -42,6 +42,10 @@ bool has_reason(void) {
     return *reason != '\0';
 }
 
+void forget_reason(void) {
+    *reason = '\0';
+}
+
 void configure_log(char *fields) {
     configured.is_set = false;
     const char *interval = strsep(&fields, "\t");
@@ -170,6 +174,6 @@ CK_RV log_result(const char *function, CK_RV code) {
     if (code != CKR_OK && code != CKR_BUFFER_TOO_SMALL) {
         log_refusal(function, code);
     }
-    *reason = '\0';
+    forget_reason();
     return code;
 }

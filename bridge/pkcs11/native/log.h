@@ -9,12 +9,12 @@
 /* Keeps the reason why this thread's call is about to fail; a later one replaces it. */
 void note_reason(const char *format, ...) __attribute__((format(printf, 1, 2)));
 bool has_reason(void);
+void forget_reason(void);
 
-/* Ends a function of Cryptoki: logs its code with the noted reason unless it succeeded, and returns the code.
+/* Logs the code of a function with the noted reason unless it succeeded, and returns the code.
  *
  * The line goes to the configured log, and to the file that HSMBRIDGE_PKCS11_LOG names, or `stderr`. */
 CK_RV log_result(const char *function, CK_RV code);
-#define logged(code) log_result(__func__, code)
 
 /* Sets the log of the configuration file, or for NULL none. The fields are separated by tabs: the interval; the file,
  * or nothing for standard error; and the advice that goes to standard error if the file cannot be written. */

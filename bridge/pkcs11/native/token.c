@@ -165,9 +165,9 @@ CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication,
     }
 
     if ((pApplication || Notify) && !is_standard(slotID)) {
-        report_refusal(slotID, "standard-sessions", "a callback");
+        rv = refuse_as_aws(slotID, CKR_ARGUMENTS_BAD, "standard-sessions", "a callback");
         note_reason("Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
-        return logged(CKR_ARGUMENTS_BAD);
+        return logged(rv);
     }
     if ((pApplication || Notify) && send_call(begin_slot_call(slotID, "callback", 0)) == CKR_ACTION_PROHIBITED) {
         return logged(CKR_ARGUMENTS_BAD); /* strict mode refuses it anyway */

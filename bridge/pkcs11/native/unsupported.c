@@ -6,8 +6,8 @@
     __attribute__((weak)) CK_RV name arguments { \
         CK_RV rv = require_open(); \
         if (rv == CKR_OK) { \
-            report_refusal(FIRST_SLOT, "unsupported-algorithm", #name); \
+            rv = refuse_as_aws(FIRST_SLOT, CKR_FUNCTION_NOT_SUPPORTED, "unsupported-algorithm", #name); \
         } \
-        return logged(rv == CKR_OK ? CKR_FUNCTION_NOT_SUPPORTED : rv); \
+        return logged(rv); \
     }
 CK_EACH_FUNCTION(NOT_SUPPORTED)

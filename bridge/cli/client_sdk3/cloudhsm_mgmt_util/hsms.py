@@ -8,7 +8,7 @@ import click
 
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.keys import FILE, KEY, USER
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import PORT
-from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool, error_text
+from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.hsm_info import certificate, hsm_info_text, user_by_number
 from bridge.cli.client_sdk3.syntax import Arguments, Command, Quit, quit_tool
 from bridge.cluster.hsm_lifecycle import membership_of
@@ -74,7 +74,7 @@ def _sync_key(tool: ManagementTool, args: Arguments) -> None:
             # Within a clone, let its HSMs synchronise the new key.
             destination.replicating_session.insert_masked(masked)
     except HsmError as error:
-        click.echo(f"syncKey failed: {error_text(error)}")
+        click.echo(f"syncKey failed: {tool.fail(error)}")
     else:
         click.echo("syncKey success")
 
@@ -93,7 +93,7 @@ def _sync_user(tool: ManagementTool, args: Arguments) -> None:
         destination.session.insert_masked_user(masked, tool.approvals.get(Service.USER), replaces=True)
         click.echo(f"{step}: 0x0 !")
     except HsmError as error:
-        click.echo(f"{step}: 0x{error.code:x} !\nsyncUser failed: {error_text(error)}")
+        click.echo(f"{step}: 0x{error.code:x} !\nsyncUser failed: {tool.fail(error)}")
     else:
         click.echo("syncUser success")
 

@@ -21,6 +21,7 @@ from bridge.cluster import Cluster
 from bridge.cluster.clone_lookup import home_at
 from bridge.cluster.hsm_lifecycle import existing_hsms, find, membership_of
 from bridge.engine import Hsm, HsmError, ReturnCode, Session, SessionRules
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.model.passwords import PasswordHasher
 from bridge.engine.model.users import Actor, Role
 from bridge.engine.state.session import SessionState
@@ -70,7 +71,11 @@ def read_config(path: Path | None) -> Sequence[Entry]:
     if path is None or (path == DEFAULT_CONFIG and not path.exists()):
         return [Entry("", home)]
     if not path.exists():
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no file {path}: leave it out to connect to all HSMs.")
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"There is no file {path}: leave it out to connect to all HSMs.",
+            finding=NO_FINDING,
+        )
 
     try:
         content = json_value(read(path))
@@ -80,7 +85,7 @@ def read_config(path: Path | None) -> Sequence[Entry]:
         if not isinstance(servers, list) or not all(isinstance(each, dict) for each in servers):
             raise ValueError('it has no list of "servers"')
     except ValueError as error:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path}: {error}.") from None
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path}: {error}.", finding=NO_FINDING) from None
 
     entries = []
     for server in servers:

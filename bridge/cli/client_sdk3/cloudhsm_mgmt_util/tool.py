@@ -13,6 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.syntax import CommandError, Terminal
 from bridge.cli.terminal.files import write
 from bridge.cluster.key_sync import sync_used_tokens
+from bridge.contract.failed_calls import record_failed_call
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.model.passwords import PasswordHasher
 from bridge.engine.model.quorum import Approval, Service
@@ -48,6 +49,7 @@ class ManagementTool:
         self.servers = servers
         self.terminal = terminal
         self._hasher = hasher
+        self.command = ""
         self.selected: Server | None = None
         self.approvals: dict[Service, Approval] = {}
 
@@ -113,7 +115,7 @@ class ManagementTool:
                     work(server)
                 except HsmError as error:
                     where = failed.format(name=name, server=server)
-                    click.echo(f"{name} failed: {error_text(error)}\n{where}")
+                    click.echo(f"{name} failed: {self.fail(error)}\n{where}")
 
                     reaction = _Reaction.IGNORE
                     if prompt_on_error:
@@ -146,16 +148,20 @@ class ManagementTool:
             try:
                 texts.append(body(server))
             except HsmError as error:
-                texts.append(f"{name} failed: {error_text(error)}\n{name} failed on server {server}\n")
+                texts.append(f"{name} failed: {self.fail(error)}\n{name} failed on server {server}\n")
 
         if path is None:
             click.echo("".join(texts), nl=False)
         else:
             write(Path(path), "".join(texts).encode())
 
+    def record_error(self, error: HsmError) -> None:
+        """Record the error of the current command for the report."""
+        record_failed_call(self.targets()[0].session, self.command, error)
 
-def error_text(error: HsmError) -> str:
-    """Format a refusal as AWS's tool does, where its format is known."""
-    if error.code in (ReturnCode.QUORUM_REQUIRED, ReturnCode.QUORUM_FAILED):
-        return "RET_MXN_AUTH_FAILED"
-    return f"HSM Error: {error.message}"
+    def fail(self, error: HsmError) -> str:
+        """Record a refusal, and format it as AWS's tool does, where its format is known."""
+        self.record_error(error)
+        if error.code in (ReturnCode.QUORUM_REQUIRED, ReturnCode.QUORUM_FAILED):
+            return "RET_MXN_AUTH_FAILED"
+        return f"HSM Error: {error.message}"

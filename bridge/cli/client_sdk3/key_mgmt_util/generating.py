@@ -87,7 +87,11 @@ def _quorum(args: Arguments) -> KeyQuorum:
 def _generate_secret(tool: KeyTool, args: Arguments) -> str:
     number = args.number("-t")
     if number not in _GENERATION_MECHANISMS:
-        raise HsmError(ReturnCode.MECHANISM_INVALID, f"genSymKey supports the types 16, 21 and 31, not {number}.")
+        raise HsmError(
+            ReturnCode.MECHANISM_INVALID,
+            f"genSymKey supports the types 16, 21 and 31, not {number}.",
+            finding="unsupported-key",
+        )
 
     key_type = KeyType(number)
     size: Attributes = {}

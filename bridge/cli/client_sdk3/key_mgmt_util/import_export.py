@@ -20,6 +20,7 @@ from bridge.cli.client_sdk3.syntax import Arguments, Command
 from bridge.cli.formats.mechanisms.wrapping import WRAPPINGS, share_with
 from bridge.cli.formats.reference_pem import encode_pem, reference_pem
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.attributes import Attributes
 from bridge.engine.keys.private_keys import UnusableKey, load_key_file
 from bridge.pem import REFERENCE_MARK, blocks, public_key
@@ -37,7 +38,11 @@ _RSA_BITS = 2048  # of the temporary key of an export
 def _import_secret(tool: KeyTool, args: Arguments) -> str:
     number = args.number("-t")
     if (ObjectClass.SECRET_KEY, number) not in KEY_USAGE:
-        raise HsmError(ReturnCode.MECHANISM_INVALID, f"imSymKey supports the types 16, 21 and 31, not {number}.")
+        raise HsmError(
+            ReturnCode.MECHANISM_INVALID,
+            f"imSymKey supports the types 16, 21 and 31, not {number}.",
+            finding="unsupported-key",
+        )
 
     value: Attributes = {Attribute.VALUE: args.read(_FILE)}
     handle = _import(tool, args, ObjectClass.SECRET_KEY, KeyType(number), value)
@@ -67,7 +72,7 @@ def _import_public(tool: KeyTool, args: Arguments) -> str:
     except UnsupportedAlgorithm:
         raise _content_error(args, "RSA or EC key") from None
     except ValueError as error:
-        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{args[_FILE]}: {error}.") from None
+        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{args[_FILE]}: {error}.", finding=NO_FINDING) from None
 
     value: Attributes = {Attribute.PUBLIC_KEY_INFO: key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)}
     handle = _import(tool, args, ObjectClass.PUBLIC_KEY, _key_type(args, key), value)
@@ -93,14 +98,14 @@ def _import(tool: KeyTool, args: Arguments, object_class: ObjectClass, key_type:
 
 
 def _content_error(args: Arguments, what: str, why: str = "") -> HsmError:
-    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{args[_FILE]} holds no {what}.{why}")
+    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{args[_FILE]} holds no {what}.{why}", finding=NO_FINDING)
 
 
 def _export_public(tool: KeyTool, args: Arguments) -> str:
     key = tool.session.info(args.number("-k"))
     info = key.attributes.get(Attribute.PUBLIC_KEY_INFO)
     if not isinstance(info, bytes):
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "A secret key has no public half.")
+        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "A secret key has no public half.", finding=NO_FINDING)
 
     args.write(_OUT, encode_pem("PUBLIC KEY", info))
     return f"\nPEM formatted public key is written to {args[_OUT]}\n"
@@ -135,7 +140,11 @@ def _insert(tool: KeyTool, args: Arguments) -> str:
 def _export_in_clear(tool: KeyTool, handle: int, expected: ObjectClass) -> bytes:
     """Return a secret key's bytes or a private key's PKCS#8, by wrapping it for a temporary RSA key."""
     if tool.session.attributes(handle)[Attribute.CLASS] != expected:
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "exSymKey is for secret, exportPrivateKey for private keys.")
+        raise HsmError(
+            ReturnCode.KEY_TYPE_INCONSISTENT,
+            "exSymKey is for secret, exportPrivateKey for private keys.",
+            finding=NO_FINDING,
+        )
 
     rsa_key = generate_private_key(65537, _RSA_BITS)
     info = rsa_key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)

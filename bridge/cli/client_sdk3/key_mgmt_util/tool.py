@@ -10,6 +10,7 @@ import click
 
 from bridge.cli.client_sdk3.syntax import Arguments, Terminal
 from bridge.cluster import Cluster
+from bridge.contract.failed_calls import record_failed_call
 from bridge.engine import HsmError, ReturnCode, SessionRules
 from bridge.engine.findings.strict_mode import strictness_from_env
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
@@ -56,8 +57,13 @@ class KeyTool:
             run=named_run(),
         )
         self.session = cluster.open_session(rules)
+        self.command = ""
         self.failed = False
         self._nodes: Collection[int] | None = None
+
+    def record_error(self, error: HsmError) -> None:
+        """Record the error of the current command for the report."""
+        record_failed_call(self.session, self.command, error)
 
     def holders(self, handle: int) -> Collection[int]:
         """Return the indexes of the HSMs that have a key. A session key is on the HSM that issued its handle."""
@@ -111,6 +117,7 @@ def with_status(
         try:
             output = handler(tool, args) or ""
         except HsmError as error:
+            tool.record_error(error)
             tool.failed = True
             result = error_status(error)
             names = [name]

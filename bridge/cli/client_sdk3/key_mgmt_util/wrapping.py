@@ -126,7 +126,9 @@ def _attributes_from_options(tool: KeyTool, args: Arguments) -> Attributes:
     type_number = args.number("-kt")
     if (class_number, type_number) not in KEY_USAGE:
         raise HsmError(
-            ReturnCode.TEMPLATE_INCONSISTENT, f"No key has the class {class_number} and the type {type_number}."
+            ReturnCode.TEMPLATE_INCONSISTENT,
+            f"No key has the class {class_number} and the type {type_number}.",
+            finding="unsupported-key",
         )
 
     object_class = ObjectClass(class_number)

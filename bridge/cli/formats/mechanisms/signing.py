@@ -11,6 +11,7 @@ import click
 from bridge.cli.formats.mechanisms import HASHES, MGFS, hash_option, mgf_option
 from bridge.cli.terminal.options import Decorator, options
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
+from bridge.engine.errors import NO_FINDING
 from bridge.engine.keys.curves import curve_of
 from bridge.engine.mechanisms import signature_encodings
 from bridge.engine.mechanisms.parameters import Eddsa, Parameter, Pss
@@ -55,6 +56,7 @@ def _digest(data: bytes, hash_name: str, data_type: str) -> bytes:
             ReturnCode.DATA_LEN_RANGE,
             f"A digest of {hash_name} has {algorithm.digest_size} bytes; {len(data)} were given. "
             "For raw data, give --data-type raw.",
+            finding=NO_FINDING,
         )
     return data
 
@@ -121,5 +123,5 @@ def ecdsa_to_der(session: Session, handle: int, signature: bytes) -> bytes:
 def _order_bytes(session: Session, handle: int) -> int:
     params = session.attributes(handle).get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDSA works with EC keys only.")
+        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDSA works with EC keys only.", finding=NO_FINDING)
     return curve_of(params).order_bytes

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.findings.rules.rule import Effect, Evidence, FindingRule
 from bridge.engine.findings.rules.sources import guide
 
@@ -20,7 +20,7 @@ RULES = (
     ),
     _refusal(
         name="unsupported-key",
-        use="asks for a type, size or curve of key that CloudHSM lacks",
+        use="asks for a type, size or curve of key that CloudHSM lacks, or does not allow for that use",
         remedy="Use one that AWS lists for your client",
         page="pkcs11-key-types",
     ),
@@ -44,14 +44,14 @@ RULES = (
     ),
     _refusal(
         name="refused-attribute",
-        use="leaves out an attribute of a key, or gives it a value that CloudHSM does not allow",
+        use="leaves out an attribute of a key or certificate, or gives one or a value that CloudHSM does not allow",
         remedy="Change the attribute that the error names",
         page="cloudhsm_cli-key-attributes",
     ),
     _refusal(
         name="not-permitted",
         use="does what only a key's owner, another role or a quorum may do, or nobody",
-        remedy="Do it as the user, or with the approval, that the error names",
+        remedy="Follow the error, which names the user, the approval or the rule",
         page="manage-hsm-users",
     ),
     _refusal(
@@ -62,8 +62,8 @@ RULES = (
     ),
     _refusal(
         name="quota",
-        use="creates more users, sessions, certificates, tokens or trust anchors than CloudHSM allows",
-        remedy="Delete those that nobody needs",
+        use="exceeds CloudHSM's limit on users, sessions, certificates, tokens, or trust anchors and their size",
+        remedy="Delete or close those that nobody needs, or shorten the anchor's chain",
         page="limits",
     ),
     _refusal(
@@ -93,11 +93,73 @@ _BY_CODE: Mapping[ReturnCode, str] = {
     ReturnCode.PIN_INVALID: "refused-credentials",
     ReturnCode.PIN_LEN_RANGE: "refused-credentials",
     ReturnCode.PIN_LOCKED: "refused-credentials",
+    # Wrong data, or a wrong password.
+    ReturnCode.DATA_INVALID: NO_FINDING,
+    ReturnCode.ENCRYPTED_DATA_INVALID: NO_FINDING,
+    ReturnCode.ENCRYPTED_DATA_LEN_RANGE: NO_FINDING,
+    ReturnCode.AEAD_DECRYPT_FAILED: NO_FINDING,
+    ReturnCode.PIN_INCORRECT: NO_FINDING,
+    ReturnCode.SIGNATURE_INVALID: NO_FINDING,
+    ReturnCode.SIGNATURE_LEN_RANGE: NO_FINDING,
+    ReturnCode.UNWRAPPING_KEY_HANDLE_INVALID: NO_FINDING,
+    ReturnCode.WRAPPED_KEY_INVALID: NO_FINDING,
+    ReturnCode.WRAPPED_KEY_LEN_RANGE: NO_FINDING,
+    ReturnCode.WRAPPING_KEY_HANDLE_INVALID: NO_FINDING,
+    # Calls that PKCS#11 itself forbids.
+    ReturnCode.ATTRIBUTE_SENSITIVE: NO_FINDING,
+    ReturnCode.KEY_HANDLE_INVALID: NO_FINDING,
+    ReturnCode.OBJECT_HANDLE_INVALID: NO_FINDING,
+    ReturnCode.OPERATION_ACTIVE: NO_FINDING,
+    ReturnCode.OPERATION_NOT_INITIALIZED: NO_FINDING,
+    ReturnCode.SESSION_CLOSED: NO_FINDING,
+    ReturnCode.SESSION_HANDLE_INVALID: NO_FINDING,
+    ReturnCode.SESSION_READ_ONLY: NO_FINDING,
+    ReturnCode.USER_ALREADY_LOGGED_IN: NO_FINDING,
+    ReturnCode.USER_NOT_LOGGED_IN: NO_FINDING,
+    ReturnCode.USER_ANOTHER_ALREADY_LOGGED_IN: NO_FINDING,
+    # Outages.
+    ReturnCode.GENERAL_ERROR: NO_FINDING,
+    ReturnCode.DEVICE_ERROR: NO_FINDING,
+    ReturnCode.DEVICE_REMOVED: NO_FINDING,
+    ReturnCode.TOKEN_NOT_PRESENT: NO_FINDING,
+    ReturnCode.TOKEN_WRITE_PROTECTED: NO_FINDING,
+    ReturnCode.DEVICE_BUSY: NO_FINDING,
 }
+"""The decision for an error that brings none."""
+
+AMBIGUOUS_CODES = frozenset(
+    {
+        ReturnCode.ARGUMENTS_BAD,
+        ReturnCode.DATA_LEN_RANGE,
+        ReturnCode.DEVICE_MEMORY,
+        ReturnCode.FUNCTION_FAILED,
+        ReturnCode.FUNCTION_NOT_SUPPORTED,
+        ReturnCode.KEY_TYPE_INCONSISTENT,
+        ReturnCode.MECHANISM_PARAM_INVALID,
+        ReturnCode.PUBLIC_KEY_INVALID,
+        ReturnCode.SESSION_COUNT,
+        ReturnCode.UNWRAPPING_KEY_TYPE_INCONSISTENT,
+        ReturnCode.WRAPPING_KEY_TYPE_INCONSISTENT,
+    }
+)
+"""All other codes. Code that plays CloudHSM must give these a ``finding``; tests/engine/test_decisions.py checks it."""
 
 
 def finding_of(error: HsmError) -> str:
-    """Return the finding that an error still has to be recorded as; empty for an error that any provider has."""
-    if error.finding is None:
-        return _BY_CODE.get(error.code, "")
-    return error.finding
+    """Return the finding of an error, recorded or not, or :data:`NO_FINDING`."""
+    if error.finding is not None:
+        return error.finding
+    if error.code in AMBIGUOUS_CODES:
+        return NO_FINDING  # one of hsmbridge's own errors, such as a full disk
+    return _BY_CODE[error.code]
+
+
+def restated(error: HsmError, *, code: ReturnCode | None = None, message: str = "") -> HsmError:
+    """Return an error with another code or message, and with the same meaning for the report."""
+    return HsmError(
+        code or error.code,
+        message or error.message,
+        finding=finding_of(error),
+        detail=error.detail,
+        is_recorded=error.is_recorded,
+    )

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 
+from bridge.engine.errors import HsmError
 from bridge.engine.findings.rules import (
     aws,
     clients,
@@ -65,3 +66,10 @@ def needs_hsm2m(name: str) -> bool:
 def depends_on_cluster(name: str) -> bool:
     """Return whether an HSM refuses a finding only because of its type or mode."""
     return needs_hsm2m(name) or name == "ecdsa-weak-hash"
+
+
+def detail_of(error: HsmError) -> str:
+    """Return the detail with which an error's finding is recorded."""
+    if depends_on_cluster(refusals.finding_of(error)):
+        return FORBIDDEN
+    return error.code.name if error.detail is None else error.detail

@@ -56,8 +56,8 @@ static ECDSA_SIG *sign(const unsigned char *digest, int length, const BIGNUM *k,
         return in_software(digest, length, k, r, ec);
     }
     if (!curve_of(ec)) {
-        refuse("ECDSA_do_sign", CKR_CURVE_NOT_SUPPORTED,
-               "Like AWS's, this engine signs with P-256, P-384 and secp256k1 only. Use PKCS#11 or the JCE.");
+        refuse_operation("ECDSA_do_sign", CKR_CURVE_NOT_SUPPORTED, "unsupported-key",
+                         "Like AWS's, this engine signs with P-256, P-384 and secp256k1 only. Use PKCS#11 or the JCE.");
         return NULL;
     }
 
@@ -82,8 +82,8 @@ static int agree(unsigned char **secret, size_t *length, const EC_POINT *peer, c
     Reference key;
     if (read_placeholder(openssl.EC_KEY_get0_private_key(ec), &key)) {
         /* User guide, "ki-openssl-sdk". In software, the secret would be wrong. */
-        refuse("ECDH_compute_key", CKR_MECHANISM_INVALID,
-               "Like AWS's, this engine does no ECDH with keys of the HSM. Use PKCS#11 or the JCE.");
+        refuse_operation("ECDH_compute_key", CKR_MECHANISM_INVALID, "unsupported-algorithm",
+                         "Like AWS's, this engine does no ECDH with keys of the HSM. Use PKCS#11 or the JCE.");
         return 0;
     }
 

@@ -33,9 +33,16 @@ __attribute__((constructor)) static void load(void) {
     pthread_atfork(NULL, NULL, reset_in_child);
 }
 
-void refuse(const char *operation, CK_RV code, const char *reason) {
+static void refuse(const char *operation, CK_RV code, const char *reason) {
     note_reason("%s", reason);
-    log_result(operation, code);
+    end_function(operation, code);
+}
+
+void refuse_operation(const char *operation, CK_RV code, const char *finding, const char *reason) {
+    if (log_in()) { /* the daemon drops what strangers report */
+        refuse_as_aws(FIRST_SLOT, code, finding, operation);
+    }
+    refuse(operation, code, reason);
 }
 
 bool read_placeholder(const BIGNUM *private_value, Reference *reference) {
@@ -145,7 +152,7 @@ static bool require_key(CK_SESSION_HANDLE session, const Reference *key) {
             "The key file refers to the key 0x%016lx, which this user does not have in this cluster. "
             "Write the file anew with `cloudhsm-cli key generate-file --encoding reference-pem`.",
             key->handle);
-        log_result("C_FindObjects", CKR_KEY_HANDLE_INVALID);
+        end_function("C_FindObjects", CKR_KEY_HANDLE_INVALID);
         return false;
     }
 

@@ -35,5 +35,5 @@ bool decrypt_in_hsm(const Reference *key, CK_MECHANISM_TYPE mechanism, const CK_
 /* Generates a persistent key pair with one or two `sizes` attributes; `key` names the attribute to read of it. */
 bool generate_in_hsm(CK_MECHANISM_TYPE mechanism, const CK_ATTRIBUTE *sizes, size_t count, Reference *key);
 
-/* Logs what the engine itself refuses. */
-void refuse(const char *operation, CK_RV code, const char *reason);
+/* Logs and reports that the engine refuses an operation, as AWS's does. */
+void refuse_operation(const char *operation, CK_RV code, const char *finding, const char *reason);

@@ -20,7 +20,8 @@ static int sign(int length, const unsigned char *from, unsigned char *to, RSA *r
         return openssl.RSA_meth_get_priv_enc(openssl.RSA_PKCS1_OpenSSL())(length, from, to, rsa, padding);
     }
     if (padding != RSA_PKCS1_PADDING && padding != RSA_NO_PADDING) {
-        refuse("RSA_private_encrypt", CKR_MECHANISM_INVALID, "The HSM signs with PKCS#1 v1.5 or PSS: choose one.");
+        refuse_operation("RSA_private_encrypt", CKR_MECHANISM_INVALID, "unsupported-algorithm",
+                         "The HSM signs with PKCS#1 v1.5 or PSS: choose one.");
         return -1;
     }
 
@@ -40,8 +41,9 @@ static int decrypt(int length, const unsigned char *from, unsigned char *to, RSA
     }
     /* For OAEP, OpenSSL 3 asks for no padding, and removes it itself (user guide, "ki-openssl-sdk"). */
     if (padding != RSA_PKCS1_PADDING) {
-        refuse("RSA_private_decrypt", CKR_MECHANISM_INVALID,
-               "Like AWS's, this engine does not decrypt with OAEP or without padding. Use PKCS#11 or the JCE.");
+        refuse_operation(
+            "RSA_private_decrypt", CKR_MECHANISM_INVALID, "unsupported-algorithm",
+            "Like AWS's, this engine does not decrypt with OAEP or without padding. Use PKCS#11 or the JCE.");
         return -1;
     }
 
