@@ -136,6 +136,7 @@ class Ciphering:
                 f"CloudHSM's library accepts at most {self._limit} bytes at once, not {length}: "
                 "split them, and encrypt each piece with an IV of its own.",
                 finding="too-much-data",
+                detail="AES-GCM",
             )
             record_if_finding(self._session, error, work)
             raise error
@@ -165,7 +166,7 @@ class Ciphering:
         """
         if not self._block and len(self._buffer) + len(data) > MAX_DATA_BYTES:
             why = f"The mechanism accepts at most {MAX_DATA_BYTES} bytes in all."
-            raise HsmError(self._range_code, why, finding="too-much-data")
+            raise HsmError(self._range_code, why, finding="too-much-data", detail="AES-GCM")
 
         blocks = (self._buffer + data)[: self.ready_bytes(len(data))]
         if not blocks:

@@ -106,6 +106,7 @@ def _check_input(parameter: Eddsa, data: bytes) -> None:
             f"Ed25519 signs messages of at most {MAX_ED25519_MESSAGE_BYTES:,} bytes; {len(data):,} were given. "
             "Ed25519ph signs longer ones.",
             finding="too-much-data",
+            detail="Ed25519",
         )
 
 

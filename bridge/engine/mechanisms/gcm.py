@@ -106,6 +106,7 @@ def _check_length(length: int, parameter: Gcm) -> None:
             f"AES-GCM takes at most {parameter.max_length} bytes of data in one operation; {length} were given. "
             "Split the data, each part with an IV of its own.",
             finding="too-much-data",
+            detail="AES-GCM",
         )
 
 

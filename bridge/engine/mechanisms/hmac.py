@@ -36,6 +36,7 @@ def _hmac(digest: str, limit: int, key: bytes, parameter: None, data: bytes) -> 
             ReturnCode.DATA_LEN_RANGE,
             f"HMAC with {digest.upper()} takes at most {limit} bytes of data; {len(data)} were given.",
             finding="too-much-data",
+            detail="HMAC",
         )
 
     return hmac.digest(key, data, digest)

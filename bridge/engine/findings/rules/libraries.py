@@ -2,8 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 
-from bridge.engine.findings.rules.rule import FindingRule
-
 _REMEDIES: Mapping[str, Mapping[str, str]] = {
     "algorithm-parameters": {
         "org.bouncycastle.jcajce.util.": (
@@ -30,10 +28,10 @@ _REMEDIES: Mapping[str, Mapping[str, str]] = {
 """For a finding, the remedy for each beginning of a place."""
 
 
-def remedy_at(rule: FindingRule, places: Sequence[str]) -> str:
-    """Return the remedies that work at these places, each once."""
-    of_libraries = _REMEDIES.get(rule.name, {}).items()
+def remedy_at(name: str, places: Sequence[str], usual: str) -> str:
+    """Return the remedies that work at the places of a finding, each once; ``usual`` is that of its rule."""
+    of_libraries = _REMEDIES.get(name, {}).items()
     remedies = [
-        next((remedy for library, remedy in of_libraries if place.startswith(library)), rule.remedy) for place in places
+        next((remedy for library, remedy in of_libraries if place.startswith(library)), usual) for place in places
     ]
-    return ". ".join(dict.fromkeys(remedies)) or rule.remedy
+    return ". ".join(dict.fromkeys(remedies)) or usual

@@ -24,11 +24,19 @@ RULES = (
         remedy="Use one that AWS lists for your client",
         page="pkcs11-key-types",
     ),
-    _refusal(
+    FindingRule(
         name="too-much-data",
-        use="gives AES-GCM, HMAC or Ed25519 more than about 16 KB",
-        remedy="Encrypt pieces, each with its own IV, or sign a hash",
-        page="pkcs11-mechanisms",
+        effect=Effect.REFUSE,
+        evidence=Evidence.DOCUMENTED,
+        use="gives AES-GCM, HMAC or Ed25519 more than about 16 KB, or another algorithm more than about 1 MB at once",
+        at_aws="refused",
+        remedy="Split the data, or for a signature or MAC, use their hash",
+        source=guide("pkcs11-mechanisms"),
+        remedies={
+            "AES-GCM": "Encrypt pieces, each with its own IV",
+            "HMAC": "Compute the HMAC of a hash of the data, also where you verify it",
+            "Ed25519": "Sign and verify a hash of the data, or use Ed25519ph",
+        },
     ),
     _refusal(
         name="key-usage",

@@ -1,6 +1,8 @@
 """The form of a rule."""
 
+from collections.abc import Iterable, Mapping
 from enum import StrEnum
+from types import MappingProxyType
 from typing import NamedTuple
 
 from bridge.engine.errors import ReturnCode
@@ -37,6 +39,7 @@ class FindingRule(NamedTuple):
         fact: a conformance check that tries it on a real cluster; empty if there is none.
         text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
         unless_refused: advice that is added to the remedy only if the program has not met the refusal.
+        remedies: for some details, such as an algorithm, a remedy that replaces the general one.
     """
 
     name: str
@@ -50,3 +53,9 @@ class FindingRule(NamedTuple):
     text: str = ""
     code: ReturnCode = ReturnCode.FUNCTION_NOT_SUPPORTED
     unless_refused: str = ""
+    remedies: Mapping[str, str] = MappingProxyType({})
+
+    def remedy_for(self, details: Iterable[str]) -> str:
+        """Return the remedies that fit these details, each once."""
+        fitting = {self.remedies.get(detail, self.remedy) for detail in details}
+        return ". ".join(sorted(fitting)) or self.remedy
