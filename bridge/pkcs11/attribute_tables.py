@@ -136,8 +136,14 @@ _READABLE: Mapping[Kind, _Numbers] = {
     Kind.GENERIC: _GENERIC | {A.VALUE, A.VALUE_LEN, A.TRUSTED},
 }
 
-DOUBTFUL_READS: _Numbers = {A.WRAP_TEMPLATE, A.UNWRAP_TEMPLATE, A.DERIVE_TEMPLATE}
-"""The attributes that two libraries do not read from AWS's, although its table or its sample does."""
+DOUBTFUL_READS: Mapping[int, str] = {
+    A.WRAP_TEMPLATE: "template-read",
+    A.UNWRAP_TEMPLATE: "template-read",
+    A.DERIVE_TEMPLATE: "template-read",
+    Cka.SIGN_RECOVER: "recover-read",
+    Cka.VERIFY_RECOVER: "recover-read",
+}
+"""The findings for attributes that two libraries do not read from AWS's, although its table or its sample does."""
 
 
 def kind_of(object_class: object, key_type: object) -> Kind | None:
@@ -165,6 +171,8 @@ def findings_in(call: Call, kind: Kind | None, template: Mapping[int, object]) -
         elif number == A.SENSITIVE and value == CK_FALSE and _is_always_sensitive(call, kind):
             code = ReturnCode.ATTRIBUTE_VALUE_INVALID
             yield Finding("unsupported-attribute", f"CKA_SENSITIVE false of {call.value} {kind.value}s", code)
+        elif value == CK_FALSE and _was_always_true(call, number):
+            yield Finding("default-only-attribute", detail)
 
 
 def _is_in_doubt(call: Call, kind: Kind, number: int, value: object) -> bool:
@@ -186,3 +194,8 @@ def _is_in_doubt(call: Call, kind: Kind, number: int, value: object) -> bool:
 
 def _is_always_sensitive(call: Call, kind: Kind) -> bool:
     return call is Call.DERIVE or (call is Call.GENERATE and kind in (Kind.EC_PRIVATE, Kind.RSA_PRIVATE))
+
+
+def _was_always_true(call: Call, number: int) -> bool:
+    """Return whether footnote 1, "only to the default value", is in the tables of client SDK 3 and not in today's."""
+    return number == A.MODIFIABLE or (number == A.DESTROYABLE and call is Call.DERIVE)

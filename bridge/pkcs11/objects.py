@@ -17,7 +17,7 @@ from bridge.engine.operations.marks import operation
 from bridge.engine.operations.new_keys import work_of
 from bridge.pkcs11 import certificates
 from bridge.pkcs11.attribute_tables import DOUBTFUL_READS, Call, findings_in, is_readable, kind_of
-from bridge.pkcs11.attributes import attribute_name, engine_template, long_bytes, parse_long, read_attribute
+from bridge.pkcs11.attributes import RECOVER, attribute_name, engine_template, long_bytes, parse_long, read_attribute
 from bridge.pkcs11.constants import Cka
 from bridge.pkcs11.key_components import import_template
 from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
@@ -173,8 +173,8 @@ class ObjectCalls(KeyCalls):
         if self._is_hidden(number, attributes):
             return int(ReturnCode.ATTRIBUTE_TYPE_INVALID)
 
-        if number in DOUBTFUL_READS and number in attributes:
-            self._session.record_finding("template-read", attribute_name(number))
+        if number in DOUBTFUL_READS and RECOVER.get(number, number) in attributes:
+            self._session.record_finding(DOUBTFUL_READS[number], attribute_name(number))
 
         is_secret = attributes[Attribute.CLASS] == ObjectClass.SECRET_KEY
         if is_secret and number == Attribute.VALUE and not attributes[Attribute.SENSITIVE]:

@@ -123,3 +123,13 @@ def test_the_functions_of_version_3_are_missing(program, name):
 
 def test_slot_0_does_not_exist(program):
     assert program.code("C_CloseAllSessions", 0) == SLOT_ID_INVALID
+
+
+@pytest.mark.parametrize("strict", ["false", "true"])
+@pytest.mark.parametrize(("half", "attribute"), [(0, Cka.VERIFY_RECOVER), (1, Cka.SIGN_RECOVER)])
+def test_reading_a_flag_for_recovery_is_a_note(module, start, strict, half, attribute):
+    program = start(HSMBRIDGE_AS_AWS=strict)
+    pair = program.generate_key_pair(*PAIRS["RSA"], {})
+    assert program.try_read(pair[half], attribute) == 0
+    assert findings(module) == {"recover-read"}
+    assert verdict(module) == "passes"

@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms.parameters import Ecdh
+from bridge.production.report import report_of
 from bridge.store.home.stored_counts import clear_uses, read_uses
 from support.engine.samples import P256, refused
 from support.pkcs11.cryptoki import Program, Template
@@ -313,3 +314,17 @@ def test_a_template_that_is_refused_anyway_is_no_finding(module, program):
     with refused(ReturnCode.TEMPLATE_INCONSISTENT):
         make({**least, A.ENCRYPT: True})
     assert findings(module) == set()
+
+
+@pytest.mark.parametrize("call", TABLES)
+def test_a_value_that_only_older_tables_forbid_is_a_note(module, strict, call):
+    def noted() -> set[str]:
+        notes = [each for each in report_of(read_uses(module.daemon.home))["notes"] if "default-only" in each["row"]]
+        return {detail.split()[0] for note in notes for detail in note["details"]}
+
+    make, least = maker(strict, call, TABLES[call].columns[0])
+    make({**least, A.MODIFIABLE: True, A.DESTROYABLE: True})
+    assert noted() == set()
+
+    make({**least, A.MODIFIABLE: False, A.DESTROYABLE: False})
+    assert noted() == ({"CKA_MODIFIABLE", "CKA_DESTROYABLE"} if call == "derive" else {"CKA_MODIFIABLE"})

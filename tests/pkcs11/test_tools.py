@@ -14,6 +14,7 @@ import pytest
 from bridge.engine import Role
 from bridge.engine.findings.observations import FAILED
 from bridge.jvm import find_jdk
+from bridge.production.report import report_of
 from bridge.store import open_home
 from bridge.store.home.stored_counts import clear_uses, read_uses
 from pkcs11 import debian13
@@ -21,7 +22,7 @@ from support.cli import command
 from support.docs.pages import block
 from support.engine.samples import new_pair
 from support.needs import needs
-from support.pkcs11.module import PIN, Module
+from support.pkcs11.module import PIN, PROGRAMS, Module
 from support.server.daemon import admin_session
 from support.users import PASSWORDS, log_in
 
@@ -100,6 +101,20 @@ def test_keytool_signs_through_sun_pkcs11(module, tmp_path):
     module.run(*keytool, *provider, *new)
     module.run(*keytool, *provider, "-certreq", "-alias", "sun", "-file", tmp_path / "csr")
     assert is_request(tmp_path / "csr")
+
+
+def test_sun_pkcs11_may_cancel_a_signature(module, tmp_path):
+    settings = tmp_path / "hsm.cfg"
+    settings.write_text(
+        f"name = hsm\nlibrary = {module.path}\nattributes(generate, CKO_PRIVATE_KEY, *) = {{ CKA_SIGN = true }}\n"
+    )
+    with admin_session(module.daemon.home) as admin:
+        admin.create_user(Role.CRYPTO_USER, "twice", PASSWORDS["alice"])
+    module.run(find_jdk() / "bin/java", PROGRAMS / "InitTwice.java", settings, PIN.replace("alice:", "twice:", 1))
+
+    report = report_of(read_uses(module.daemon.home))
+    assert "final-without-update" in [note["row"] for note in report["notes"]]
+    assert report["verdict"] == "passes"
 
 
 @needs("libp11")

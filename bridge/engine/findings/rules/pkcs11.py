@@ -8,6 +8,7 @@ from bridge.engine.findings.rules.sources import COSMIAN, guide
 _TABLES = guide("pkcs11-attributes-interpreting")
 # What a probe measured on hsm2m.medium with client SDK 5.18.
 _PROBE = "https://github.com/Princemachiavelli/cakeys/tree/6d4beab9b0/profiles/modules/aws-cloudhsm"
+_P11LS = "https://github.com/Mastercard/pkcs11-tools/blob/2ad9340da6b3dbb7195b785b8a6d47913f6ef4be/lib/pkcs11_ls.c"
 
 RETRIED_READ = "read"
 """The detail of ``certificate-rate`` for a read that the library would try again."""
@@ -76,11 +77,11 @@ RULES = (
     ),
     FindingRule(
         name="final-without-update",
-        effect=Effect.REFUSE,
+        effect=Effect.TELL,
         evidence=Evidence.INFERRED,
-        use="calls `C_SignFinal` or similar before any update",
-        at_aws="the result may be wrong",
-        remedy="Make one update, or the call for a single part",
+        use="calls `C_SignFinal` or similar before any update, as SunPKCS11 does to cancel an operation",
+        at_aws="a wrong order of calls may give a wrong result",
+        remedy="If you use the result, make one update, or the call for a single part",
         source=guide("ki-pkcs11-sdk"),
     ),
     FindingRule(
@@ -138,7 +139,7 @@ RULES = (
         name="unsupported-attribute",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
-        use="makes a key with an attribute that AWS does not support for that call and type",
+        use="makes a key with an attribute, or a value of it, that AWS does not support for that call and type",
         at_aws="TEMPLATE_INCONSISTENT",
         remedy="Leave it out",
         source=_TABLES,
@@ -183,7 +184,7 @@ RULES = (
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
         use="reads an attribute that AWS does not have on such a key, such as `CKA_EC_POINT` of a private key",
-        at_aws="ATTRIBUTE_TYPE_INVALID. Only the strict mode shows it, because tools try every attribute",
+        at_aws="ATTRIBUTE_TYPE_INVALID, as in the strict mode. No report names it, because tools try every attribute",
         remedy="Read the numbers of a pair from its public key",
         source=_TABLES,
         fact="pkcs11/ec_point_of_a_private_key.c",
@@ -196,8 +197,26 @@ RULES = (
         use="reads `CKA_WRAP_TEMPLATE`, `CKA_UNWRAP_TEMPLATE` or `CKA_DERIVE_TEMPLATE`",
         at_aws="the guide lists the first two as readable, but two projects avoid all three",
         remedy="Read it in a call of its own, and go on if that fails",
-        source="https://github.com/Mastercard/pkcs11-tools/blob/2ad9340da6b3dbb7195b785b8a6d47913f6ef4be/lib/pkcs11_ls.c",
+        source=_P11LS,
         fact="pkcs11/read_wrap_template.c",
+    ),
+    FindingRule(
+        name="recover-read",
+        effect=Effect.TELL,
+        evidence=Evidence.INFERRED,
+        use="reads `CKA_SIGN_RECOVER` or `CKA_VERIFY_RECOVER`",
+        at_aws="the guide lists them as readable on RSA keys, but two projects avoid them",
+        remedy="Read it in a call of its own, and go on if that fails",
+        source=_P11LS,
+    ),
+    FindingRule(
+        name="default-only-attribute",
+        effect=Effect.TELL,
+        evidence=Evidence.INFERRED,
+        use="makes a key with `CKA_MODIFIABLE` false, or derives one with `CKA_DESTROYABLE` false",
+        at_aws="today's tables allow it; those of client SDK 3 and older guides allow only true",
+        remedy="Leave it out, or try it with your client and cluster",
+        source=guide("pkcs11-v3-attributes-interpreting"),
     ),
     FindingRule(
         name="refused-request",
@@ -277,9 +296,9 @@ RULES = (
         name="standard-usage",
         effect=Effect.REFUSE,
         evidence=Evidence.DOCUMENTED,
-        use="leaves out `CKA_SIGN` or similar, or has a template that AWS refuses",
+        use="leaves out `CKA_SIGN` or similar, sets `CKA_PRIVATE` to false, or has a wrong template for plain ECDH",
         at_aws="the key is unusable or refused",
-        remedy="Set each usage, and test without `standard`",
+        remedy="Change the attribute that the finding names, and test without `standard`",
         source=_TABLES,
         fact="pkcs11/key_without_sign.c",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID,
