@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
+from bridge.engine.findings.habits import LOOP
 from bridge.engine.mechanisms.parameters import Gcm, Iv, Parameter
 from bridge.store.home.audit_reader import AuditReader
 from support.engine.samples import P256, refused
@@ -222,7 +223,7 @@ def test_a_signature_takes_20_python_calls(start, pristine_home):
         with serving(daemon), closing(start(HSMBRIDGE_HOME=str(home))) as program:
             _, key = ec_pair(program)
             program.room = ROOM
-            for _ in range(10):  # the first ones have more to do
+            for _ in range(LOOP + 10):  # the first ones have more to do
                 program.sign(key, M.ECDSA, DATA)
         lines = (home / "calls.txt").read_text().splitlines()
     shortest = min((line.split() for line in lines if "Crypto.sign" in line), key=len)

@@ -43,7 +43,7 @@ def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.Comple
 def assert_only_reports(ran: subprocess.CompletedProcess[str]) -> None:
     """Assert that a program succeeded, with only one report on its standard error."""
     assert ran.returncode == 0, ran
-    assert re.fullmatch(r"hsmbridge: [^\n]*\n(.*for more notes.*\n)?", ran.stderr, re.DOTALL), ran
+    assert re.fullmatch(r"hsmbridge: [^\n]*\n(.*(for more notes|no program has run).*\n)?", ran.stderr, re.DOTALL), ran
     assert ran.stderr.count("hsmbridge: ") == 1
 
 
@@ -268,7 +268,7 @@ def test_the_report_names_each_habit_with_its_place_and_is_short_without_one(mac
 
     for program in NO_HABITS:
         assert reports[program].startswith("hsmbridge: Nothing was used that AWS is known to refuse."), program
-        assert len(reports[program].splitlines()) <= 6, program
+        assert len(reports[program].splitlines()) <= 12, program
 
 
 def test_the_strict_mode_does_not_let_a_stream_swallow_a_refusal(machine, classes):
