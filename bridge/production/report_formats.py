@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from bridge.engine.findings.habits import LOOP
 from bridge.engine.findings.observations import SET_UP
-from bridge.engine.findings.rules.table import ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
+from bridge.engine.findings.rules.table import ABOUT_FAILED_CALLS, ABOUT_THE_MACHINE, ABOUT_THE_SET_UP
 from bridge.engine.limits import MAX_HSMS
 from bridge.production.blind_spots import BlindSpots, FailedCall
 from bridge.production.judge import SECTIONS, SETTLED_SECTIONS, WITH_KEYS, Finding
@@ -120,7 +120,7 @@ def _lines(report: Report, verbose: bool, spelling: Spelling, explained: Collect
 
     shown = shown_findings(report, verbose=verbose)
     if verbose or any(report[section] for section in ("deprecated", *SETTLED_SECTIONS)) or any(shown.values()):
-        yield from _findings(report, shown, spelling, explained)
+        yield from _findings(report, shown, spelling, explained, verbose)
         yield from _operations(report, spelling)
         for block in _unjudged(report, verbose):
             yield from ("", *block)
@@ -242,7 +242,7 @@ def needed_cluster(report: Report) -> str:
 
 
 def _findings(
-    report: Report, shown: dict[str, list[Finding]], spelling: Spelling, explained: Collection[str]
+    report: Report, shown: dict[str, list[Finding]], spelling: Spelling, explained: Collection[str], verbose: bool
 ) -> Iterator[str]:
     for section, title in SECTIONS.items():
         if shown[section] or section == "needs":
@@ -252,16 +252,16 @@ def _findings(
         for finding in shown[section]:
             if finding["row"] in explained:
                 yield f"  {finding['row']}: the failed test has the remedy."
-                yield from _place_lines(finding["places"])
+                yield from _place_lines(finding, verbose)
             else:
-                yield from _finding_lines(finding, spelling)
+                yield from _finding_lines(finding, spelling, verbose)
 
     for section, title in SETTLED_SECTIONS.items():
         if report[section]:
             yield from ("", title)
         for finding in report[section]:
             yield from _wrap(f"{finding['row']}: {why_settled(finding)}", "  ")
-            yield from _place_lines(finding["places"])
+            yield from _place_lines(finding, verbose)
 
     if report["deprecated"]:
         yield from ("", "Deprecated at AWS")
@@ -269,22 +269,27 @@ def _findings(
             yield f"  {each['row']}: {each['what']}."
 
 
-def _finding_lines(finding: Finding, spelling: Spelling) -> Iterator[str]:
+def _finding_lines(finding: Finding, spelling: Spelling, verbose: bool) -> Iterator[str]:
     evidence = finding["evidence"]
     if finding["source"]:
         evidence += f": {finding['source']}"
 
     yield f"  {finding['row']} ({evidence})"
     yield from _wrap(f"{_use_sentence(finding)} AWS: {finding['at-aws']}. {spelling.reword(finding['remedy'])}.")
-    yield from _place_lines(finding["places"])
+    yield from _place_lines(finding, verbose)
     if finding["refusals"]:
         yield f"    {how_to_expect(finding, spelling)}"
 
 
-def _place_lines(places: Sequence[str]) -> Iterator[str]:
-    yield from (f"    at {place}" for place in places[:_MAX_SHOWN])
-    if len(places) > _MAX_SHOWN:
-        yield f"    and at {len(places) - _MAX_SHOWN} more places"
+def _place_lines(finding: Finding, verbose: bool) -> Iterator[str]:
+    places = finding["places"]
+    has_failed = finding["refusals"] or finding["row"] in ABOUT_FAILED_CALLS
+    most = MAX_FAILURES if has_failed else _MAX_SHOWN
+    shown = places if verbose else places[:most]
+
+    yield from (f"    at {place}" for place in shown)
+    if len(places) > len(shown):
+        yield f"    and at {len(places) - len(shown)} more places"
 
 
 def _operations(report: Report, spelling: Spelling) -> Iterator[str]:

@@ -125,6 +125,15 @@ def test_failures_are_listed_under_any_verdict_and_change_none(others, verdict, 
     assert "\n".join(form(report, verbose=True)).count("BadPaddingException") == 21
 
 
+@pytest.mark.parametrize(
+    ("name", "outcome", "shown"), [("key-usage", Outcome.REFUSED, 7), ("key-in-other-provider", "", 7), ("hkdf", "", 3)]
+)
+def test_a_finding_about_failed_calls_shows_each_of_their_lines(name, outcome, shown):
+    report = report_of({Observation(name, "", f"A.b(A.java:{line})", outcome): 1 for line in range(7)})
+    assert "\n".join(lines(report)).count("A.java") == shown
+    assert "\n".join(lines(report, verbose=True)).count("A.java") == 7
+
+
 @pytest.mark.parametrize(("failures", "is_listed"), [(2, False), (3, True)])
 def test_a_refusal_is_not_listed_again_as_a_failure(failures, is_listed):
     observations = {

@@ -83,6 +83,8 @@ ONLY_IN_JAVA = [
     ("gcm 128, !short-buffer, encrypt 1, iv", ""),
     ("!curve brainpoolP256r1, !curve brainpoolP384r1, curve secp256r1", "handled unsupported-key"),
     ("!any-provider HmacSHA3-256", "refused unsupported-algorithm"),
+    ("!import RAW a, import AES a", "handled unsupported-key"),
+    ("!import RAW a, import AES b", "refused unsupported-key"),
     ("!delete-entry", "refused refused-entry"),
 ]
 
@@ -256,6 +258,8 @@ def test_what_the_engine_observes_gets_its_line_in_java(daemon, java, story):
     [
         ("java", "find-or-create master", "data-under-session-key", "(Stories.java:"),
         ("hosted_java", "find-or-create master", "data-under-session-key", "(Stories.java:"),
+        ("java", "!open-oaep-of-the-jdk", "oaep-of-the-jdk", "(Stories.java:"),
+        ("hosted_java", "!open-oaep-of-the-jdk", "oaep-of-the-jdk", "(Stories.java:"),
         ("c", "find-or-create master", "data-under-session-key", "C_GenerateKey"),
     ],
 )

@@ -1,3 +1,4 @@
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -87,7 +88,8 @@ class Drilled {
   void oldDataDecryptsAfterARestart(TestHsm hsm) throws Exception {
     var stored = Vault.start().encrypt(DATA);
 
-    Outcome outcome = hsm.drill(Drill.RESTART, () -> Vault.start().decrypt(stored));
+    Drill.Program read = () -> assertArrayEquals(DATA, Vault.start().decrypt(stored));
+    Outcome outcome = hsm.drill(Drill.RESTART, read);
     assertTrue(outcome.survived(), outcome::toString);
   }
 

@@ -118,6 +118,10 @@ public final class Stories {
         receiver.init(Cipher.DECRYPT_MODE, pair.getPrivate());
         receiver.doFinal(sender.doFinal(new byte[1]));
       }
+      case "import" -> {
+        var key = new SecretKeySpec(step[2].repeat(16).getBytes(), step[1]);
+        keys.setKeyEntry(java.util.UUID.randomUUID().toString(), key, null, null);
+      }
       case "iv" -> gcm.getIV();
       case "delete-entry" -> keys.deleteEntry("one");
       case "cbc" -> {

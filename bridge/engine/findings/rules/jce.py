@@ -106,7 +106,7 @@ RULES = (
         evidence=Evidence.UNKNOWN,
         use="makes a call that hsmbridge refuses, though other providers may take it",
         at_aws="may be refused too",
-        remedy="Do what the exception's message says",
+        remedy="Unless the program or its library falls back, do what the exception's message says",
     ),
     FindingRule(
         name="ecdh-plain-key",

@@ -88,7 +88,7 @@ public final class Logged {
   }
 
   static void typeOfKey() throws Exception {
-    keys().setKeyEntry("stream", new SecretKeySpec(new byte[32], "ChaCha20"), null, null);
+    keys().setKeyEntry("stream", new SecretKeySpec("no other step imports this".getBytes(), "ChaCha20"), null, null);
   }
 
   static void incompleteImport() throws Exception {

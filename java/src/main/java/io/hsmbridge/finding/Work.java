@@ -1,6 +1,7 @@
 package io.hsmbridge.finding;
 
 import java.util.Map;
+import java.util.zip.CRC32;
 
 /**
  * What a call was meant to do, so that the engine can see the program do it in another way.
@@ -23,6 +24,13 @@ public record Work(String operation, long key, long data) {
   /** Describes a call that is refused before it has its data. */
   public Work(String operation, long key) {
     this(operation, key, 0);
+  }
+
+  /** Returns the import of a key's value, with the fingerprint that the engine computes for it. */
+  public static Work importOf(byte[] value) {
+    CRC32 checksum = new CRC32();
+    checksum.update(value);
+    return new Work(IMPORT.operation, 0, (value.length + 1L) << Integer.SIZE | checksum.getValue());
   }
 
   /** Returns the form that the protocol has. */

@@ -3,6 +3,7 @@ package io.hsmbridge.key;
 import io.hsmbridge.caller.KeyRead;
 import io.hsmbridge.connection.ExceptionMapping;
 import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.software.OwnProvider;
 import java.security.InvalidKeyException;
 import java.security.Provider;
 import java.security.Security;
@@ -85,14 +86,10 @@ public final class ProviderSelectionGuard {
     return read.isPresent();
   }
 
-  /**
-   * Notes a search that must fail, because the JVM has only the JDK's providers. Any other may wrap
-   * this one.
-   */
+  /** Notes a search that will not reach this provider, because it is not registered. */
   private static void noteIfUnregistered(HsmKey key, KeyRead read) {
     for (Provider provider : Security.getProviders()) {
-      ClassLoader loader = provider.getClass().getClassLoader();
-      if (loader != null && loader != ClassLoader.getPlatformClassLoader()) {
+      if (provider instanceof OwnProvider) {
         return;
       }
     }

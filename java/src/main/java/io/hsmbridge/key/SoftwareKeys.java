@@ -131,11 +131,23 @@ public final class SoftwareKeys {
     if (type == null) {
       String message = "The HSM cannot hold a key for " + name + ".";
       if (key != null) {
-        throw Refusal.of("unsupported-key", name, Work.NONE, new InvalidKeyException(message));
+        throw Refusal.of("unsupported-key", name, importOf(key), new InvalidKeyException(message));
       }
       throw Refusal.ofAnyProvider(new InvalidKeyException(message));
     }
     return type;
+  }
+
+  /** A program handles the refusal of a type if it imports the same value as another. */
+  private static Work importOf(Key key) {
+    byte[] value = key.getEncoded();
+    if (value == null) {
+      return Work.NONE;
+    }
+
+    Work work = Work.importOf(value);
+    Arrays.fill(value, (byte) 0);
+    return work;
   }
 
   private static Long secretType(String name) {
