@@ -150,6 +150,8 @@ def compile_sources(root: Path, classes: Path, part: Part) -> None:
         raise BuildError(f"no Java sources under {folder}")
 
     arguments = ["-g", "-proc:none", "-nowarn", "-Xlint:none", "-encoding", "UTF-8", "--release", str(TARGET_RELEASE)]
+    # By default a JVM generates code for each `+` of strings when it first runs, which slows a start (JEP 280).
+    arguments.append("-XDstringConcat=inline")
     if part is SPEED:
         arguments += ["-classpath", str(root / PROVIDER.jar)]
 
