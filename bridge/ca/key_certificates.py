@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from datetime import UTC, datetime
-from typing import NamedTuple, cast
+from typing import cast
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
@@ -16,6 +16,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from bridge.ca.alternative_names import subject_name, subject_names
 from bridge.ca.certificates import Issuer, new_key
+from bridge.ca.identity import Identity
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.keys.material import PublicKey
 from bridge.quoting import one_of
@@ -50,13 +51,6 @@ _ALL_KEYWORDS = {
 }
 _NEXT_ATTRIBUTE = re.compile(r"[,;](?=\s*+[\w.]++\s*=)")
 _SPECIAL = re.compile(r'\\?([,+;<>"])')
-
-
-class Identity(NamedTuple):
-    """Whom a certificate names. Without a subject, that is the key's label. The names come after localhost's."""
-
-    subject: x509.Name | None = None
-    names: Sequence[x509.GeneralName] = ()
 
 
 def parse_identity(subject: str, hosts: Sequence[str]) -> Identity:

@@ -8,7 +8,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from bridge.ca.key_certificates import Identity, parse_identity
+from bridge.ca.identity import Identity
+from bridge.ca.key_certificates import parse_identity
 from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import RULES, Origin
 from bridge.engine.keys.curves import CURVES, ED25519

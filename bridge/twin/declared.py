@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 from weakref import WeakKeyDictionary
 
-from bridge.ca.key_certificates import Identity
+from bridge.ca.identity import Identity
 from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC
 from bridge.engine.keys.attributes import Attributes

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from bridge.ca.key_certificates import Identity
+from bridge.ca.identity import Identity
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass
 from bridge.engine.keys.attribute_rules import PRIVATE, PUBLIC, RULES, SECRET
 from bridge.engine.keys.attributes import Attributes, key_type_of
