@@ -192,9 +192,7 @@ def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bo
         RuntimeError: if the JVM refuses an option. It prints why.
     """
     jdk = find_jdk()
-    own = []
-    if release(jdk) >= 22:  # these would warn about JPype's native code
-        own.append("--enable-native-access=ALL-UNNAMED")
+    own = release_options(jdk)
     if not interrupt:
         own.append("-Xrs")
 
@@ -211,6 +209,18 @@ def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bo
         os.environ.update(before)
 
 
+def release_options(jdk: Path) -> list[str]:
+    """Return the options that JPype needs with a JDK."""
+    if release(jdk) >= 22:  # these would warn about its native code
+        return ["--enable-native-access=ALL-UNNAMED"]
+    return []
+
+
+def jpype_jar() -> Path:
+    """Return the jar that JPype adds to the end of the class path."""
+    return Path(jpype.__file__).resolve().parent.with_name("org.jpype.jar")
+
+
 def _create_jvm(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> None:
     """Start the JVM so that the JDK's own loader has the class path, as with ``java``.
 
@@ -218,8 +228,7 @@ def _create_jvm(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> N
     from. That is needed only for characters that the JDK's loader cannot read. It also passes all options in UTF-8,
     which a JVM on Windows misreads.
     """
-    support = Path(jpype.__file__).resolve().parent.with_name("org.jpype.jar")
-    path = os.pathsep.join([*expand_class_path(os.pathsep.join(classpath)), str(support)])
+    path = os.pathsep.join([*expand_class_path(os.pathsep.join(classpath)), str(jpype_jar())])
     native_options = tuple(map(_native, [*options, f"-Djava.class.path={path}"]))
 
     # Without `interrupt`, JPype crashes: it calls Python in a thread that is not registered with Python.

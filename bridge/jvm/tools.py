@@ -19,6 +19,7 @@ import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError
+from bridge.jvm.class_archive import ClassArchive, archive_for
 from bridge.jvm.default_login import DefaultLogin
 from bridge.jvm.host import Address, jar_path, register, start_jvm
 from bridge.jvm.java_options import Command, Mode, parse, parse_jvm_options
@@ -105,7 +106,7 @@ def run(
 
         # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
         credentials = login() if job.logs_in and not defaults.login else None
-        _start(command)
+        archive = _start_with_archive(tool, arguments, command)
     except (HsmError, NoJdk) as error:
         _fail(f"hsmbridge: {error}")
 
@@ -124,6 +125,9 @@ def run(
     except HsmError as error:
         _warn(str(error))
         code = 1
+
+    if archive and code == 0:
+        archive.note_success()
 
     # After a refusal too. If Python ended first, JPype would stop the JVM but, without its hook, think that it runs:
     # Python's last garbage collection would then call it, which aborts the process.
@@ -250,6 +254,22 @@ def _remove_jpype_hook() -> None:
         # After a signal, the JVM is ending the process already.
         time.sleep(5)
         raise
+
+
+def _start_with_archive(tool: str, arguments: Sequence[str], command: Command) -> ClassArchive | None:
+    """Start the JVM, and return the archive of its classes. A user's program has its own class path, and gets none."""
+    jvm_options, _ = _split_jvm_options(arguments)
+    archive = None if tool == "java" else archive_for(tool, find_jdk(), jvm_options)
+    if archive is None:
+        _start(command)
+        return None
+
+    command.options += archive.jvm_options()
+    _start(command)
+    if archive.listing.exists():
+        # Left to the JVM, because a tool that fails ends the process at once.
+        jpype.JClass("java.io.File")(str(archive.listing)).deleteOnExit()
+    return archive
 
 
 def _start(command: Command) -> None:

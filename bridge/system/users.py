@@ -10,6 +10,7 @@ from pathlib import Path
 if sys.platform == "win32":
     from bridge.system import windows
 else:
+    import grp
     import pwd
 
 _OTHERS = stat.S_IRWXG | stat.S_IRWXO
@@ -43,6 +44,20 @@ def has_trusted_owner(path: Path) -> bool:
     if sys.platform == "win32":
         return is_own(path)
     return path.stat().st_uid in (os.geteuid(), 0)
+
+
+def protects_entries(folder: Path) -> bool:
+    """Return whether only this user and root can replace this user's entries in a folder.
+
+    A group of the user's own name may write, as with the common umask 002. Windows is not checked.
+    """
+    if sys.platform == "win32":
+        return True
+    else:
+        status = folder.stat()
+        is_shared_with_group = status.st_mode & stat.S_IWGRP and not _is_own_group(status.st_gid)
+        is_shared = is_shared_with_group or status.st_mode & stat.S_IWOTH
+        return has_trusted_owner(folder) and (not is_shared or bool(status.st_mode & stat.S_ISVTX))
 
 
 def access_of_others(path: Path) -> str:
@@ -107,6 +122,12 @@ else:
             return pwd.getpwuid(os.getuid()).pw_dir
         except KeyError:
             return folder
+
+    def _is_own_group(gid: int) -> bool:
+        try:
+            return grp.getgrgid(gid).gr_name == user_name()
+        except KeyError:
+            return False
 
     def _name_of(uid: int) -> str:
         try:

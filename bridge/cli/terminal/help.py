@@ -190,6 +190,7 @@ _MEANINGS = {
     "HSMBRIDGE_REPORT": "the file for the report in JSON",
     "HSMBRIDGE_RUN": "names the run of tests, so that no other run's file counts",
     "HSMBRIDGE_CONFIG": "the configuration file",
+    "HSMBRIDGE_CACHE": "the folder for files that make the next start faster; by default your cache",
     "HSMBRIDGE_APPROVAL_FILE": "the file in which approvers sign, for a key that needs approvals",
     "CLOUDHSM_ROLE": "admin or crypto-user: the role to log in with",
     "CLOUDHSM_PIN": "user:password for cloudhsm-cli's commands and xks; takes precedence",
