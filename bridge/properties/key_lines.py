@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bridge.ca.identity import Identity
-from bridge.ca.key_certificates import parse_identity
 from bridge.engine import Attribute, HsmError
 from bridge.engine.keys.attribute_rules import RULES, Origin
 from bridge.engine.keys.curves import CURVES, ED25519
@@ -297,6 +296,8 @@ def _key_id(value: str, example: str) -> bytes:
 
 
 def _identity(options: Mapping[str, str], example: str) -> Identity:
+    from bridge.ca.key_certificates import parse_identity  # X.509 is slow to load
+
     try:
         return parse_identity(options.get("subject", ""), _items(options.get("names", "")))
     except HsmError as error:

@@ -7,9 +7,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import cached_property, partial
 from pathlib import Path
-from typing import Annotated, NamedTuple
+from typing import TYPE_CHECKING, Annotated, NamedTuple
 
-from bridge.ca.key_certificates import KeyAuthority
 from bridge.engine.limits import MAX_HSMS
 from bridge.engine.model.passwords import require_password
 from bridge.engine.model.profiles import HsmType, Mode
@@ -22,6 +21,9 @@ from bridge.properties.switches import Options, parse_switches
 from bridge.quoting import one_of
 from bridge.spellings import member_of
 from bridge.text import TRUE_WORDS, absolute_path
+
+if TYPE_CHECKING:
+    from bridge.ca.key_certificates import KeyAuthority
 
 
 class Entry(NamedTuple):
@@ -321,8 +323,10 @@ class Properties:
         return self.jce if self.pkcs11 is None else self.pkcs11
 
     @cached_property
-    def authority(self) -> KeyAuthority:
+    def authority(self) -> "KeyAuthority":
         """The test CA, which all clusters of this file in one process share."""
+        from bridge.ca.key_certificates import KeyAuthority  # X.509 is slow to load
+
         return KeyAuthority()
 
 

@@ -10,9 +10,6 @@ from contextlib import contextmanager
 from operator import itemgetter
 from pathlib import Path
 
-from cryptography.x509 import load_der_x509_certificate
-from cryptography.x509.oid import ExtensionOID, NameOID
-
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.hsm_address import reachable_address
 from bridge.locate.rules import RULES
@@ -341,6 +338,10 @@ class _NoCluster(ssl.SSLCertVerificationError):
 
 def _require_cluster(connection: ssl.SSLSocket) -> None:
     """Refuse a server that is not a cluster: its certificate may be for another host."""
+    # Slow to load, and not needed for a local socket.
+    from cryptography.x509 import load_der_x509_certificate
+    from cryptography.x509.oid import ExtensionOID, NameOID
+
     certificate = load_der_x509_certificate(connection.getpeercert(binary_form=True) or b"")
     names = [str(name.value) for name in certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
     has_host_names = any(each.oid == ExtensionOID.SUBJECT_ALTERNATIVE_NAME for each in certificate.extensions)

@@ -14,9 +14,8 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 
 from bridge.contract.protocol_frames import MalformedFrame
@@ -26,6 +25,9 @@ from bridge.server.peer_identity import ANONYMOUS, identity_of_certificate
 from bridge.store.disk.layout import CA, CERTIFICATE, KEY, REVOKED, SERVER, SERVER_KEY
 from bridge.store.disk.private_files import require_private
 from bridge.text import file_bytes
+
+if TYPE_CHECKING:  # it is slow to load, and only a daemon with its own CA needs it
+    from cryptography import x509
 
 _log = logging.getLogger(__name__)
 
@@ -98,7 +100,7 @@ def handshake(connection: ssl.SSLSocket) -> bytes:
     certificate = connection.getpeercert(binary_form=True)
     if not certificate:
         return ANONYMOUS
-    if isinstance(context, _Context) and context.is_revoked(x509.load_der_x509_certificate(certificate)):
+    if isinstance(context, _Context) and context.is_revoked(certificate):
         raise MalformedFrame("TLS failed: certificate revoked.")
     return identity_of_certificate(hashlib.sha256(certificate).digest())
 
@@ -110,9 +112,15 @@ class _Context(ssl.SSLContext):
     ca: x509.Certificate
     revoked: x509.CertificateRevocationList | None = None
 
-    def is_revoked(self, certificate: x509.Certificate) -> bool:
+    def is_revoked(self, der: bytes) -> bool:
         """Return whether our own CA issued a certificate and revoked it."""
-        if not self.revoked or self.revoked.get_revoked_certificate_by_serial_number(certificate.serial_number) is None:
+        if not self.revoked:
+            return False
+
+        from cryptography import x509
+
+        certificate = x509.load_der_x509_certificate(der)
+        if self.revoked.get_revoked_certificate_by_serial_number(certificate.serial_number) is None:
             return False
 
         try:
@@ -192,6 +200,8 @@ def _load_authority(
     anchors: Sequence[TrustAnchor], ca: Path, server: Path, server_key: Path, revoked: Path
 ) -> _Context:
     """Create a context for the clients of our own CA and of the trust anchors."""
+    from cryptography import x509
+
     context = _new_context(server, server_key)
     context.verify_mode = ssl.CERT_REQUIRED
     context.load_verify_locations(ca)

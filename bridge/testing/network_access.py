@@ -18,8 +18,6 @@ from typing import NamedTuple
 
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bridge.ca.alternative_names import subject_names
-from bridge.ca.certificates import Issuer, new_key, private_pem
 from bridge.engine import HsmError, ReturnCode
 from bridge.locate.rules import RULES
 from bridge.pkcs11 import INTERFACE
@@ -113,6 +111,10 @@ def _addresses(home: Path) -> list[Address]:
 
 
 def _write_certificates(folder: Path) -> None:
+    # X.509 is slow to load, and most tests never ask for the address.
+    from bridge.ca.alternative_names import subject_names
+    from bridge.ca.certificates import Issuer, new_key, private_pem
+
     now = datetime.now(UTC)
     issuer = Issuer.new(now, RULES["server.test_ca_prefix"])
     key = new_key()

@@ -125,7 +125,7 @@ def test_only_the_latest_templates_are_kept(tmp_path, monkeypatch, limit):
 
 def test_only_a_temporary_hsm_in_its_place_does_not_wait_for_the_disk(tmp_path, monkeypatch):
     # The suite's own connections never wait.
-    monkeypatch.setattr("bridge.store.disk.sqlite._PRAGMAS", ("PRAGMA synchronous = FULL",))
+    monkeypatch.setattr("bridge.store.disk.sqlite._PRAGMAS", ())
 
     def waits(home: Path) -> bool:
         with closing(connect(home / DATABASE)) as connection:

@@ -21,6 +21,7 @@ from bridge.cli.session.selection import (
     set_strict_mode,
 )
 from bridge.cli.terminal.help import AS_CRYPTO_USER, environment
+from bridge.cli.terminal.loading import loading_modules
 from bridge.cli.terminal.options import file_option
 from bridge.quoting import printable
 from bridge.system.streams import is_terminal
@@ -73,8 +74,9 @@ class JdkTool(click.Command):
         sys.modules.setdefault("numpy", None)  # type: ignore[arg-type] # makes its import fail
 
         # These load JPype and the engine, which the help does not need.
-        import bridge.jvm
-        from bridge.cli.session.prompts import ask_login, ask_passphrase
+        with loading_modules():
+            import bridge.jvm
+            from bridge.cli.session.prompts import ask_login, ask_passphrase
 
         login = partial(ask_login, may_be_nobody=self.name == "java")
         run = partial(getattr(bridge.jvm, f"run_{self.name}"), ctx.obj, ask_passphrase, login)
@@ -169,6 +171,7 @@ alias. The keystore file holds their certificates.
 Example:
 {indent(FIRST_KEY, "  ")}""",
     "HSMBRIDGE_KEYSTORE_PASSWORD",
+    "HSMBRIDGE_CACHE",
 )
 
 jarsigner = JdkTool(
@@ -179,6 +182,7 @@ jarsigner = JdkTool(
 Example:
   {FIRST_SIGNATURE}""",
     "HSMBRIDGE_KEYSTORE_PASSWORD",
+    "HSMBRIDGE_CACHE",
 )
 
 java = JdkTool(

@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 from bridge.cli.terminal.help import environment
+from bridge.cli.terminal.loading import loading_modules
 from bridge.cli.terminal.options import Decorator, file_option, options
 from bridge.cli.terminal.progress import exit_on_signals
 from bridge.text import lines
@@ -87,7 +88,8 @@ def temporary(aws: bool, **values: Any) -> None:
     Example:
       echo --mode fips | hsmbridge temporary
     """
-    from bridge.testing.templates import parse_shape
+    with loading_modules():
+        from bridge.testing.templates import parse_shape
 
     defaults: Any = _shape(**values)
     parse_shape(defaults)  # refuses wrong options before the first request
@@ -101,11 +103,17 @@ def temporary(aws: bool, **values: Any) -> None:
 
             serve(lines(sys.stdin.buffer), sys.stdout, partial(_parse_shape, _REQUEST, defaults))
         else:
-            from bridge.cli.commands.fault import parse_fault_options
-            from bridge.testing.temporary_hsm_server import serve_hsms
+            with loading_modules():
+                from bridge.testing.temporary_hsm_server import serve_hsms
 
             parse_hsm = partial(_parse_shape, _HSM_REQUEST, defaults)
-            serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_hsm)
+            serve_hsms(lines(sys.stdin.buffer), sys.stdout, _parse_faults, parse_hsm)
+
+
+def _parse_faults(words: Sequence[str]) -> dict[str, Any]:
+    from bridge.cli.commands.fault import parse_fault_options  # it loads all that a command needs to log in
+
+    return parse_fault_options(words)
 
 
 def _shape(aws_limits: bool | None, **values: Any) -> dict[str, Any]:

@@ -27,7 +27,6 @@ _PAGE_SALT = slice(8, 16)
 _PRAGMAS = (
     "PRAGMA journal_mode = WAL",
     "PRAGMA wal_autocheckpoint = 0",  # Database makes the checkpoints
-    "PRAGMA synchronous = FULL",  # a commit survives a power loss
     "PRAGMA fullfsync = ON",  # on macOS too
     "PRAGMA secure_delete = ON",
     "PRAGMA trusted_schema = OFF",
@@ -48,10 +47,10 @@ def connect(path: Path) -> sqlite3.Connection:
         return _connect(f"{uri}?{_reading_mode(path)}")
 
     with close_on_error(_connect(f"{uri}?mode=rw")) as connection:
-        for pragma in _PRAGMAS:
+        # With FULL, a commit survives a power loss. It comes first, because the change to WAL is a commit too.
+        level = "OFF" if is_throwaway(path) else "FULL"
+        for pragma in (f"PRAGMA synchronous = {level}", *_PRAGMAS):
             connection.execute(pragma)
-        if is_throwaway(path):
-            connection.execute("PRAGMA synchronous = OFF")
     return connection
 
 
