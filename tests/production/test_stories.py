@@ -86,6 +86,24 @@ ONLY_IN_JAVA = [
     ("!import RAW a, import AES a", "handled unsupported-key"),
     ("!import RAW a, import AES b", "refused unsupported-key"),
     ("!delete-entry", "refused refused-entry"),
+    ("!import-secret DESEDE a, import-secret AES a", "handled refused-attribute"),
+    ("!import-secret DESEDE a, import-secret AES b", "refused refused-attribute"),
+    ("!import-point RSA secp256r1, import-point EC secp256r1", "handled refused-attribute"),
+    ("!import-point RSA secp256r1, import-point EC secp384r1", "refused refused-attribute"),
+    ("!import-point EC brainpoolP256r1, import-point EC secp256r1", "handled unsupported-key"),
+    ("!import-point EC brainpoolP256r1", "refused unsupported-key"),
+    ("!unwrap one ChaCha20 256, unwrap one AES 256", "handled unsupported-key"),
+    ("!unwrap one ChaCha20 256, unwrap two AES 256", "refused unsupported-key"),
+    ("!unwrap one AES 255, unwrap one AES 256", "handled refused-attribute"),
+    ("!unwrap one AES 255, wrap OAEP one", "refused refused-attribute"),
+    ("!derive one 0, derive one 256", "handled refused-attribute"),
+    ("!derive one 0, derive two 256", "refused refused-attribute"),
+    ("!agree a 255, agree a 256", "handled refused-attribute"),
+    ("!agree a 255, agree b 256", "refused refused-attribute"),
+    ("!search one 255, search one 256", "handled refused-attribute"),
+    ("!search one 255, search two 256", "refused refused-attribute"),
+    ("!entry-of-bytes a, entry a", "handled unsupported-algorithm"),
+    ("!entry-of-bytes b, entry c", "refused unsupported-algorithm"),
 ]
 
 
@@ -95,12 +113,12 @@ def daemon(tmp_path_factory):
     with closing(Cluster(home)) as cluster:
         session = log_in(cluster, "alice")
         for label, signs in (("p384", True), ("no-sign", False)):
-            private = {A.TOKEN: True, A.LABEL: label, A.SIGN: signs}
+            private = {A.TOKEN: True, A.LABEL: label, A.SIGN: signs, A.DERIVE: True}
             session.generate_key_pair(M.EC_KEY_PAIR_GEN, {A.EC_PARAMS: P384}, private)
         public = {**RSA, A.MODULUS_BITS: 2048, A.TOKEN: True, A.LABEL: "rsa"}
         session.generate_key_pair(M.RSA_PKCS_KEY_PAIR_GEN, public, {})
         for label in ("one", "two"):
-            new_aes(session, TOKEN=True, LABEL=label)
+            new_aes(session, TOKEN=True, LABEL=label, DERIVE=True)
         new_aes(session, TOKEN=True, LABEL="stays", EXTRACTABLE=False, DESTROYABLE=False)
 
     with running(home) as served:
@@ -244,6 +262,18 @@ def test_a_story_has_its_findings_and_passes_once_its_refusals_are_expected(requ
 
     declarations = Declarations(expected={each["row"]: "On purpose" for each in found})
     assert judge(declarations.applied_to(observations)).verdict == ("fails" if loses_data else "passes")
+
+
+def test_a_login_as_a_crypto_user_handles_the_refusal_of_an_admin(daemon):
+    command = (find_jdk() / "bin/java", "-cp", jar_path())
+    as_admin = f"!login ADMIN alice {ALICE['HSM_PASSWORD']}"
+    as_user = f"login CRYPTO_USER alice {ALICE['HSM_PASSWORD']}"
+    with java_program(daemon, *command, HSM_USER="", HSM_PASSWORD="") as succeeds:
+        (swallowed,) = findings_in(observe(daemon, succeeds, as_admin))
+        (handled,) = findings_in(observe(daemon, succeeds, f"{as_admin}, {as_user}"))
+
+    assert (swallowed["section"], swallowed["row"]) == ("refused", "not-permitted")
+    assert (handled["section"], handled["row"]) == ("handled", "not-permitted")
 
 
 @pytest.mark.parametrize("story", ["!sign p384 SHA256 a", "!wrap PKCS1 one", "!secret new 8", "gcm 128, encrypt 1"])

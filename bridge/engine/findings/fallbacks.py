@@ -12,7 +12,10 @@ from bridge.engine.findings.observations import Observation, ObservationCounts, 
 
 GET_INSTANCE = "getInstance"
 GET_SERVICE = "getService"
-"""These two ask for an algorithm. Their key is a number that is equal for algorithms for the same kind of key."""
+"""These two ask for an algorithm. Their key is a number that is equal for algorithms for the same kind of key.
+
+A client also uses the first, with a number of its own, for other calls whose fallback only it can recognise.
+"""
 
 GENERATE = "generate"
 GENERATE_PAIR = "generate_pair"

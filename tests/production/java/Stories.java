@@ -1,20 +1,35 @@
+import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
+import com.amazonaws.cloudhsm.jce.jni.UserType;
+import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfFixedInputData;
+import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfParameterSpec;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMapBuilder;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
+import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
+import java.security.AlgorithmParameters;
+import java.security.KeyFactory;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.Provider;
+import java.security.PublicKey;
 import java.security.Signature;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.ECParameterSpec;
 import java.security.spec.MGF1ParameterSpec;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.Callable;
 import javax.crypto.Cipher;
+import javax.crypto.KeyAgreement;
 import javax.crypto.KeyGenerator;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
+import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource.PSpecified;
@@ -23,7 +38,9 @@ import javax.crypto.spec.SecretKeySpec;
 /** Does a step of test_stories.py for each line, swallows its exception, and answers with a line. */
 public final class Stories {
 
-  private static Provider hsm;
+  private static final Map<String, PublicKey> PEERS = new HashMap<>();
+
+  private static CloudHsmProvider hsm;
   private static KeyStore keys;
   private static Cipher gcm;
   private static byte[] sealed;
@@ -151,6 +168,64 @@ public final class Stories {
       }
       case "keep" -> kept = initialised(step[1]);
       case "use-kept" -> kept.call();
+      case "entry-of-bytes" -> keys.setKeyEntry(step[1], new byte[16], null);
+      case "entry" -> keys.setKeyEntry(step[1], new SecretKeySpec(new byte[16], "AES"), null, null);
+      case "login" -> login(UserType.valueOf(step[1]), step[2], step[3]);
+      default -> runWithAttributes(step);
+    }
+  }
+
+  private static void login(UserType type, String user, String password) throws Exception {
+    var strategy = AuthenticationStrategy.createUsernamePasswordStrategy(type, user, password.toCharArray());
+    hsm.login(null, asked -> ((AuthenticationStrategyCallback) asked[1]).setAuthenticationStrategy(strategy));
+  }
+
+  private static void runWithAttributes(String[] step) throws Exception {
+    KeyAttributesMap attributes = new KeyAttributesMap();
+    switch (step[0]) {
+      case "import-secret" -> {
+        attributes.put(KeyAttribute.KEY_TYPE, KeyType.valueOf(step[1]));
+        attributes.put(KeyAttribute.VALUE, step[2].repeat(16).getBytes());
+        SecretKeyFactory.getInstance("AES", hsm).generateSecret(attributes);
+      }
+      case "import-point" -> {
+        AlgorithmParameters curve = AlgorithmParameters.getInstance("EC", "SunEC");
+        curve.init(new ECGenParameterSpec(step[2]));
+        attributes.put(KeyAttribute.KEY_TYPE, KeyType.valueOf(step[1]));
+        attributes.put(KeyAttribute.EC_PARAMS, curve.getEncoded());
+        attributes.put(KeyAttribute.EC_POINT, curve.getParameterSpec(ECParameterSpec.class).getGenerator());
+        KeyFactory.getInstance("EC", hsm).generatePublic(attributes);
+      }
+      case "unwrap" -> {
+        Cipher cipher = Cipher.getInstance("AESWrap/ECB/NoPadding", hsm);
+        cipher.init(Cipher.WRAP_MODE, keys.getKey("stays", null));
+        byte[] wrapped = cipher.wrap(keys.getKey(step[1], null));
+        attributes.put(KeyAttribute.SIZE, Integer.parseInt(step[3]));
+        cipher.init(Cipher.UNWRAP_MODE, keys.getKey("stays", null), attributes);
+        cipher.unwrap(wrapped, step[2], Cipher.SECRET_KEY);
+      }
+      case "derive" -> {
+        attributes.put(KeyAttribute.SIZE, Integer.parseInt(step[2]));
+        var input = new AesCmacKdfFixedInputData(32, new byte[1], new byte[1]);
+        var spec = new AesCmacKdfParameterSpec(attributes, input, (SecretKey) keys.getKey(step[1], null));
+        SecretKeyFactory.getInstance("AES", hsm).generateSecret(spec);
+      }
+      case "agree" -> {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "SunEC");
+        generator.initialize(384);
+        attributes.put(KeyAttribute.SIZE, Integer.parseInt(step[2]));
+        KeyAgreement agreement = KeyAgreement.getInstance("ECDHwithX963SHA384KDF", hsm);
+        agreement.init(keys.getKey("p384", null), attributes);
+        agreement.doPhase(PEERS.computeIfAbsent(step[1], name -> generator.generateKeyPair().getPublic()), true);
+        agreement.generateSecret("AES");
+      }
+      case "search" -> {
+        attributes.put(KeyAttribute.LABEL, step[1]);
+        attributes.put(KeyAttribute.SIZE, Integer.parseInt(step[2]));
+        var store = KeyStoreWithAttributes.getInstance("CloudHSM", hsm);
+        store.load(null, null);
+        store.getKey(attributes);
+      }
       default -> throw new AssertionError(step[0]);
     }
   }

@@ -414,6 +414,7 @@ public final class Connection {
       } else {
         loginOnce(credentials, line);
       }
+      observer.succeeded(Work.LOGIN);
     } finally {
       // Also a login that the program repeats while it is logged in.
       observer.loggedIn(credentials.user());

@@ -102,7 +102,7 @@ public final class LoginCallbacks {
       throw Refusal.of(
           "not-permitted",
           "UserType.ADMIN",
-          Work.NONE,
+          Work.LOGIN,
           new LoginException(
               "The provider logs in crypto users only, not "
                   + strategy.getUserType()

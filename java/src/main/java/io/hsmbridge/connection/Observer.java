@@ -91,6 +91,14 @@ public final class Observer {
    */
   public void refused(String name, String detail, Work work) {
     sendOrRecordOlderDaemon(engine -> engine.recordRefusal(name, detail, place(), work));
+    if (work.isRequest()) {
+      askedForAlgorithm(work.key());
+    }
+  }
+
+  /** Notes that a {@link Work#request} has succeeded, which handles its earlier refusals. */
+  public void succeeded(Work request) {
+    usedAlgorithm(request.key());
   }
 
   /** Records a finding whose effect is a note. It does not open a deferred connection. */

@@ -1,7 +1,6 @@
 package io.hsmbridge.engine;
 
 import io.hsmbridge.finding.Refusal;
-import io.hsmbridge.finding.Work;
 import io.hsmbridge.software.Software;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.MessageDigest;
@@ -74,7 +73,6 @@ public enum Hash {
     throw Refusal.of(
         "unsupported-algorithm",
         String.valueOf(name),
-        Work.NONE,
         new InvalidAlgorithmParameterException(
             "The HSM has no hash "
                 + name

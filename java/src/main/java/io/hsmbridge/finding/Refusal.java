@@ -34,6 +34,22 @@ public record Refusal(String finding, String detail, Work work, boolean isNote) 
     return exception;
   }
 
+  /**
+   * Says the same in code that serves several kinds of work. Its caller must add the work with
+   * {@link #during}, or decide again.
+   */
+  public static <E extends Exception> E of(String finding, String detail, E exception) {
+    return of(finding, detail, Work.NONE, exception);
+  }
+
+  /** Says which work an exception has stopped, if it or a cause is a refusal. */
+  public static <E extends Exception> E during(Work work, E exception) {
+    take(exception)
+        .map(refusal -> new Refusal(refusal.finding, refusal.detail, work, refusal.isNote))
+        .ifPresent(refusal -> DECIDED.put(exception, refusal));
+    return exception;
+  }
+
   /** Says that the refusal is a note, because correct programs meet it too, and go on. */
   public static <E extends Exception> E noted(String finding, String detail, E exception) {
     DECIDED.put(exception, new Refusal(finding, detail, Work.NONE, true));

@@ -1,5 +1,6 @@
 package io.hsmbridge.finding;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.zip.CRC32;
 
@@ -13,6 +14,7 @@ import java.util.zip.CRC32;
 public record Work(String operation, long key, long data) {
 
   private static final long NO_LABEL = 1L << Integer.SIZE;
+  private static final String REQUEST = "getInstance";
 
   /** A call that has no other way. */
   public static final Work NONE = new Work("", 0);
@@ -20,6 +22,7 @@ public record Work(String operation, long key, long data) {
   public static final Work IMPORT = new Work("import", 0);
   public static final Work GENERATE = new Work("generate", 0, NO_LABEL);
   public static final Work GENERATE_PAIR = new Work("generate_pair", 0, NO_LABEL);
+  public static final Work LOGIN = request("login", null);
 
   /** Describes a call that is refused before it has its data. */
   public Work(String operation, long key) {
@@ -28,9 +31,35 @@ public record Work(String operation, long key, long data) {
 
   /** Returns the import of a key's value, with the fingerprint that the engine computes for it. */
   public static Work importOf(byte[] value) {
+    return IMPORT.with(value);
+  }
+
+  /**
+   * Returns a call whose success only the provider can recognise; it then tells its {@code
+   * Observer}. The engine treats it as a request for an algorithm with a family of its own, so the
+   * fallback may come later, in any thread.
+   *
+   * @param subject what the fallback must have in common with the call, such as an alias; or null
+   */
+  public static Work request(String call, Object subject) {
+    String text = String.join(" ", call, String.valueOf(subject));
+    return new Work(REQUEST, fingerprint(text.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /** Returns whether this is a {@link #request}, or one for an algorithm. */
+  public boolean isRequest() {
+    return operation.equals(REQUEST);
+  }
+
+  /** Returns this work with its data, which may be null. */
+  public Work with(byte[] bytes) {
+    return bytes == null ? this : new Work(operation, key, fingerprint(bytes));
+  }
+
+  private static long fingerprint(byte[] bytes) {
     CRC32 checksum = new CRC32();
-    checksum.update(value);
-    return new Work(IMPORT.operation, 0, (value.length + 1L) << Integer.SIZE | checksum.getValue());
+    checksum.update(bytes);
+    return (bytes.length + 1L) << Integer.SIZE | checksum.getValue();
   }
 
   /** Returns the form that the protocol has. */

@@ -91,6 +91,5 @@ final class AlgorithmRequests {
     connection
         .observer()
         .refused("unsupported-algorithm", algorithm, new Work("getInstance", family));
-    connection.observer().askedForAlgorithm(family);
   }
 }

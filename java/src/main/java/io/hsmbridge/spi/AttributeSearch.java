@@ -1,6 +1,7 @@
 package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
 import io.hsmbridge.connection.Connection;
@@ -66,9 +67,15 @@ public final class AttributeSearch {
 
   /** Finds keys, in the order of their handles; all if the attributes are null or empty. */
   public List<Key> getKeys(KeyAttributesMap attributes) throws InvalidKeySpecException {
+    Object label = attributes == null ? null : attributes.get(KeyAttribute.LABEL);
+    Work work = Work.request("getKeys", label);
 
     try {
-      return keysOf(attributes, find(AttributeTemplates.forSearch(attributes)));
+      List<Key> found = keysOf(attributes, find(AttributeTemplates.forSearch(attributes)));
+      connection.observer().succeeded(work);
+      return found;
+    } catch (InvalidKeySpecException e) {
+      throw Refusal.during(work, e);
     } catch (HsmException e) {
       RuntimeException refusal = ExceptionMapping.unchecked(e);
       if (refusal instanceof AttributeException) {

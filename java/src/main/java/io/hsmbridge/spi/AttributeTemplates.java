@@ -103,7 +103,6 @@ final class AttributeTemplates {
             Refusal.of(
                 "refused-attribute",
                 component.name(),
-                Work.NONE,
                 new AddAttributeException(
                     "Unsupported Attribute: "
                         + component
@@ -115,10 +114,11 @@ final class AttributeTemplates {
   }
 
   /**
-   * Creates a template for a key to import; the caller adds the components. Refuses another class
-   * or type.
+   * Creates a template for a key to import, with its encoding as the attribute {@code name}.
+   * Refuses another class or type.
    */
-  static Map<String, Object> forImport(KeyAttributesMap map, long keyClass, long keyType)
+  static Map<String, Object> forImport(
+      KeyAttributesMap map, long keyClass, long keyType, String name, byte[] encoded)
       throws InvalidKeySpecException {
     try {
       Map<String, Object> template = without(IMPORTED, map);
@@ -127,9 +127,10 @@ final class AttributeTemplates {
       }
       putExpected(template, Attributes.CLASS, keyClass);
       putExpected(template, Attributes.KEY_TYPE, keyType);
+      template.put(name, encoded);
       return template;
     } catch (InvalidAlgorithmParameterException e) {
-      throw new InvalidKeySpecException(e.getMessage(), e);
+      throw Refusal.during(Work.importOf(encoded), new InvalidKeySpecException(e.getMessage(), e));
     }
   }
 
@@ -149,7 +150,6 @@ final class AttributeTemplates {
       throw Refusal.of(
           "unsupported-key",
           String.valueOf(algorithm),
-          Work.NONE,
           new NoSuchAlgorithmException(
               "The HSM has no "
                   + (secret ? "secret" : "private")
@@ -185,7 +185,6 @@ final class AttributeTemplates {
       throw Refusal.of(
           "refused-attribute",
           name,
-          Work.NONE,
           new InvalidAlgorithmParameterException(
               (name.equals(Attributes.CLASS) ? KeyAttribute.OBJECT_CLASS : name)
                   + " in the attributes is not that of the key; leave it out."));
@@ -276,7 +275,6 @@ final class AttributeTemplates {
       throw Refusal.of(
           "refused-attribute",
           "SIZE",
-          Work.NONE,
           new InvalidAlgorithmParameterException(
               "SIZE is a number of bits and a multiple of 8, not " + bits + "."));
     }
@@ -289,7 +287,6 @@ final class AttributeTemplates {
       throw Refusal.of(
           "refused-attribute",
           attribute.name(),
-          Work.NONE,
           new InvalidAlgorithmParameterException(
               attribute + " is a positive number of bits, not " + bits + "."));
     }
@@ -303,7 +300,6 @@ final class AttributeTemplates {
                 Refusal.of(
                     "unsupported-key",
                     "CURVE_NOT_SUPPORTED",
-                    Work.NONE,
                     new InvalidAlgorithmParameterException(Curve.unknown("with these EC_PARAMS"))));
   }
 
@@ -327,7 +323,6 @@ final class AttributeTemplates {
                     Refusal.of(
                         "unsupported-key",
                         "CURVE_NOT_SUPPORTED",
-                        Work.NONE,
                         new InvalidKeySpecException(Curve.unknown("with these EC_PARAMS"))));
     template.put(Attributes.PUBLIC_KEY_INFO, curve.publicKey((ECPoint) point));
   }

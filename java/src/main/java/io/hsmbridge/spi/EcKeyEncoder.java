@@ -90,7 +90,7 @@ final class EcKeyEncoder extends KeyEncoder {
             Refusal.of(
                 "unsupported-key",
                 "CURVE_NOT_SUPPORTED",
-                Work.NONE,
+                Work.IMPORT,
                 new InvalidKeySpecException(Curve.unknown("with these parameters"))));
   }
 }

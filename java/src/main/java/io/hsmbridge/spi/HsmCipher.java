@@ -236,7 +236,11 @@ abstract class HsmCipher extends DataCipher {
               "Attributes of a key can be given in UNWRAP_MODE only."));
     }
 
-    unwrapTemplate = AttributeTemplates.of(attributes);
+    try {
+      unwrapTemplate = AttributeTemplates.of(attributes);
+    } catch (InvalidAlgorithmParameterException e) {
+      throw Refusal.during(unwrapRequest(), e);
+    }
     start(own);
     key = new KeyInUse(connection, newKey, Map.of());
     boolean forData = mode == Cipher.ENCRYPT_MODE || mode == Cipher.DECRYPT_MODE;
@@ -252,6 +256,11 @@ abstract class HsmCipher extends DataCipher {
   final Work work() {
     String operation = Transformation.verb(mode).split(" ")[0];
     return new Work(operation, callersKey instanceof HsmKey own ? own.handle() : 0);
+  }
+
+  /** Returns the work of an unwrapping whose attributes are refused before it has its data. */
+  private Work unwrapRequest() {
+    return Work.request("unwrap", work().key());
   }
 
   private static boolean isKnownToAws(AlgorithmParameterSpec spec) {
@@ -344,7 +353,7 @@ abstract class HsmCipher extends DataCipher {
     try {
       return unwrap(wrapped, algorithm, kind);
     } catch (Exception e) {
-      failures.record("unwrap", e);
+      failures.record("unwrap", Refusal.during(work().with(wrapped), e));
       throw e;
     }
   }
@@ -372,6 +381,8 @@ abstract class HsmCipher extends DataCipher {
                   connection
                       .engine()
                       .unwrap(wrapping, mechanism(), parameter(), wrapped, template));
+      connection.observer().succeeded(unwrapRequest());
+
       // A secret key gets the name that the caller asked for.
       return kind == Cipher.SECRET_KEY
           ? KeyObjects.ofSecret(

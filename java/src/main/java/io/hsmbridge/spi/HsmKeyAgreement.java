@@ -11,6 +11,7 @@ import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
 import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.Curve;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -221,7 +222,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     } catch (HsmException e) {
       throw ExceptionMapping.invalidKey(e);
     } catch (InvalidAlgorithmParameterException e) {
-      throw new InvalidKeyException(e.getMessage(), e);
+      throw Refusal.during(work(), new InvalidKeyException(e.getMessage(), e));
     }
   }
 
@@ -285,7 +286,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     } catch (HsmException e) {
       throw ExceptionMapping.agreement(e);
     } catch (InvalidAlgorithmParameterException e) {
-      throw new IllegalStateException(e.getMessage(), e);
+      throw Refusal.during(work(), new IllegalStateException(e.getMessage(), e));
     }
   }
 
@@ -295,6 +296,11 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     Engine engine = connection.engine();
     return key.finish(
         handle -> engine.deriveValue(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
+  }
+
+  /** The peer's key identifies an agreement. */
+  private Work work() {
+    return new Work("derive", 0).with(peer);
   }
 
   private byte[] parameter() {

@@ -295,8 +295,8 @@ final class HsmKeyFactory extends KeyFactorySpi implements FailoverFactory {
     uses.finishes();
     try {
       KeyAttributesMap attributes = spec instanceof KeyAttributesMap map ? map : null;
-      Map<String, Object> template = AttributeTemplates.forImport(attributes, keyClass, keyType);
-      template.put(name, encoded);
+      Map<String, Object> template =
+          AttributeTemplates.forImport(attributes, keyClass, keyType, name, encoded);
       HsmKey key = KeyObjects.of(connection, connection.engine().importKey(template));
       if (LISTED_SPECS.stream().noneMatch(listed -> listed.isInstance(spec))) {
         recordUnlisted(key, spec.getClass().getSimpleName());

@@ -139,7 +139,6 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
     return Refusal.of(
         "refused-attribute",
         "KeyPairAttributesMap",
-        Work.NONE,
         new InvalidAlgorithmParameterException(
             "The public attributes of a new " + algorithm + " key pair lack " + attribute + "."));
   }

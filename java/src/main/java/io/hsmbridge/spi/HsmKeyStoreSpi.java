@@ -394,7 +394,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
         Refusal.of(
             "unsupported-algorithm",
             "setKeyEntry with bytes",
-            Work.NONE,
+            KeyStoreEntrySetter.work(alias),
             new UnsupportedOperationException(
                 "A CloudHSM keystore takes keys as objects, not as encrypted bytes: use setKeyEntry with a Key.")));
   }

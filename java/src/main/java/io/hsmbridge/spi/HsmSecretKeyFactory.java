@@ -11,6 +11,7 @@ import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.DerivationSpec;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.finding.Refusal;
+import io.hsmbridge.finding.Work;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;
@@ -186,8 +187,8 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
   private SecretKey importKey(KeyAttributesMap map, byte[] value) throws InvalidKeySpecException {
     try {
       Map<String, Object> template =
-          AttributeTemplates.forImport(map, Attributes.CLASS_SECRET_KEY, algorithm.keyType);
-      template.put(Attributes.VALUE, value);
+          AttributeTemplates.forImport(
+              map, Attributes.CLASS_SECRET_KEY, algorithm.keyType, Attributes.VALUE, value);
       return KeyObjects.ofSecret(
           connection, connection.engine().importKey(template), algorithm.standardName);
     } catch (HsmException e) {
@@ -207,7 +208,10 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi implements FailoverF
       return KeyObjects.ofSecret(connection, base.use(derivation), algorithm.standardName);
     } catch (HsmException e) {
       throw ExceptionMapping.keySpec(e);
-    } catch (InvalidAlgorithmParameterException | InvalidKeyException e) {
+    } catch (InvalidAlgorithmParameterException e) {
+      Work work = new Work("derive", spec.getBaseKey() instanceof HsmKey own ? own.handle() : 0);
+      throw Refusal.during(work, new InvalidKeySpecException(e.getMessage(), e));
+    } catch (InvalidKeyException e) {
       throw new InvalidKeySpecException(e.getMessage(), e);
     } finally {
       KeyInUse.release(base);

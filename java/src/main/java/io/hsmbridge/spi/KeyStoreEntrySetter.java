@@ -43,6 +43,11 @@ final class KeyStoreEntrySetter {
     this.certificates = certificates;
   }
 
+  /** Returns the work of giving an alias its key. */
+  static Work work(String alias) {
+    return Work.request("setKeyEntry", alias);
+  }
+
   synchronized void set(String alias, Key key, Certificate[] chain) throws KeyStoreException {
     if (key instanceof PrivateKey && (chain == null || chain.length == 0)) {
       throw Refusal.ofAnyProvider(
@@ -76,6 +81,8 @@ final class KeyStoreEntrySetter {
     if (chain != null && chain.length > 0) {
       certificates.put(alias, key instanceof PrivateKey, List.of(chain));
     }
+    connection.observer().succeeded(work(alias));
+
     if (JvmFindings.TOOL.equals("keytool") && JdkTools.isChangingKeyPassword()) {
       System.err.println(
           "Warning: -keypasswd changes nothing. The key \""

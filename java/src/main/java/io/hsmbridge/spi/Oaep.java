@@ -3,7 +3,6 @@ package io.hsmbridge.spi;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.Parameters;
 import io.hsmbridge.finding.Refusal;
-import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
@@ -39,7 +38,6 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       throw Refusal.of(
           "unsupported-algorithm",
           "OAEPParameterSpec",
-          Work.NONE,
           new InvalidAlgorithmParameterException(
               "The transformation is for "
                   + hash.standardName
@@ -53,7 +51,6 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       throw Refusal.of(
           "unsupported-algorithm",
           "OAEPParameterSpec",
-          Work.NONE,
           new InvalidAlgorithmParameterException(
               "The mask generation function of OAEP is MGF1 with an MGF1ParameterSpec, not "
                   + other.getMGFAlgorithm()
@@ -63,7 +60,6 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       throw Refusal.of(
           "unsupported-algorithm",
           "OAEPParameterSpec",
-          Work.NONE,
           new InvalidAlgorithmParameterException(
               "The source of OAEP's label is a PSource.PSpecified."));
     }

@@ -4,7 +4,6 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.finding.Refusal;
-import io.hsmbridge.finding.Work;
 import io.hsmbridge.text.Quoting;
 import java.math.BigInteger;
 import java.security.spec.InvalidKeySpecException;
@@ -51,7 +50,6 @@ final class RsaKeyEncoder extends KeyEncoder {
       throw Refusal.of(
           "unsupported-key",
           "RSA without primes",
-          Work.NONE,
           new InvalidKeySpecException(
               "The HSM holds RSA private keys with their primes: give an RSAPrivateCrtKeySpec, a PKCS8EncodedKeySpec or a"
                   + " KeyAttributesMap, not "

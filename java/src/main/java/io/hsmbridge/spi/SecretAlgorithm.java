@@ -3,7 +3,6 @@ package io.hsmbridge.spi;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.finding.Refusal;
-import io.hsmbridge.finding.Work;
 import java.security.InvalidAlgorithmParameterException;
 import java.util.Arrays;
 import java.util.Map;
@@ -81,7 +80,6 @@ enum SecretAlgorithm {
       throw Refusal.of(
           "refused-attribute",
           "SIZE",
-          Work.NONE,
           new InvalidAlgorithmParameterException(
               "The attributes of a new " + standardName + " key lack SIZE, its length in bits."));
     }
