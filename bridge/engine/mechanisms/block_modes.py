@@ -12,11 +12,20 @@ from cryptography.hazmat.primitives.padding import PKCS7
 from bridge.engine.errors import NO_FINDING, HsmError, ReturnCode
 from bridge.engine.mechanisms.parameters import Iv
 
-_PIECE = 1 << 16
-"""The bytes encrypted at once in place: whole blocks, and cheap to allocate."""
+_LONGEST_BLOCK = 16
 
 Data = TypeVar("Data", bytes, memoryview)
 """Bytes, or writable memory that is returned with the result in it."""
+
+KeptCiphers = dict[bytes, CipherContext]
+"""Idle ciphers of one key, mode and direction: setting one up takes as long as CTR needs for tens of kilobytes.
+
+They never change a result. A CBC cipher cannot be given another IV, so it is kept under the IV with which it goes on,
+its last block of ciphertext. A call removes the cipher that it uses, so threads need no lock.
+"""
+
+_ANY_IV = b""
+_MAX_KEPT = 8
 
 
 @dataclass(frozen=True)
@@ -24,30 +33,38 @@ class BlockCipher:
     """A block cipher with the functions of a ``Mechanism``; those without padding also work in place.
 
     ``block`` is in bytes. A parameter of None means ECB, and an IV means CBC, except in :meth:`encrypt_ctr`. Each
-    function raises ``MECHANISM_PARAM_INVALID`` for an IV that is not one block.
+    function raises ``MECHANISM_PARAM_INVALID`` for an IV that is not one block. With ``kept``, the next piece of a
+    stream reuses the cipher of the piece before.
     """
 
     name: str
     algorithm: Callable[[bytes], BlockCipherAlgorithm]
     block: int
 
-    def encrypt(self, key: bytes, parameter: Iv | None, data: Data) -> Data:
+    def encrypt(self, key: bytes, parameter: Iv | None, data: Data, kept: KeptCiphers | None = None) -> Data:
         """Encrypt whole blocks.
 
         Raises:
             HsmError: ``DATA_LEN_RANGE`` for a partial block.
         """
         self._require_blocks(data, ReturnCode.DATA_LEN_RANGE)
-        return _run(self._cipher(key, parameter).encryptor(), data)
+        context = _take(kept, parameter) or self._cipher(key, parameter).encryptor()
+        ciphertext = _run(context, data)
+        _keep(kept, self._next_iv(parameter, ciphertext), context)
+        return ciphertext
 
-    def decrypt(self, key: bytes, parameter: Iv | None, data: Data) -> Data:
+    def decrypt(self, key: bytes, parameter: Iv | None, data: Data, kept: KeptCiphers | None = None) -> Data:
         """Decrypt whole blocks.
 
         Raises:
             HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` for a partial block.
         """
         self._require_blocks(data, ReturnCode.ENCRYPTED_DATA_LEN_RANGE)
-        return _run(self._cipher(key, parameter).decryptor(), data)
+        context = _take(kept, parameter) or self._cipher(key, parameter).decryptor()
+        next_iv = self._next_iv(parameter, data)  # first, because the plaintext may replace the data
+        plaintext = _run(context, data)
+        _keep(kept, next_iv, context)
+        return plaintext
 
     def encrypt_padded(self, key: bytes, parameter: Iv | None, data: bytes) -> bytes:
         """Pad and encrypt."""
@@ -80,10 +97,23 @@ class BlockCipher:
                 "The padding of the decrypted data is wrong: another key or IV was used, or the data were changed.",
             ) from None
 
-    def encrypt_ctr(self, key: bytes, parameter: Iv, data: Data) -> Data:
+    def encrypt_ctr(self, key: bytes, parameter: Iv, data: Data, kept: KeptCiphers | None = None) -> Data:
         """Encrypt, or decrypt, data of any length; the parameter is the first counter block."""
-        cipher = Cipher(self.algorithm(key), modes.CTR(self._iv(parameter)))
-        return _run(cipher.encryptor(), data)
+        counter = self._iv(parameter)
+        context = _take(kept, None)
+        if context is None:
+            context = Cipher(self.algorithm(key), modes.CTR(counter)).encryptor()
+        else:
+            context.reset_nonce(counter)
+
+        result = _run(context, data)
+        _keep(kept, _ANY_IV, context)
+        return result
+
+    def _next_iv(self, parameter: Iv | None, ciphertext: bytes | memoryview) -> bytes:
+        if parameter is None:
+            return _ANY_IV
+        return bytes(ciphertext[-self.block :] or parameter.iv)
 
     def _cipher(self, key: bytes, parameter: Iv | None) -> Cipher[modes.ECB | modes.CBC]:
         if parameter is None:
@@ -111,13 +141,27 @@ class BlockCipher:
             )
 
 
-def _run(context: CipherContext, data: Data) -> Data:
-    if isinstance(data, bytes):
-        return context.update(data) + context.finalize()
+def _take(kept: KeptCiphers | None, parameter: Iv | None) -> CipherContext | None:
+    if kept is None:
+        return None
+    return kept.pop(_ANY_IV if parameter is None else bytes(parameter.iv), None)
 
-    # cryptography does not write the result over the data that it reads.
-    for start in range(0, len(data), _PIECE):
-        piece = data[start : start + _PIECE]
-        piece[:] = context.update(piece)
-    context.finalize()
+
+def _keep(kept: KeptCiphers | None, next_iv: bytes, context: CipherContext) -> None:
+    if kept is None:
+        return
+    if len(kept) >= _MAX_KEPT:
+        kept.clear()  # nothing announces the end of a stream
+    kept[next_iv] = context
+
+
+def _run(context: CipherContext, data: Data) -> Data:
+    """Process whole blocks, or in CTR mode any data; these leave nothing for ``finalize``."""
+    if isinstance(data, bytes):
+        return context.update(data)
+
+    # update_into saves update's allocations, but wants an output that is apart from its input, and a block longer.
+    if len(data) > _LONGEST_BLOCK:
+        context.update_into(data[:-_LONGEST_BLOCK].tobytes(), data)
+    data[-_LONGEST_BLOCK:] = context.update(data[-_LONGEST_BLOCK:])
     return data

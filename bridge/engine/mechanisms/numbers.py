@@ -96,7 +96,7 @@ class Mechanism:
         check: checks a template's size, curve or parameter set without generating a key.
         generate_pair: returns the private key for a public template.
         verify: raises InvalidSignature or HsmError.
-        in_place: whether ``encrypt`` and ``decrypt`` also work on writable memory.
+        in_place: whether ``encrypt`` and ``decrypt`` also work on writable memory, and take ``kept`` ciphers.
         wrap: raises the errors of ``encrypt``, and ``unwrap`` those of ``decrypt``.
         derive: takes the length in bytes, or None for the whole secret.
     """

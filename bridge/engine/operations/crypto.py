@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 from weakref import ReferenceType, ref
 
@@ -305,6 +306,10 @@ class Crypto(Part):
         if entry.data_limit is not None:
             limit = entry.data_limit(parameter)
             longest = len(data) if limit is None else self._context.measure_input(operation, limit, len(data))
+
+        if entry.in_place:
+            # The ciphers hold the key's value, so they belong to the entry and end with it.
+            function = partial(function, kept={})
 
         cache = self._cache
         if len(cache) >= _MAX_CACHED_USES:

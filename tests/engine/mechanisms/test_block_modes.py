@@ -9,6 +9,7 @@ from Cryptodome.Cipher import AES, DES3
 from Cryptodome.Util.Padding import pad
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode
+from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.mechanisms.parameters import Iv
 from support.engine.samples import AES_KEY, import_secret, refused, value_of
 
@@ -65,6 +66,39 @@ def test_memory_is_encrypted_and_decrypted_in_place(session, mechanism):
         assert around == b"a" + session.encrypt(handle, mechanism, data, parameter) + b"z"
         assert session.decrypt(handle, mechanism, memory, parameter) is memory
         assert around == b"a" + data + b"z"
+
+
+@pytest.mark.parametrize("operation", ["encrypt", "decrypt"])
+@pytest.mark.parametrize("form", [bytes, lambda data: memoryview(bytearray(data))], ids=["bytes", "in place"])
+def test_a_piece_of_cbc_has_the_same_result_whatever_came_before(session, operation, form):
+    rng = random.Random(2)
+    keys = {import_secret(session, key): key for key in (KEY, KEY[::-1])}
+    ivs = [bytes(16)]
+    for _ in range(500):
+        # Streams go on, alternate, repeat a piece, and change their key.
+        handle = rng.choice(list(keys))
+        iv = rng.choice(ivs[-4:])
+        data = rng.randbytes(16 * rng.randrange(4))
+        expected = getattr(AES.new(keys[handle], AES.MODE_CBC, iv), operation)(data)
+
+        assert getattr(session, operation)(handle, M.AES_CBC, form(data), Iv(iv)) == expected
+        if data:
+            ivs += [data[-16:], expected[-16:]]
+
+
+@pytest.mark.parametrize("mechanism", [M.AES_CBC, M.AES_CTR], ids=lambda mechanism: mechanism.name)
+def test_an_empty_piece_does_not_make_an_empty_iv_valid(session, mechanism):
+    handle = import_secret(session, KEY)
+    session.encrypt(handle, mechanism, b"", Iv(bytes(16)))
+    with refused(ReturnCode.MECHANISM_PARAM_INVALID):
+        session.encrypt(handle, mechanism, bytes(16), Iv(b""))
+
+
+def test_ciphers_of_ended_streams_do_not_pile_up():
+    kept = {}
+    for number in range(100):
+        MECHANISMS[M.AES_CBC].encrypt(KEY, Iv(number.to_bytes(16)), bytes(16), kept)
+    assert 0 < len(kept) < 10
 
 
 @pytest.mark.parametrize("length", [16, 24, 32])

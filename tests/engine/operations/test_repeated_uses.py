@@ -4,13 +4,16 @@ tests/contract/test_ended_permissions.py has the changes that each door sees.
 """
 
 import gc
+from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
+from unittest.mock import patch
 from weakref import ref
 
 import pytest
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Session
 from bridge.engine.limits import MAX_DATA_BYTES
+from bridge.engine.mechanisms import block_modes
 from bridge.engine.mechanisms.parameters import Iv, Pss
 from bridge.engine.operations import crypto
 from bridge.store import read_audit
@@ -20,6 +23,7 @@ from support.users import log_in
 M = MechanismType
 DIGEST = bytes(range(32))
 IV = Iv(bytes(16))
+STREAMS = pytest.mark.parametrize("mechanism", [M.AES_CBC, M.AES_CTR], ids=lambda mechanism: mechanism.name)
 
 
 class Use(NamedTuple):
@@ -84,6 +88,53 @@ def test_change_of_a_session_key_invalidates_the_cache(session):
     use.encrypt()
     session.destroy(key)
     use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
+
+
+@STREAMS
+def test_a_stream_sets_up_one_cipher_for_each_direction(session, mechanism):
+    key = new_aes(session)
+    iv = IV
+    with patch.object(block_modes, "Cipher", wraps=block_modes.Cipher) as set_up:
+        for _ in range(5):
+            piece = session.encrypt(key, mechanism, DIGEST, iv)
+            assert session.decrypt(key, mechanism, piece, iv) == DIGEST
+            iv = Iv(piece[-16:])
+    assert set_up.call_count == 2
+
+
+@STREAMS
+@pytest.mark.parametrize(
+    ("change", "code"),
+    [
+        (lambda session, key: session.destroy(key), ReturnCode.OBJECT_HANDLE_INVALID),
+        (lambda session, _: session.logout(), ReturnCode.USER_NOT_LOGGED_IN),
+        (
+            lambda session, key: session.set_attributes(key, {Attribute.ENCRYPT: False}),
+            ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
+        ),
+    ],
+    ids=["destroyed", "logout", "attribute"],
+)
+def test_a_change_stops_a_stream_at_its_next_piece(session, mechanism, change, code):
+    key = new_aes(session, TOKEN=True)
+    piece = session.encrypt(key, mechanism, DIGEST, IV)
+    change(session, key)
+    with refused(code):
+        session.encrypt(key, mechanism, DIGEST, Iv(piece[-16:]))
+
+
+@STREAMS
+def test_threads_with_equal_streams_never_share_a_cipher(session, mechanism):
+    key = new_aes(session)
+
+    def last_block(_):
+        iv = IV
+        for _ in range(50):
+            iv = Iv(session.encrypt(key, mechanism, bytes(1 << 16), iv)[-16:])
+        return iv
+
+    with ThreadPoolExecutor(4) as pool:
+        assert set(pool.map(last_block, range(8))) == {last_block(0)}
 
 
 def test_parameters_and_data_are_checked_each_time(use):

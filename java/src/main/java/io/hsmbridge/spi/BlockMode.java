@@ -4,8 +4,8 @@ import io.hsmbridge.engine.Parameters;
 import java.nio.ByteBuffer;
 
 /**
- * Block modes (NIST SP 800-38A), with the IV for the next call: the engine keeps no state between
- * two calls.
+ * Block modes (NIST SP 800-38A), with the IV for the next call: each call stands alone, so that any
+ * HSM can take it, also a second time.
  */
 enum BlockMode {
   ECB,
