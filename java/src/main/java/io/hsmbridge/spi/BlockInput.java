@@ -90,7 +90,7 @@ final class BlockInput implements CipherInput {
     byte[] all = afterPending(data, offset, length);
     try {
       if (mode == BlockMode.CTR) {
-        byte[] result = run(all, all.length, false);
+        byte[] result = run(all, false);
         output.put(result, pending.length, length);
         wipeIfPlain(result);
         pending = new byte[all.length % blockSize];
@@ -98,9 +98,7 @@ final class BlockInput implements CipherInput {
       }
 
       if (size > 0) {
-        byte[] result = run(all, size, false);
-        output.put(result);
-        wipeIfPlain(result);
+        run(all, size, false, output);
       }
       Arrays.fill(pending, (byte) 0);
       pending = Arrays.copyOfRange(all, size, all.length);
@@ -119,13 +117,13 @@ final class BlockInput implements CipherInput {
       // With padding, even empty data is encrypted to a block. An empty ciphertext gives no data,
       // as in SunJCE.
       if (all.length > sent || pads && encrypting) {
-        byte[] result = run(all, all.length, pads);
+        byte[] result = run(all, pads);
         return sent == 0 ? result : Arrays.copyOfRange(result, sent, result.length);
       }
 
       // Empty data gives an empty result, but the engine must check once that the key is allowed to
       // do this.
-      return engineCalled ? NOTHING : run(NOTHING, 0, false);
+      return engineCalled ? NOTHING : run(NOTHING, false);
     } finally {
       iv = ivBefore;
       Arrays.fill(all, (byte) 0);
@@ -148,16 +146,12 @@ final class BlockInput implements CipherInput {
     return all;
   }
 
-  /** Sends data to the engine, and updates the IV; only the last piece can be padded. */
-  private byte[] run(byte[] data, int length, boolean padded) {
-    ByteBuffer result = ByteBuffer.allocate(Math.addExact(length, blockSize));
-    int start = 0;
-    do {
-      int size = Math.min(MAX_PIECE, length - start);
-      boolean last = start + size == length;
-      runPiece(ByteBuffer.wrap(data, start, size), result, last && padded);
-      start += size;
-    } while (start < length);
+  /** Returns the result for all the data. */
+  private byte[] run(byte[] data, boolean padded) {
+    int padding = padded && encrypting ? blockSize - data.length % blockSize : 0;
+    ByteBuffer result = ByteBuffer.allocate(Math.addExact(data.length, padding));
+    run(data, data.length, padded, result);
+
     if (result.hasRemaining()) {
       byte[] all = result.array();
       byte[] exact = Arrays.copyOf(all, result.position());
@@ -165,6 +159,17 @@ final class BlockInput implements CipherInput {
       return exact;
     }
     return result.array();
+  }
+
+  /** Sends data to the engine, and updates the IV; only the last piece can be padded. */
+  private void run(byte[] data, int length, boolean padded, ByteBuffer output) {
+    int start = 0;
+    do {
+      int size = Math.min(MAX_PIECE, length - start);
+      boolean last = start + size == length;
+      runPiece(ByteBuffer.wrap(data, start, size), output, last && padded);
+      start += size;
+    } while (start < length);
   }
 
   private void runPiece(ByteBuffer piece, ByteBuffer output, boolean padded) {
