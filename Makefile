@@ -27,9 +27,8 @@ MUTATE ?= $(patsubst %,bridge/engine/model/%.py,objects passwords quorum templat
 	$(patsubst %,bridge/engine/operations/%.py,approvals availability changes context crypto deletion doors generation \
 		importing lockout login masking new_keys quorum search sharing usage users wrapping)
 MUTANT_TESTS ?= tests/engine tests/matrix tests/cluster/test_availability_at_use.py tests/cluster/test_session.py
-# The files of tests/benchmarks but those that need moto, Podman, Maven or an earlier commit.
-BENCH ?= provider pkcs11 client_tree heavy_work counters slow_inputs xks growth further_tests twin first_test \
-	declared_keys
+# Names from tests/benchmarks/limits.py; by default, all that have limits and need no root.
+BENCH ?=
 ENGINE ?= docker
 WYCHEPROOF_DIR ?= tests/vectors/wycheproof
 
@@ -108,14 +107,8 @@ mutants: .venv/.tools ready
 wycheproof: ready
 	@$(BIN)/python tests/wycheproof/run.py "$(WYCHEPROOF_DIR)"
 
-# A missed limit does not stop the other benchmarks.
 bench: .venv/.tools ready
-	@failed=; for name in $(BENCH); do \
-		printf '\n== %s\n' $$name; \
-		PATH="$(CURDIR)/$(BIN):$$PATH" PYTHONPATH=tests:java/runtime python -P -m benchmarks.$$name $(BENCH_ARGS) \
-			|| failed="$$failed $$name"; \
-	done; \
-	test -z "$$failed" || { echo "These failed or missed a limit:$$failed" >&2; exit 1; }
+	@PYTHONPATH=tests:java/runtime $(BIN)/python -P -m benchmarks $(addprefix --benchmark=,$(BENCH)) $(BENCH_ARGS)
 
 # A Maven repository in dist/maven, with the runtime of this machine, or those of PLATFORMS: all, or a list.
 repository: .venv/.gradle

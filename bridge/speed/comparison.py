@@ -24,10 +24,11 @@ def running_contenders(
         HsmError: ``FUNCTION_FAILED`` if a peer is not installed, or the daemon does not start.
     """
     with ExitStack() as stack:
-        yield {name: _start(name, hsm, workers, stack) for name in (*transports, *peers)}
+        yield {name: start_contender(name, hsm, workers, stack) for name in (*transports, *peers)}
 
 
-def _start(name: str, hsm: MeasuredHsm, workers: int, stack: ExitStack) -> Contender:
+def start_contender(name: str, hsm: MeasuredHsm, workers: int, stack: ExitStack) -> Contender:
+    """Start a transport or a peer. It runs until the stack is closed."""
     if name == "openssl":
         return OpenSsl(workers)
     if name == "cryptography":

@@ -7,7 +7,6 @@ import os
 import secrets
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -17,21 +16,29 @@ from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCod
 from bridge.engine.keys.attributes import Attributes
 from bridge.jvm import find_jdk
 from bridge.server.control import stop
+from bridge.speed.installation import THIS, Installation
 from bridge.store import create_home, open_home
 from bridge.system.files import make_private_folder
 from bridge.system.temporary_files import scratch_folder
 
 _VARIABLE_PREFIXES = ("HSMBRIDGE_", "HSM_", "CLOUDHSM_")
 P256 = bytes.fromhex("06082a8648ce3d030107")  # as EC_PARAMS
-COMMAND = (sys.executable, "-m", "bridge.cli")
 _IDLE_SECONDS = "300"  # Ends the daemon if the benchmark is killed. No round takes this long.
 
 
+class NotInstalled(HsmError):
+    """A program that a measurement needs is missing. ``commands`` install it."""
+
+    def __init__(self, program: str, commands: str) -> None:
+        super().__init__(ReturnCode.FUNCTION_FAILED, f"{program} is missing: install it with {commands}.")
+
+
 class MeasuredHsm(NamedTuple):
-    """An HSM with a crypto user."""
+    """An HSM with a crypto user, and the installation that runs it."""
 
     home: Path
     environment: Mapping[str, str]
+    installation: Installation = THIS
 
     @property
     def credentials(self) -> tuple[str, bytes]:
@@ -81,7 +88,7 @@ def _add_keys(session: Session, count: int) -> None:
 def daemon(hsm: MeasuredHsm) -> Iterator[None]:
     """Serve an HSM to plain JVMs."""
     try:
-        run_program([*COMMAND, "serve", "--idle-exit", _IDLE_SECONDS], hsm.environment)
+        run_program([*hsm.installation.command, "serve", "--idle-exit", _IDLE_SECONDS], hsm.environment)
         yield
     finally:
         stop(hsm.home)
@@ -93,7 +100,7 @@ def run_program(command: Sequence[str], environment: Mapping[str, str]) -> str:
     Raises:
         HsmError: ``FUNCTION_FAILED`` if its exit code is not 0.
     """
-    run = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    run = subprocess.run(command, env=environment, input="", capture_output=True, text=True, check=False)
     if run.returncode:
         reason = (run.stderr or run.stdout).strip()
         raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{os.path.basename(command[0])} …` failed: {reason}")
@@ -112,7 +119,7 @@ def softhsm2_token() -> Iterator[tuple[Path, Mapping[str, str]]]:
     Raises:
         HsmError: ``FUNCTION_FAILED`` if SoftHSM2 is not installed, or cannot create the token.
     """
-    library = _find_softhsm2()
+    library = find_softhsm2()
     with scratch_folder("hsmbridge-softhsm2-") as folder:
         make_private_folder(folder / "tokens")
         configuration = folder / "softhsm2.conf"
@@ -127,14 +134,11 @@ def softhsm2_token() -> Iterator[tuple[Path, Mapping[str, str]]]:
         yield provider, environment
 
 
-def _find_softhsm2() -> Path:
+def find_softhsm2() -> Path:
+    """Return SoftHSM2's library, or raise :class:`NotInstalled`."""
     if shutil.which("softhsm2-util"):
         for folder, pattern in itertools.product(_FOLDERS, _PATTERNS):
             if found := sorted(Path(folder).glob(pattern)):
                 return found[0]
 
-    raise HsmError(
-        ReturnCode.FUNCTION_FAILED,
-        "There is no SoftHSM2 to compare with: "
-        "install it (the package is softhsm2 in Debian and Ubuntu, softhsm elsewhere).",
-    )
+    raise NotInstalled("SoftHSM2", "`sudo apt-get install softhsm2` or `brew install softhsm`")

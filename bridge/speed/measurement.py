@@ -1,14 +1,16 @@
-"""Measure contenders in turns, so that a slow moment of the machine affects all of them, and format the results."""
+"""Measure the rates of contenders, and format them."""
 
 from __future__ import annotations
 
 import functools
 import statistics
 from collections.abc import Callable, Sequence
+from itertools import islice
 from typing import Any, NamedTuple
 
 from bridge.speed.contenders import Contender
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case
+from bridge.speed.turns import Turn, take_turns
 
 _WARM_UP_BATCHES = 3
 _WARM_UP_CALLS = 10_000  # After this many calls, a JVM has fully compiled the code.
@@ -26,22 +28,9 @@ class Result(NamedTuple):
         """Return a contender's median rate."""
         return statistics.median(self.rates[name])
 
-    def time_ratio(self, ours: str, theirs: str) -> Ratio:
+    def time_ratio(self, ours: str, theirs: str) -> float:
         """Return our time per operation divided by theirs."""
-        return ratio(self.rates[theirs], self.rates[ours])
-
-
-class Ratio(NamedTuple):
-    """The ratio of two contenders' medians, and the :func:`spread` of the rounds' ratios."""
-
-    value: float
-    spread: float
-
-
-def ratio(some: Sequence[float], others: Sequence[float]) -> Ratio:
-    """Compare the measurements of two contenders, round by round."""
-    rounds = [one / other for one, other in zip(some, others, strict=True)]
-    return Ratio(statistics.median(some) / statistics.median(others), spread(rounds))
+        return self.rate(theirs) / self.rate(ours)
 
 
 def spread(values: Sequence[float]) -> float:
@@ -78,24 +67,17 @@ def measure(cases: Sequence[Case], contenders: Sequence[Contender], effort: Effo
 
 
 def _rates_in_turns(case: Case, contenders: Sequence[Contender], effort: Effort) -> dict[str, list[float]]:
-    """Return the rate of each contender in each round. Each round begins with the next contender."""
-    if not contenders:
-        return {}
-
-    for contender in contenders:
+    """Return the rate of each contender in each round."""
+    turns = [functools.partial(contender.rate, case, effort.seconds) for contender in contenders]
+    for contender, turn in zip(contenders, turns, strict=True):
         if contender.warms_up:
-            warm_up(functools.partial(contender.rate, case, effort.seconds), case, effort)
+            warm_up(turn, case, effort)
 
-    rates: dict[str, list[float]] = {contender.name: [] for contender in contenders}
-    for turn in range(effort.rounds):
-        first = turn % len(contenders)
-        for contender in [*contenders[first:], *contenders[:first]]:
-            rate = contender.rate(case, effort.seconds)
-            rates[contender.name].append(rate)
-    return rates
+    rounds = list(islice(take_turns(turns), effort.rounds))
+    return {contender.name: [rates[place] for rates in rounds] for place, contender in enumerate(contenders)}
 
 
-def warm_up(turn: Callable[[], float], case: Case, effort: Effort) -> None:
+def warm_up(turn: Turn, case: Case, effort: Effort) -> None:
     """Run a case until the JVM has compiled it. ``turn`` runs one turn and returns its rate."""
     pieces = 1
     is_stream = OPERATIONS[case.operation].sizes[0] >= MIB
@@ -125,18 +107,18 @@ def _format_result(result: Result) -> str:
 
     for name in [*ours, *peers]:
         deviation = f"±{spread(result.rates[name]) / 2:.0%}"
-        line = f"  {name:<14}{_time_text(result, name):>12}{_rate_text(result, name):>14}{deviation:>9}"
+        line = f"  {name:<14}{time_text(1 / result.rate(name)):>12}{_rate_text(result, name):>14}{deviation:>9}"
         if name in peers:
-            line += "".join(f"{result.time_ratio(each, name).value:>17.2f}" for each in ours)
+            line += "".join(f"{result.time_ratio(each, name):>17.2f}" for each in ours)
         lines.append(line)
 
     lines += [f"  {name:<14}does not support this" for name in result.unable]
     return "\n".join(line.rstrip() for line in lines)
 
 
-def _time_text(result: Result, name: str) -> str:
+def time_text(seconds: float) -> str:
     """Format the time per operation; with several threads, the inverse of their total rate."""
-    microseconds = 1e6 / result.rate(name)
+    microseconds = 1e6 * seconds
     if microseconds >= 10_000:
         return f"{microseconds / 1000:,.1f} ms"
     return f"{microseconds:,.1f} µs"
@@ -164,7 +146,7 @@ def _result_as_json(result: Result) -> dict[str, object]:
     time_ratios = {}
     for ours in TRANSPORTS:
         if ours in result.rates:
-            time_ratios[ours] = {peer: result.time_ratio(ours, peer).value for peer in peers}
+            time_ratios[ours] = {peer: result.time_ratio(ours, peer) for peer in peers}
 
     return {
         "operation": result.case.operation,

@@ -14,6 +14,7 @@ from bridge.speed.contenders import ENGINE_PREFIX, Contender, calls_per_second
 from bridge.speed.measured_hsm import P256
 from bridge.speed.measurement import Effort, Progress, warm_up
 from bridge.speed.operations import BUFFER, OPERATIONS, Case, Work, buffer_sizes, sign
+from bridge.speed.turns import Turn, take_turns
 
 # Java computes the digest, so the layers below it sign a digest (32 bytes) or a DigestInfo (51 bytes).
 _PREHASHED = {"p256-sign": ("EC", 32), "rsa2048-sign": ("RSA", 51)}
@@ -36,8 +37,8 @@ def profile_layers(
 ) -> list[Profile]:
     """Measure the layers in turns. The session must be in this process, with a crypto user logged in."""
     effort = Effort(effort.rounds * _TURNS_PER_ROUND, effort.seconds / _TURNS_PER_ROUND)
-    below = [_openssl_call(case), _engine_call(case, session)]
-    turns: dict[str, Callable[[], float]] = {
+    below = [openssl_call(case), engine_call(case, session)]
+    turns: dict[str, Turn] = {
         name: partial(calls_per_second, work, effort.seconds) for name, work in zip(LAYERS, below, strict=False)
     }
 
@@ -47,10 +48,11 @@ def profile_layers(
             warm_up(turns[name], case, effort)
 
     times: dict[str, list[float]] = {name: [] for name in turns}
+    rounds = take_turns(list(turns.values()))
     for number in range(effort.rounds):
         progress(str(case), number, effort.rounds)
-        for name, turn in turns.items():
-            times[name].append(1e6 / turn())
+        for name, rate in zip(turns, next(rounds), strict=True):
+            times[name].append(1e6 / rate)
 
     return [Profile(jvm.name, _layer_times(times, jvm.name)) for jvm in jvms]
 
@@ -65,13 +67,15 @@ def _layer_times(times: dict[str, list[float]], transport: str) -> tuple[float, 
     return tuple(medians)
 
 
-def _openssl_call(case: Case) -> Work:
+def openssl_call(case: Case) -> Work:
+    """Return the call of ``cryptography`` that the engine needs for a case."""
     if case.operation in _PREHASHED:
         return sign(*_PREHASHED[case.operation], prehashed=True)
     return cast("Callable[[int], Work]", OPERATIONS[case.operation].software)(case.size)
 
 
-def _engine_call(case: Case, session: Session) -> Work:
+def engine_call(case: Case, session: Session) -> Work:
+    """Generate a key, and return the call of the session that Java makes for a case."""
     if case.operation == "p256-sign":
         _, key = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}, {})
         return partial(session.sign, key, MechanismType.ECDSA, bytes(32))

@@ -1,21 +1,24 @@
-"""Benchmarks of whole programs: opening a large home, and signing jars."""
+"""Tasks that run whole programs: opening a large home, jarsigner and keytool."""
 
 from __future__ import annotations
 
 import json
-import sys
-import time
 import zipfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from bridge.jvm import find_jdk
-from bridge.speed.measured_hsm import COMMAND, MeasuredHsm, run_program
-from bridge.speed.measurement import Progress
+from bridge.speed.measured_hsm import MeasuredHsm, run_program
+from bridge.speed.tasks import Setup, Task, new_hsm, time_program, warmed_up
+from bridge.speed.turns import Turn
 
 _ENTRY = b"An entry of a jar, as long as a small class file is.\n" * 20
 _VARIABLE = "STOREPASS"  # holds the password of the keystore files
+_OURS = "CloudHSM"
+_STOCK = "PKCS12"
+_UNMEASURED_RUNS = 2  # A tool's first runs fill the user's cache.
 
 
 class Opening(NamedTuple):
@@ -26,38 +29,53 @@ class Opening(NamedTuple):
     memory: float
 
 
-def time_opening(hsm: MeasuredHsm, rounds: int) -> list[Opening]:
-    """Open a home once per round, each time in a new process."""
-    command = [sys.executable, "-m", "bridge.speed.open_home_timer"]
-    openings = []
-    for _ in range(rounds):
-        output = run_program(command, hsm.environment)
-        openings.append(Opening(**json.loads(output)))
-    return openings
+def time_opening(hsm: MeasuredHsm) -> Opening:
+    """Open a home in a new process."""
+    output = run_program(hsm.installation.module("bridge.speed.open_home_timer"), hsm.environment)
+    return Opening(**json.loads(output))
 
 
-def time_jarsigner(
-    hsm: MeasuredHsm, entries: Sequence[int], rounds: int, progress: Progress
-) -> tuple[dict[int, list[float]], list[float]]:
-    """Sign jars with RSA-2048 in turns, and return the seconds per process.
+def opening(many: int, few: int) -> tuple[Task, Task]:
+    """Return the opening of a home with many keys, and with few."""
+    name = f"opening a home of {many:,} keys, to the first signature"
+    return Task(name, _prepare_opening, (many,), _memory), Task(f"{few:,} keys", _prepare_opening, (few,))
 
-    The first result has ``hsmbridge jarsigner`` by number of entries. The second has the JDK's on the first jar.
-    """
-    folder = hsm.home.parent
-    environment = {**hsm.environment, _VARIABLE: hsm.environment["HSM_PASSWORD"]}
-    stock = [str(find_jdk() / "bin" / "jarsigner")]
-    jars = {number: _write_jar(folder / f"{number}.jar", number) for number in entries}
-    ours_store, stock_store = _create_keystores(folder, environment)
 
-    ours: dict[int, list[float]] = {number: [] for number in entries}
-    theirs: list[float] = []
-    for turn in range(rounds):
-        progress("signing jars", turn, rounds)
-        for number, jar in jars.items():
-            ours[number].append(_time_signing([*COMMAND, "jarsigner", *ours_store], jar, environment))
-            if number == entries[0]:
-                theirs.append(_time_signing([*stock, *stock_store], jar, environment))
-    return ours, theirs
+def _prepare_opening(setup: Setup, keys: int) -> Turn:
+    hsm = setup.once(new_hsm, keys)
+    return lambda: time_opening(hsm).seconds
+
+
+def _memory(setup: Setup, keys: int) -> str:
+    return f"{time_opening(setup.once(new_hsm, keys)).memory:.0f} MiB of memory"
+
+
+def jarsigner(entries: int) -> tuple[Task, Task]:
+    """Return the signing of a jar with RSA-2048 by ``hsmbridge jarsigner``, and by the JDK with a PKCS#12 file."""
+    return (
+        Task(f"hsmbridge jarsigner, {entries:,} entries", _prepare_jarsigner, (_OURS, entries)),
+        Task("stock jarsigner", _prepare_jarsigner, (_STOCK, entries)),
+    )
+
+
+def larger_jar(many: int, few: int) -> tuple[Task, Task]:
+    """Return ``hsmbridge jarsigner`` with many entries, and with few."""
+    larger, _ = jarsigner(many)
+    return larger, Task(f"{few:,} entries", _prepare_jarsigner, (_OURS, few))
+
+
+def keytool_list() -> tuple[Task, Task]:
+    """Return the listing of one key by ``hsmbridge keytool``, and by the JDK with a PKCS#12 file."""
+    return (
+        Task("hsmbridge keytool -list", _prepare_tool, (_OURS, "keytool", "-list")),
+        Task("stock keytool", _prepare_tool, (_STOCK, "keytool", "-list")),
+    )
+
+
+def _prepare_jarsigner(setup: Setup, store_type: str, entries: int) -> Turn:
+    folder = setup.new_folder()
+    jar = _write_jar(folder / "unsigned.jar", entries)
+    return _prepare_tool(setup, store_type, "jarsigner", "-signedjar", str(folder / "signed.jar"), str(jar), "signer")
 
 
 def _write_jar(path: Path, entries: int) -> Path:
@@ -67,19 +85,24 @@ def _write_jar(path: Path, entries: int) -> Path:
     return path
 
 
-def _create_keystores(folder: Path, environment: Mapping[str, str]) -> tuple[list[str], list[str]]:
-    """Create one key in the HSM and one in a PKCS#12 file. Return the options that select each keystore."""
+def _prepare_tool(setup: Setup, store_type: str, tool: str, *arguments: str) -> Turn:
+    options, environment = setup.once(_create_keystore, store_type)
+    command = [*_tool(setup, store_type, tool), *options, *arguments]
+    return warmed_up(partial(time_program, command, environment), _UNMEASURED_RUNS)
+
+
+def _tool(setup: Setup, store_type: str, name: str) -> list[str]:
+    if store_type == _OURS:
+        return [*setup.installation.command, name]
+    return [str(find_jdk() / "bin" / name)]
+
+
+def _create_keystore(setup: Setup, store_type: str) -> tuple[list[str], Mapping[str, str]]:
+    """Create a keystore with one key. Return the options and the variables that select it."""
+    hsm = new_hsm(setup)
+    environment = {**hsm.environment, _VARIABLE: hsm.environment["HSM_PASSWORD"]}
+    options = ["-keystore", str(hsm.home.with_name("keys.p12")), "-storetype", store_type, "-storepass:env", _VARIABLE]
+
     key = ["-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=signer"]
-    ours = ["-keystore", str(folder / "ours.p12"), "-storetype", "CloudHSM", "-storepass:env", _VARIABLE]
-    stock = ["-keystore", str(folder / "stock.p12"), "-storetype", "PKCS12", "-storepass:env", _VARIABLE]
-
-    run_program([*COMMAND, "keytool", *key, *ours, "-keypass:env", _VARIABLE], environment)
-    run_program([str(find_jdk() / "bin" / "keytool"), *key, *stock], environment)
-    return ours, stock
-
-
-def _time_signing(command: Sequence[str], jar: Path, environment: Mapping[str, str]) -> float:
-    signed = jar.with_suffix(".signed.jar")
-    began = time.perf_counter()
-    run_program([*command, "-signedjar", str(signed), str(jar), "signer"], environment)
-    return time.perf_counter() - began
+    run_program([*_tool(setup, store_type, "keytool"), *key, *options, "-keypass:env", _VARIABLE], environment)
+    return options, environment

@@ -1,65 +1,57 @@
-"""The tree over TLS: its library beside SoftHSM2, and its cloudhsm-cli beside hsmbridge; fails if a limit is missed."""
+"""The client tree over TLS: its library, and its cloudhsm-cli."""
 
 import os
-import sys
-import tempfile
-import time
-from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
-from statistics import median
+from typing import NamedTuple
 
-from benchmarks.pkcs11 import Program, compile_signer, softhsm2_signer
-from bridge.pkcs11 import build
-from bridge.speed.measured_hsm import run_program
-from support.client_trees import PIN, Cluster, Tree, running_cluster
+from benchmarks import pkcs11
+from benchmarks.processes import Repeater, hsmbridge, start_server
+from bridge.speed.tasks import Setup, Task, time_program, warmed_up
+from bridge.speed.turns import Turn
+from support.cli.command import ADMIN, ALICE, clean_environment
+from support.client_trees import LOGIN, PIN
+from support.ports import free_port
 
-_ROUNDS = 25
-_LEAST_SHARES = {"ec": 0.3, "rsa": 1.0}  # of SoftHSM2's rate, with one thread
-_LONGEST_COMMAND = 1.2  # times that of hsmbridge
-
-
-def _signing_misses(tree: Tree, folder: Path) -> int:
-    program = compile_signer(folder)
-    missed = 0
-    with softhsm2_signer(program, os.environ) as theirs:
-        ours = Program(program, tree.module, PIN, tree.environment())
-        for kind, limit in _LEAST_SHARES.items():
-            rates = [(ours.rate(kind, 1), theirs.rate(kind, 1)) for _ in range(_ROUNDS)]
-            own = median(one for one, _ in rates)
-            ratio = own / median(other for _, other in rates)
-            missed += ratio < limit
-            print(
-                f"{kind:4} over TLS: {own:.0f} a second, {ratio:.2f} of SoftHSM2's rate, at least {limit}", flush=True
-            )
-        ours.end()
-    return missed
+# An application's machine has a login, but no home.
+_ENVIRONMENT = {"PATH": os.defpath, "HOME": "/nonexistent", "AWS_EC2_METADATA_DISABLED": "true", **LOGIN}
 
 
-def _seconds(command: Sequence[str], environment: Mapping[str, str]) -> float:
-    start = time.perf_counter()
-    run_program(command, environment)
-    return time.perf_counter() - start
+class _Tree(NamedTuple):
+    root: Path
+    endpoint: str
 
 
-def _command_misses(tree: Tree, cluster: Cluster) -> int:
-    hsmbridge = str(Path(sys.executable).with_name("hsmbridge"))
-    own = [f"{tree.root}/bin/cloudhsm-cli", "user", "list"]
-    other = [hsmbridge, "user", "list", "--endpoint", cluster.address, "--hsm-ca-cert", str(cluster.ca)]
-    times = [(_seconds(own, tree.environment()), _seconds(other, tree.environment())) for _ in range(_ROUNDS)]
-    seconds = median(one for one, _ in times)
-    ratio = seconds / median(other for _, other in times)
-    print(f"cloudhsm-cli user list: {seconds:.2f} s, {ratio:.2f} of hsmbridge's time, at most {_LONGEST_COMMAND}")
-    return ratio > _LONGEST_COMMAND
+def _install(setup: Setup) -> _Tree:
+    setup.once(pkcs11.built_module)
+    folder = setup.new_folder()
+    environment = clean_environment(folder / "home", {**ALICE, **ADMIN})
+    port = free_port()
+
+    start_server(setup, environment, "aws", "--ready", "--hsm-ports", str(port))
+    hsmbridge(setup, environment, "install-client", "--prefix", str(folder / "cloudhsm"), "--configure")
+    return _Tree(folder / "cloudhsm", f"127.0.0.1:{port}")
 
 
-def main() -> int:
-    """Measure, print, and return the exit code."""
-    build.build()
-    with tempfile.TemporaryDirectory() as name, running_cluster() as cluster:
-        tree = Tree(Path(name, "cloudhsm"))
-        tree.use(cluster)
-        return min(_signing_misses(tree, Path(name)) + _command_misses(tree, cluster), 1)
+def _start_signer(setup: Setup) -> Repeater:
+    return pkcs11.start_signer(setup, setup.once(_install).root / "lib/libcloudhsm_pkcs11.so", PIN, _ENVIRONMENT)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def _prepare_cloudhsm_cli(setup: Setup) -> Turn:
+    command = [f"{setup.once(_install).root}/bin/cloudhsm-cli", "user", "list"]
+    return warmed_up(partial(time_program, command, _ENVIRONMENT))
+
+
+def _prepare_hsmbridge(setup: Setup) -> Turn:
+    tree = setup.once(_install)
+    options = ["--endpoint", tree.endpoint, "--hsm-ca-cert", f"{tree.root}/etc/customerCA.crt"]
+    return warmed_up(partial(time_program, [*setup.installation.command, "user", "list", *options], _ENVIRONMENT))
+
+
+def signing(operation: str) -> tuple[Task, Task]:
+    """Return a signature with the tree's library, and with SoftHSM2."""
+    return pkcs11.signing(operation, way="C over TLS", start=_start_signer)
+
+
+CLOUDHSM_CLI = Task("cloudhsm-cli user list", _prepare_cloudhsm_cli)
+HSMBRIDGE = Task("hsmbridge user list", _prepare_hsmbridge)

@@ -1,32 +1,42 @@
-"""How soon a new container answers; fails if the limit is missed. It needs root and Podman, and builds the image."""
+"""How soon a new container answers. This needs root and Podman, and builds the image."""
 
-import sys
-import tempfile
-from pathlib import Path
+import shutil
+import time
 
-from soak.containers import NAME, Network, build_image, network, podman, start
+from soak.containers import NAME, build_image, network, podman, start
 
-LIMIT_SECONDS = 4
-STARTS = 5
-
-
-def first_start(cable: Network, image: str) -> float:
-    try:
-        return start(cable, image)
-    finally:
-        podman("rm", "--force", NAME, check=False)
-        podman("volume", "rm", "--force", NAME, check=False)
+from benchmarks.processes import start_server
+from bridge.speed.measured_hsm import NotInstalled
+from bridge.speed.tasks import Setup, Task, warmed_up
+from bridge.speed.turns import Turn
+from support.cli.command import clean_environment
 
 
-def main() -> int:
-    with tempfile.TemporaryDirectory() as folder:
-        image = build_image(Path(folder))
-    with network() as cable:
-        times = [first_start(cable, image) for _ in range(STARTS)]
+def _prepare_container(setup: Setup) -> Turn:
+    if not shutil.which("podman"):
+        raise NotInstalled("Podman", "`sudo apt-get install podman`")
+    image = build_image(setup.new_folder())
+    cable = setup.enter_context(network())
 
-    print(f"First starts: {', '.join(f'{each:.1f}' for each in times)} s; the best one's limit is {LIMIT_SECONDS} s.")
-    return int(min(times) >= LIMIT_SECONDS)
+    def turn() -> float:
+        try:
+            return start(cable, image)
+        finally:
+            podman("rm", "--force", NAME, check=False)
+            podman("volume", "rm", "--force", NAME, check=False)
+
+    return turn
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def _prepare_server(setup: Setup) -> Turn:
+    def turn() -> float:
+        with Setup(setup.seconds, setup.workers) as own:
+            began = time.perf_counter()
+            start_server(own, clean_environment(own.new_folder() / "home", {}), "aws", "--ready")
+            return time.perf_counter() - began
+
+    return warmed_up(turn)
+
+
+CONTAINER = Task("a new container, until it answers", _prepare_container)
+SERVER = Task("aws --ready", _prepare_server)

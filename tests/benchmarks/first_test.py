@@ -1,54 +1,68 @@
-"""Measure a first test with the runtime on the class path, and with the installed command.
-
-    make bench BENCH=first_test
-
-A run is a new JVM, from its start to its end: it makes an HSM, signs, and closes it. The two ways take turns.
-"""
+"""A first test: a new JVM that makes an HSM, signs and ends. It has no JUnit, whose start would hide differences."""
 
 import os
-import statistics
 import subprocess
-import sys
 import tempfile
-import time
+from functools import partial
 from pathlib import Path
 
-from bridge.jvm import jar_path
-from support.jvm.runtime import JAVA, class_path, compile_programs, real_runtime
+from benchmarks.processes import PROGRAMS, compiled, environment_of_tests, hsmbridge
+from bridge.speed.tasks import Setup, Task, time_program, warmed_up
+from bridge.speed.turns import Turn
+from runtime_builder.platforms import this_platform
+from support.jvm.runtime import JAVA, class_path
+from support.paths import TESTS
 
-TURNS = 15
-LIMIT = 1.2
-
-
-def seconds(environment: dict[str, str], *entries: Path) -> float:
-    """Return the time of one run with this class path."""
-    start = time.perf_counter()
-    command = [JAVA, "-cp", class_path(*entries), "FirstTest"]
-    subprocess.run(command, env=environment, capture_output=True, check=True)
-    return time.perf_counter() - start
+_FIRST_TEST = TESTS / "runtime/java/FirstTest.java"
+_LOGIN = "mode = fips\nuser.orders = test-password\nenvironment-login = orders\n"
 
 
-def main() -> None:
-    """Print the medians and their ratio; exit with 1 if that misses the limit."""
-    runtime = real_runtime()
-    with tempfile.TemporaryDirectory() as folder:
-        program = (compile_programs(Path(folder, "classes")), jar_path())
-        environment = {
-            "HOME": folder,
-            "LANG": "C.UTF-8",
-            "PATH": f"{Path(sys.executable).parent}:{os.defpath}",
-        }
-        seconds(environment, *program)  # writes the installed command's bytecode
-        unpacking = seconds(environment, *program, runtime)
-        turns = [(seconds(environment, *program), seconds(environment, *program, runtime)) for _ in range(TURNS)]
+def _runtime(setup: Setup) -> Path:
+    """Let Gradle build the checkout's runtime unless it is up to date, and return its jar."""
+    checkout = setup.installation.package.parent
+    gradle = [setup.installation.python, "java/gradle.py", "--no-daemon", "--quiet", "runtimeJars"]
+    subprocess.run(gradle, cwd=checkout, stdin=subprocess.DEVNULL, check=True)
 
-    installed, unpacked = map(statistics.median, zip(*turns, strict=True))
-    ratio = unpacked / installed
-    print(f"first test with the installed command  {installed:.2f} s")
-    print(f"first test with the unpacked runtime   {unpacked:.2f} s: {ratio:.2f} times as long; the limit is {LIMIT}")
-    print(f"first test that unpacks the runtime    {unpacking:.2f} s")
-    sys.exit(1 if ratio > LIMIT else 0)
+    *_, version = hsmbridge(setup, os.environ, "--version").split()
+    return checkout / f"java/runtime/build/libs/hsmbridge-runtime-{version}-{this_platform().classifier}.jar"
 
 
-if __name__ == "__main__":
-    main()
+def _run(setup: Setup, home_folder: Path, source: Path, *entries: Path) -> float:
+    path = class_path(setup.once(compiled, source), setup.installation.jar, *entries)
+    return time_program([str(JAVA), "-cp", path, source.stem], environment_of_tests(setup, home_folder))
+
+
+def _prepare(setup: Setup, source: Path, *entries: Path) -> Turn:
+    return warmed_up(partial(_run, setup, setup.new_folder(), source, *entries))
+
+
+def _prepare_unpacked(setup: Setup) -> Turn:
+    return _prepare(setup, _FIRST_TEST, setup.once(_runtime))
+
+
+def _prepare_unpacking(setup: Setup) -> Turn:
+    runtime = setup.once(_runtime)
+
+    def turn() -> float:
+        with tempfile.TemporaryDirectory() as folder:
+            return _run(setup, Path(folder), _FIRST_TEST, runtime)
+
+    return turn
+
+
+def _prepare_with_file(setup: Setup, keys: str) -> Turn:
+    resources = setup.new_folder()
+    (resources / "hsmbridge.properties").write_text(_LOGIN + keys)
+    return _prepare(setup, PROGRAMS / "FirstWithFile.java", resources)
+
+
+def declaring(kind: str) -> Task:
+    """Return a first test whose hsmbridge.properties declares three keys."""
+    keys = "".join(f"key.{label} = {kind}\n" for label in "abc")
+    return Task(f"first test, with three declared keys, {kind}", _prepare_with_file, (keys,))
+
+
+NO_KEYS = Task("no keys", _prepare_with_file, ("",))
+INSTALLED = Task("installed command", _prepare, (_FIRST_TEST,))
+UNPACKED = Task("first test, with the runtime unpacked", _prepare_unpacked)
+UNPACKING = Task("first test, which unpacks the runtime", _prepare_unpacking)

@@ -1,26 +1,19 @@
-"""The slowest of 1,000 P-256 signatures beside each kind of heavy work, in milliseconds.
-
-    make bench BENCH=heavy_work BENCH_ARGS="[HSMBRIDGE …]"
-
-This measures this checkout, in turns with the commands of other ones.
-"""
+"""The slowest of 1,000 P-256 signatures while other clients of the daemon do heavy work."""
 
 import multiprocessing
 import secrets
-import subprocess
-import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager, suppress
-from statistics import median
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, suppress
 
 from bridge.engine import Attribute, HsmError, MechanismType, Role
 from bridge.server.client import RemoteSession, connect
-from bridge.speed.measured_hsm import COMMAND, P256, MeasuredHsm, measured_hsm
+from bridge.speed.measured_hsm import P256, MeasuredHsm, daemon
+from bridge.speed.tasks import Setup, Task, new_hsm
+from bridge.speed.turns import Turn
 
 A = Attribute
 M = MechanismType
-_ROUNDS = 7
 _SIGNATURES = 1000
 _TOKEN = {A.VALUE_LEN: 32, A.TOKEN: True}
 
@@ -53,8 +46,7 @@ def _prepare_encrypting(session: RemoteSession, _hsm: MeasuredHsm) -> Callable[[
     return lambda: session.encrypt(key, M.AES_ECB, bytes(960_000))
 
 
-_KINDS: dict[str, tuple[int, Work]] = {
-    "nothing": (0, _prepare_signing),
+KINDS: dict[str, tuple[int, Work]] = {
     "1 generates RSA-4096": (1, lambda session, _: lambda: _rsa(session, 4096)),
     "4 generate RSA-4096": (4, lambda session, _: lambda: _rsa(session, 4096)),
     "4 sign with RSA-3072": (4, _prepare_signing),
@@ -103,34 +95,24 @@ def _times(hsm: MeasuredHsm, clients: int, work: Work) -> list[float]:
             for _ in range(_SIGNATURES):
                 began = time.perf_counter()
                 session.sign(key, M.ECDSA, bytes(32))
-                times.append(1000 * (time.perf_counter() - began))
+                times.append(time.perf_counter() - began)
     return times
 
 
-@contextmanager
-def _serve(command: Sequence[str]) -> Iterator[MeasuredHsm]:
-    with measured_hsm(2000) as hsm:
-        subprocess.run([*command, "serve"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
-        try:
-            with closing(_client(hsm)) as session:
-                session.set_attributes(_rsa(session, 3072), {A.LABEL: "rsa", A.TOKEN: True})
-            yield hsm
-        finally:
-            subprocess.run([*command, "serve", "--stop"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
+def _serve(setup: Setup) -> MeasuredHsm:
+    hsm = new_hsm(setup, 2000)
+    setup.enter_context(daemon(hsm))
+    with closing(_client(hsm)) as session:
+        session.set_attributes(_rsa(session, 3072), {A.LABEL: "rsa", A.TOKEN: True})
+    return hsm
 
 
-def main() -> None:
-    """Measure, and print a column for each daemon."""
-    with ExitStack() as stack:
-        hsms = [stack.enter_context(_serve(command)) for command in (COMMAND, *([each] for each in sys.argv[1:]))]
-        print(f"slowest (median) of {_SIGNATURES} signatures, median of {_ROUNDS} rounds: this checkout", *sys.argv[1:])
-        for kind, (clients, work) in _KINDS.items():
-            rounds = [[_times(hsm, clients, work) for hsm in hsms] for _ in range(_ROUNDS)]
-            cells = (
-                f"{median(map(max, own)):8.1f} ({median(map(median, own)):.2f})" for own in zip(*rounds, strict=True)
-            )
-            print(f"{kind:24}", *cells, flush=True)
+def _prepare(setup: Setup, clients: int, work: Work) -> Turn:
+    hsm = setup.once(_serve)
+    return lambda: max(_times(hsm, clients, work))
 
 
-if __name__ == "__main__":
-    main()
+def slowest_signature(kind: str) -> tuple[Task, Task]:
+    """Return the slowest signature beside a kind of work, and alone."""
+    alone = Task("alone", _prepare, (0, _prepare_signing))
+    return Task(f"slowest signature while {kind}", _prepare, KINDS[kind]), alone

@@ -1,111 +1,131 @@
-"""Measure the rate of KMS Encrypt for 1 KiB, in turns with moto's server.
+"""KMS Encrypt of 1 KiB, with our server and with moto's.
 
-    pip install 'moto[server]'
-    make bench BENCH=kms BENCH_ARGS="[ROUNDS]"
-
-Eight threads of one process send requests over persistent connections. Servers and clients share the processors.
+Eight threads of this process send requests over persistent connections. Servers and clients share the processors.
 """
 
 import json
 import os
+import shlex
+import shutil
 import socket
 import subprocess
-import sys
-import tempfile
 import time
+import tomllib
 from base64 import b64encode
-from collections.abc import Iterator
+from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from configparser import ConfigParser
+from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path
-from statistics import median
+from subprocess import DEVNULL
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from support.aws.served import Served
+from benchmarks.processes import start_server
+from bridge.speed.measured_hsm import NotInstalled
+from bridge.speed.tasks import Setup, Task, warmed_up
+from bridge.speed.turns import Turn
+from support.cli.command import clean_environment
+from support.paths import ROOT
+from support.ports import free_port
+from support.waiting import PATIENCE, until
 
-THREADS = 8
-SECONDS = 3.0
-LIMIT = 500  # requests a second
+_THREADS = 8
+_TURN_FACTOR = 5  # moto answers each thread only once or twice in a turn of the usual length.
 
 
-class Encryption:
-    """A key of KMS at an address, and a signed request that encrypts with it."""
+class Kms(NamedTuple):
+    """A client that takes far less processor time than boto3."""
 
-    def __init__(self, url: str, credentials: Credentials) -> None:
-        self.url = url
-        self.credentials = credentials
-        with closing(HTTPConnection(urlsplit(self.url).netloc)) as connection:
-            key = self.send(connection, *self.sign("CreateKey", {}))["KeyMetadata"]["KeyId"]
-        given = {"KeyId": key, "Plaintext": b64encode(bytes(1024)).decode()}
-        self.request = self.sign("Encrypt", given)
+    url: str
+    credentials: Credentials
 
-    def sign(self, operation: str, given: dict[str, str]) -> tuple[str, dict[str, str]]:
-        headers = {"Content-Type": "application/x-amz-json-1.1", "X-Amz-Target": f"TrentService.{operation}"}
-        request = AWSRequest("POST", f"{self.url}/", headers, json.dumps(given))
+    def connect(self) -> closing[HTTPConnection]:
+        return closing(HTTPConnection(urlsplit(self.url).netloc, timeout=PATIENCE))
+
+    def signed(self, operation: str, given: Mapping[str, object]) -> Callable[[HTTPConnection], Any]:
+        """Sign a request, and return a function that sends it and returns the answer."""
+        body = json.dumps(given).encode()
+        target = {"Content-Type": "application/x-amz-json-1.1", "X-Amz-Target": f"TrentService.{operation}"}
+        request = AWSRequest("POST", f"{self.url}/", target, body)
         SigV4Auth(self.credentials, "kms", "us-east-1").add_auth(request)
-        return request.body, dict(request.headers)
+        headers = dict(request.headers)
 
-    def send(self, connection: HTTPConnection, body: str, headers: dict[str, str]) -> dict[str, dict[str, str]]:
-        connection.request("POST", "/", body, headers)
-        answer = connection.getresponse()
-        content = answer.read()
-        assert answer.status == 200, content
-        return dict(json.loads(content))
+        def send(connection: HTTPConnection) -> Any:
+            connection.request("POST", "/", body, headers)
+            answer = connection.getresponse()
+            content = answer.read()
+            assert answer.status == 200, content
+            return json.loads(content or "{}")
 
-    def rate(self) -> float:
-        """Return the requests per second."""
-        end = time.monotonic() + SECONDS
+        return send
 
-        def work(_: int) -> int:
-            answered = 0
-            with closing(HTTPConnection(urlsplit(self.url).netloc)) as connection:
-                while time.monotonic() < end:
-                    self.send(connection, *self.request)
-                    answered += 1
-            return answered
-
-        with ThreadPoolExecutor(THREADS) as pool:
-            return sum(pool.map(work, range(THREADS))) / SECONDS
+    def create_key(self, connection: HTTPConnection) -> str:
+        return self.signed("CreateKey", {})(connection)["KeyMetadata"]["KeyId"]
 
 
-@contextmanager
-def moto() -> Iterator[str]:
-    """Start moto's server and return its address."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
-    with subprocess.Popen(["moto_server", "-p", str(port)], stderr=subprocess.DEVNULL) as server:
-        while True:
-            try:
-                socket.create_connection(("127.0.0.1", port)).close()
-                break
-            except ConnectionRefusedError:
-                time.sleep(0.1)
-        yield f"http://127.0.0.1:{port}"
-        server.terminate()
+def start_kms(setup: Setup, home: Path) -> Kms:
+    variables = start_server(setup, clean_environment(home, {}), "aws")
+    profiles = ConfigParser()
+    profiles.read(variables["AWS_SHARED_CREDENTIALS_FILE"])
+    key = profiles["default"]
+    return Kms(variables["AWS_ENDPOINT_URL_KMS"], Credentials(key["aws_access_key_id"], key["aws_secret_access_key"]))
 
 
-def main() -> int:
-    rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 5
-    with tempfile.TemporaryDirectory(dir="/tmp") as folder, moto() as other:
-        served = Served(Path(folder) / "home")
-        try:
-            key = served.client("kms")._request_signer._credentials
-            servers = {"hsmbridge": Encryption(served.url, key), "moto": Encryption(other, key)}
-            rates = [{name: server.rate() for name, server in servers.items()} for _ in range(rounds)]
-        finally:
-            served.run("--stop")
-    for name in servers:
-        found = sorted(each[name] for each in rates)
-        print(f"{name}: {median(found):.0f} a second ({found[0]:.0f} to {found[-1]:.0f})")
-    print(f"{median(each['hsmbridge'] / each['moto'] for each in rates):.2f} times moto's rate")
-    print(f"{os.cpu_count()} cores with a load of {os.getloadavg()[0]:.1f}; the limit is {LIMIT} a second")
-    return int(median(each["hsmbridge"] for each in rates) < LIMIT)
+def _find_moto() -> str:
+    if found := shutil.which("moto_server") or shutil.which(ROOT / "build/moto/bin/moto_server"):
+        return str(found)
+
+    packages = tomllib.loads((ROOT / "pyproject.toml").read_text())["dependency-groups"]["moto"]
+    raise NotInstalled("moto", f"`python3 -m venv build/moto && build/moto/bin/pip install {shlex.join(packages)}`")
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def _prepare_moto(setup: Setup) -> Turn:
+    port = free_port()
+    command = [_find_moto(), "--host", "127.0.0.1", "--port", str(port)]
+    environment = {"PATH": os.environ["PATH"], "AWS_EC2_METADATA_DISABLED": "true"}
+    server = setup.enter_context(subprocess.Popen(command, env=environment, stdout=DEVNULL, stderr=DEVNULL))
+    setup.callback(server.terminate)
+
+    def listens() -> bool:
+        assert server.poll() is None, f"`{shlex.join(command)}` has ended: run it to see why."
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == 0
+
+    until(listens, "moto listens")
+    return _encrypting(setup, Kms(f"http://127.0.0.1:{port}", Credentials("test", "test")))
+
+
+def _prepare_ours(setup: Setup) -> Turn:
+    return _encrypting(setup, start_kms(setup, setup.new_folder() / "home"))
+
+
+def _encrypting(setup: Setup, kms: Kms) -> Turn:
+    with kms.connect() as connection:
+        given = {"KeyId": kms.create_key(connection), "Plaintext": b64encode(bytes(1024)).decode()}
+
+    def repeat(end: float) -> int:
+        encrypt = kms.signed("Encrypt", given)
+        answered = 0
+        with kms.connect() as connection:
+            while not answered or time.perf_counter() < end:
+                encrypt(connection)
+                answered += 1
+        return answered
+
+    def turn() -> float:
+        began = time.perf_counter()
+        with ThreadPoolExecutor(_THREADS) as pool:
+            answered = sum(pool.map(repeat, [began + _TURN_FACTOR * setup.seconds] * _THREADS))
+        return (time.perf_counter() - began) / answered
+
+    return warmed_up(turn)
+
+
+ENCRYPT = Task(f"KMS Encrypt, 1,024 bytes, {_THREADS} threads", _prepare_ours)
+MOTO = Task("moto", _prepare_moto)

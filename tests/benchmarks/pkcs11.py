@@ -1,77 +1,58 @@
-"""Signatures of C programs: the module beside SoftHSM2, in turns; fails if a limit is missed."""
+"""Signatures of a C program, with our module and with SoftHSM2."""
 
-import subprocess
-import sys
-import tempfile
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+import os
+from collections.abc import Callable, Mapping
+from functools import partial
 from pathlib import Path
-from statistics import median
 
+from benchmarks.processes import PROGRAMS, Repeater, hsmbridge
 from bridge.pkcs11 import build
-from bridge.speed.measured_hsm import COMMAND, measured_hsm, softhsm2_token
-from support.pkcs11.module import PROGRAMS
+from bridge.speed.measured_hsm import daemon, find_softhsm2, run_program, softhsm2_token
+from bridge.speed.operations import Case
+from bridge.speed.tasks import Setup, Task, new_hsm, warmed_up
+from bridge.speed.turns import Turn
+from support.pkcs11 import module
 
-_ROUNDS = 25
-_SECONDS = 0.2
-# The minimum share of SoftHSM2's rate, by key and threads.
-_LIMITS = {("ec", 1): 0.65, ("ec", 8): 0.45, ("rsa", 1): 1.25, ("rsa", 8): 1.3}
+_KINDS = {"p256-sign": "ec", "rsa2048-sign": "rsa"}
 
-
-class Program:
-    """A process that signs."""
-
-    def __init__(self, program: Path, library: Path | str, pin: str, environment: Mapping[str, str]) -> None:
-        command = [str(program), "--pin", pin, "--library", str(library)]
-        self._process = subprocess.Popen(
-            command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
-        )
-
-    def rate(self, kind: str, threads: int) -> float:
-        """Return its signatures per second."""
-        print(kind, threads, _SECONDS, file=self._process.stdin, flush=True)
-        return float(self._process.stdout.readline())
-
-    def end(self) -> None:
-        self._process.communicate()
+Start = Callable[[Setup], Repeater]
 
 
-def compile_signer(folder: Path) -> Path:
-    program = folder / "speed"
-    source = Path(__file__).parent / "programs/speed.c"
+def _compile_signer(setup: Setup) -> Path:
+    program = setup.new_folder() / "speed"
     compiler = build.compiler() or ["cc"]
-    headers = [f"-I{build.HEADERS}", f"-I{PROGRAMS}"]
-    subprocess.run([*compiler, "-O2", *headers, source, "-o", program, "-ldl", "-pthread"], check=True)
+    headers = [f"-I{build.HEADERS}", f"-I{module.PROGRAMS}"]
+    run_program([*compiler, "-O2", *headers, PROGRAMS / "speed.c", "-o", program, "-ldl", "-pthread"], os.environ)
     return program
 
 
-@contextmanager
-def softhsm2_signer(program: Path, environment: Mapping[str, str]) -> Iterator[Program]:
-    with softhsm2_token() as (settings, variables):
-        library = next(line.split(" = ")[1] for line in settings.read_text().splitlines() if line.startswith("library"))
-        signer = Program(program, library, variables["SOFTHSM2_PIN"], {**environment, **variables})
-        yield signer
-        signer.end()
+def built_module(setup: Setup) -> Path:
+    return Path(hsmbridge(setup, os.environ, "pkcs11", "--build").strip())
 
 
-def main() -> int:
-    """Measure, print, and return the exit code."""
-    missed = 0
-    with tempfile.TemporaryDirectory() as folder, measured_hsm() as hsm:
-        program = compile_signer(Path(folder))
-        subprocess.run([*COMMAND, "serve"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
-        user, password = hsm.credentials
-        with softhsm2_signer(program, hsm.environment) as theirs:
-            ours = Program(program, build.build(), f"{user}:{password.decode()}", hsm.environment)
-            for (kind, threads), limit in _LIMITS.items():
-                rates = [(ours.rate(kind, threads), theirs.rate(kind, threads)) for _ in range(_ROUNDS)]
-                ratio = median(one for one, _ in rates) / median(other for _, other in rates)
-                missed += ratio < limit
-                print(f"{kind:4} {threads} threads: {ratio:.2f} of SoftHSM2's rate, at least {limit}", flush=True)
-            ours.end()
-        subprocess.run([*COMMAND, "serve", "--stop"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
-    return min(missed, 1)
+def start_signer(setup: Setup, library: Path, pin: str, environment: Mapping[str, str]) -> Repeater:
+    program = setup.once(_compile_signer)
+    return Repeater(setup, [str(program), "--pin", pin, "--library", str(library)], environment, program.parent)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def _with_daemon(setup: Setup) -> Repeater:
+    library = setup.once(built_module)
+    hsm = new_hsm(setup)
+    setup.enter_context(daemon(hsm))
+    user, password = hsm.credentials
+    return start_signer(setup, library, f"{user}:{password.decode()}", hsm.environment)
+
+
+def _with_softhsm2(setup: Setup) -> Repeater:
+    _, variables = setup.enter_context(softhsm2_token())
+    return start_signer(setup, find_softhsm2(), variables["SOFTHSM2_PIN"], {**os.environ, **variables})
+
+
+def _prepare(setup: Setup, start: Start, case: Case) -> Turn:
+    return warmed_up(partial(setup.once(start).seconds, _KINDS[case.operation], case.threads, setup.seconds))
+
+
+def signing(operation: str, threads: int = 1, way: str = "C", start: Start = _with_daemon) -> tuple[Task, Task]:
+    """Return a signature with our module, and with SoftHSM2."""
+    case = Case(operation, 32, threads)
+    return Task(f"{case}, {way}", _prepare, (start, case)), Task("softhsm2", _prepare, (_with_softhsm2, case))

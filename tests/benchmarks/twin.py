@@ -1,20 +1,13 @@
-"""How the time of ``hsmbridge init --twin`` grows with the keys: ``make bench BENCH=twin``.
-
-The exit code is 1 if ten times the keys take more than twelve times as long.
-"""
+"""``hsmbridge init --twin``."""
 
 import json
-import os
-import subprocess
-import sys
 import tempfile
-import timeit
 from pathlib import Path
 
-LIMIT = 12
-ROUNDS = 3
-SMALL = 300
-LARGE = 3000
+from bridge.speed.tasks import Setup, Task, time_program
+from bridge.speed.turns import Turn
+from support.cli.command import clean_environment
+
 PASSWORDS = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_PASSWORD": "a-password"}
 
 AES = {"key-type": "aes", "key-length-bytes": 32}
@@ -35,26 +28,20 @@ def key_list(kinds: list[dict], count: int) -> str:
     return json.dumps({"error_code": 0, "data": {"matched_keys": keys}}, indent=2)
 
 
-def seconds(keys: str) -> float:
-    with tempfile.TemporaryDirectory() as folder:
-        file = Path(folder, "keys.json")
-        file.write_text(keys)
-        command = [sys.executable, "-m", "bridge.cli", "init", "--home", f"{folder}/home", "--hsms=2", f"--twin={file}"]
-        start = timeit.default_timer()
-        subprocess.run(command, env=os.environ | PASSWORDS, stdin=subprocess.DEVNULL, capture_output=True, check=True)
-        return timeit.default_timer() - start
+def _prepare(setup: Setup, keys: int, mix: str) -> Turn:
+    file = setup.new_folder() / "keys.json"
+    file.write_text(key_list(MIXES[mix], keys))
+    command = [*setup.installation.command, "init", "--hsms=2", "--no-keep-login", f"--twin={file}"]
+
+    def turn() -> float:
+        with tempfile.TemporaryDirectory() as folder:
+            return time_program(command, clean_environment(Path(folder, "home"), PASSWORDS))
+
+    return turn
 
 
-def main() -> int:
-    ratios = []
-    for name, kinds in MIXES.items():
-        rounds = [(seconds(key_list(kinds, SMALL)), seconds(key_list(kinds, LARGE))) for _ in range(ROUNDS)]
-        small = min(each[0] for each in rounds)
-        large = min(each[1] for each in rounds)
-        ratios.append(large / small)
-        print(f"{name}: {SMALL} keys {small:.2f} s, {LARGE} keys {large:.2f} s, ratio {ratios[-1]:.1f} (limit {LIMIT})")
-    return int(max(ratios) > LIMIT)
+def init(keys: int, mix: str = "AES and P-256") -> Task:
+    return Task(f"init --twin, {keys:,} keys, {mix}", _prepare, (keys, mix))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+SMALL = init(300)._replace(name="300 without RSA")

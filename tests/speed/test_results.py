@@ -1,10 +1,8 @@
 """``hsmbridge speed`` with fixed rates: its options, its arithmetic, and its tables, JSON and plots."""
 
 import json
-from collections.abc import Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
-from typing import Any
 from unittest.mock import ANY, Mock
 
 import pytest
@@ -12,15 +10,13 @@ from click.testing import CliRunner
 
 from bridge.cli.commands.speed import speed
 from bridge.engine import HsmError, ReturnCode
-from bridge.speed import comparison, measurement, profiling, speed_limits
+from bridge.speed import comparison, measurement, profiling
 from bridge.speed.contenders import parse_rate
 from bridge.speed.measurement import Effort, Result, measure
 from bridge.speed.operations import MIB, TRANSPORTS, Case
-from bridge.speed.program_benchmarks import Opening
 
 CASE = Case("p256-sign", 32)
 RESULT = Result(CASE, {"in-process": [100.0, 200.0, 400.0], "softhsm2": [50.0, 50.0, 800.0]}, ("openssl",))
-RATES = {"in-process": 8.0, "socket": 4.0, "softhsm2": 2.0, "openssl": 10.0, "cryptography": 16.0}
 
 
 @dataclass
@@ -41,9 +37,6 @@ class Fake:
             raise HsmError(ReturnCode.FUNCTION_FAILED, "too long")
         self.log.append(self.name)
         return self.fixed_rate
-
-    def close(self) -> None:
-        pass
 
 
 def run(arguments: str, exit_code: int = 0) -> str:
@@ -113,45 +106,6 @@ def test_a_profile_shows_the_time_that_each_layer_adds(monkeypatch):
     profile.assert_called_once_with(Case("aes256-gcm", 64), ("socket",), 3, Effort(5, 0.5), ANY)
     shown = [" ".join(line.partition(" µs")[0].split()) for line in lines[2:]]
     assert shown == ["Java 5.0", "border 49.0", "engine 4.0", "OpenSSL 27.0", "in all 85.0"]
-
-
-def test_every_limit_is_measured_with_its_contenders(monkeypatch):
-    def running_contenders(_hsm: object, transports: Sequence[str], peers: Sequence[str], workers: int) -> Any:
-        assert workers == 3
-        return nullcontext({name: Fake(name, RATES[name]) for name in (*transports, *peers)})
-
-    monkeypatch.setattr(speed_limits, "running_contenders", running_contenders)
-    homes = stub(monkeypatch, speed_limits, "measured_hsm", nullcontext())
-    stub(monkeypatch, speed_limits, "start_in_process", Fake("in-process", 1.0))
-    stub(monkeypatch, speed_limits, "time_opening", [Opening(s, 9, m) for s, m in ((0.5, 100), (0.25, 90), (2, 120))])
-    stub(monkeypatch, speed_limits, "time_jarsigner", ({1000: [2.0, 3.0], 5000: [8.0, 24.0]}, [2.0, 2.0]))
-    rows = json.loads(run("--limits --json --workers 3"))
-    for row, limit in zip(rows[:-4], speed_limits.LIMITS, strict=True):
-        ours = RATES[limit.ours]
-        theirs = RATES[limit.theirs]
-        expected = theirs / ours if limit.of_time else ours / theirs
-        assert row["value"] == expected
-        assert row["limit"] == limit.limit
-        assert row["at_most"] == limit.of_time
-    assert [(row["value"], row["spread"], row["limit"], row["note"], row["met"]) for row in rows[-4:]] == [
-        (1.0, 0.0, 1.5, "", True),
-        (0.5, 3.5, 1.0, "100 MiB of memory", True),
-        (1.25, 0.4, 1.3, "", True),
-        (6.4, 4.0 / 6.0, 5.5, "", False),
-    ]
-    assert [call.args for call in homes.call_args_list] == [(), (16_000,), (100,), (16_000,), ()]
-
-
-@pytest.mark.parametrize(
-    ("value", "at_most", "met"), [(1.0, True, True), (1.01, True, False), (1.0, False, True), (0.99, False, False)]
-)
-def test_a_missed_limit_fails_only_with_check(value, at_most, met, monkeypatch):
-    row = speed_limits.Row("a", "", value, 0.4, 1.0, at_most, "9 MiB")
-    measure_limits = stub(monkeypatch, speed_limits, "measure_limits", [row])
-    expected = f"a {value:.2f} s ±20% at {'most' if at_most else 'least'} 1.00 {'met' if met else 'missed'} (9 MiB)"
-    assert " ".join(run("--limits").splitlines()[1].split()) == expected
-    run("--limits --check --rounds 7 --seconds 2", 0 if met else 1)
-    assert [call.args[:2] for call in measure_limits.call_args_list] == [(2, Effort(15, 0.4)), (2, Effort(7, 2.0))]
 
 
 @pytest.mark.parametrize(("name", "magic"), [("speed.svg", b"<svg"), ("speed.png", b"\x89PNG")])

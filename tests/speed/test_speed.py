@@ -17,11 +17,14 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from bridge.engine import HsmError
 from bridge.server.home_lock import LOCK
 from bridge.speed import comparison, profiling
+from bridge.speed.checking import check
 from bridge.speed.contenders import Contender, Cryptography, Jvm, OpenSsl
 from bridge.speed.measured_hsm import MeasuredHsm, daemon, logged_in, measured_hsm
 from bridge.speed.measurement import Effort, measure
+from bridge.speed.operation_benchmarks import lookup
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case, buffer_sizes
-from bridge.speed.program_benchmarks import time_jarsigner, time_opening
+from bridge.speed.program_benchmarks import jarsigner, keytool_list, opening, time_opening
+from bridge.speed.verdicts import Limit
 from support import forking
 from support.server.daemon import descendants, is_alive
 from support.short_lived import QUICK_KEYSTORES, QUICK_START
@@ -167,17 +170,19 @@ def test_an_interrupt_kills_the_contenders_processes():
 def test_opening_a_home_reports_keys_and_the_memory_of_the_child():
     ballast = bytearray(b"m") * (150 * MIB)
     with measured_hsm(keys=3) as hsm:
-        (opened,) = time_opening(hsm, 1)
+        opened = time_opening(hsm)
         assert opened.keys == 5
         assert 0 < opened.seconds < PATIENCE
         assert 10 < opened.memory < len(ballast) / MIB
         with pytest.raises(HsmError, match="Wrong password"):
-            time_opening(hsm._replace(environment={**hsm.environment, "HSM_USER": "nobody"}), 1)
+            time_opening(hsm._replace(environment={**hsm.environment, "HSM_USER": "nobody"}))
 
 
-def test_jars_are_signed_by_both_jarsigners(small_hsm):
-    with measured_hsm() as hsm:
-        quick = {**hsm.environment, "JAVA_TOOL_OPTIONS": small_hsm.environment["JAVA_TOOL_OPTIONS"]}
-        ours, stock = time_jarsigner(hsm._replace(environment=quick), [2], 1, Mock())
-    assert len(ours[2]) == 1
-    assert len(stock) == 1
+def test_each_kind_of_limit_is_measured(small_hsm, monkeypatch):
+    monkeypatch.setenv("JAVA_TOOL_OPTIONS", small_hsm.environment["JAVA_TOOL_OPTIONS"])
+    limits = [Limit(*tasks) for tasks in (jarsigner(2), keytool_list(), lookup(3, 2), opening(3, 2))]
+
+    rows = list(check(limits, ONCE))
+
+    assert [row.value > 0 for row in rows] == [True] * 4
+    assert rows[-1].note.endswith(" MiB of memory")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -13,11 +13,13 @@ from click.core import ParameterSource
 from bridge.cli.commands.serve import Seconds
 from bridge.cli.terminal.help import environment
 from bridge.cli.terminal.progress import exit_on_signals, progress_line
-from bridge.speed import comparison, measurement, profiling, speed_limits
+from bridge.engine import HsmError, ReturnCode
+from bridge.speed import checking, comparison, limit_formats, measurement, profiling, speed_limits
 from bridge.speed.comparison import PEERS
-from bridge.speed.measurement import Effort
+from bridge.speed.measurement import Effort, Progress
 from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case
 from bridge.speed.plot import check_can_plot, draw_plot
+from bridge.speed.verdicts import Limit, Row, Verdict
 from bridge.system.resources import processor_count
 
 _DEFAULT_OPERATIONS = ("p256-sign", "rsa2048-sign", "aes256-gcm", "hmac-sha256")
@@ -25,8 +27,6 @@ _PROFILED = tuple(name for name, row in OPERATIONS.items() if row.profiled)
 _SIZE = click.IntRange(1, 1 << 30)
 _NO_SIZES = (0,)  # of an operation to which --size does not apply
 _BLOCK = 16
-_LIMITS_WORKERS = 2  # Fixed, so that the figures of different machines can be compared.
-_LIMITS_EFFORT = Effort(15, 0.4)  # The median of many short rounds varies less on a noisy machine.
 
 
 def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...]]:
@@ -70,20 +70,20 @@ def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...
     "--rounds",
     type=click.IntRange(5, 1000),
     metavar="N",
-    help="Number of rounds; by default 5, with --limits 15 (also for opening a home and signing jars). "
+    help="Number of rounds; by default 5. --limits adds rounds while a result is too noisy. "
     "--profile splits each round into five.",
 )
 @click.option(
     "--seconds",
     type=Seconds(0.05, 600),
     metavar="S",
-    help="Length of a round; by default 1, with --limits 0.4. openssl speed uses whole seconds.",
+    help="Length of a round; by default 1, with --limits 0.1. openssl speed uses whole seconds.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.option("--plot", type=click.Path(dir_okay=False, path_type=Path), metavar="FILE", help="Draw an .svg or .png.")
 @click.option("--profile", type=click.Choice(_PROFILED), metavar="OPERATION", help="Split a call's time by layer.")
-@click.option("--limits", is_flag=True, help="Check all speed limits. This takes about seven minutes.")
-@click.option("--check", is_flag=True, help="With --limits: exit with 1 if one is missed.")
+@click.option("--limits", is_flag=True, help="Check all speed limits. This takes about three minutes.")
+@click.option("--check", is_flag=True, help="With --limits: exit with 1 if one is missed by more than the noise.")
 def speed(
     operations: tuple[str, ...],
     size: tuple[int, ...] | None,
@@ -119,18 +119,17 @@ def speed(
     """
     _reject_unused_options(click.get_current_context().params)
 
-    default = _LIMITS_EFFORT if limits else Effort()
+    default = checking.EFFORT if limits else Effort()
     effort = Effort(rounds or default.rounds, seconds or default.seconds)
     processes = workers or processor_count()
 
-    missed = False
+    rows: list[Row] = []
     output: object
     with exit_on_signals(), progress_line() as progress:
         if limits:
-            rows = speed_limits.measure_limits(workers or _LIMITS_WORKERS, effort, progress)
-            output = speed_limits.as_json(rows)
-            text = speed_limits.table(rows)
-            missed = not all(row.met for row in rows)
+            rows = _check_limits(workers or checking.WORKERS, effort, progress)
+            output = limit_formats.as_json(rows)
+            text = limit_formats.table(rows)
         elif profile:
             sizes = size or OPERATIONS[profile].sizes
             case = Case(profile, sizes[0])
@@ -150,8 +149,21 @@ def speed(
     if as_json:
         text = json.dumps(output, indent=2)
     click.echo(text)
-    if check and missed:
+
+    for row in rows:
+        if row.verdict is Verdict.NOT_MEASURED:
+            raise HsmError(ReturnCode.FUNCTION_FAILED, row.note)
+    if check and any(row.verdict is Verdict.MISSED for row in rows):
         click.get_current_context().exit(1)
+
+
+def _check_limits(workers: int, effort: Effort, progress: Progress) -> list[Row]:
+    def announced() -> Iterator[Limit]:
+        for number, limit in enumerate(speed_limits.LIMITS):
+            progress(limit.ours.name, number, len(speed_limits.LIMITS))
+            yield limit
+
+    return list(checking.check(announced(), effort, workers))
 
 
 def _cases(operations: Sequence[str], chosen_sizes: tuple[int, ...] | None, threads: Sequence[int]) -> list[Case]:

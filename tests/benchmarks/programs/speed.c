@@ -1,4 +1,4 @@
-/* Reads lines of `ec` or `rsa`, threads and seconds; prints the signatures per second for each. */
+/* Reads lines of `ec` or `rsa`, threads and seconds; prints the seconds per signature for each. */
 #include "check.h"
 
 #include <pthread.h>
@@ -19,7 +19,7 @@ static double now(void) {
 static void *work(void *count) {
     CK_SESSION_HANDLE with = session();
     CK_BYTE data[32] = {1}, signature[256];
-    for (*(long *)count = 0; now() < until; ++*(long *)count) {
+    for (*(long *)count = 0; !*(long *)count || now() < until; ++*(long *)count) {
         CK_ULONG length = sizeof signature;
         OK(f->C_SignInit(with, &mechanism, key));
         OK(f->C_Sign(with, data, sizeof data, signature, &length));
@@ -47,7 +47,7 @@ int main(int count, char **words) {
             pthread_join(thread[each], NULL);
             sum += counts[each];
         }
-        printf("%f\n", (double)sum / (now() - start));
+        printf("seconds %g\n", (now() - start) / (double)sum);
         fflush(stdout);
     }
     return 0;

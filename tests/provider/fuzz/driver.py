@@ -52,9 +52,9 @@ def main(classes: str, cases: str, seed: str) -> None:
     fuzz = java("Fuzz")(int(seed), [int(code) for code in ReturnCode if code is not ReturnCode.GENERAL_ERROR])
     fuzz.run(int(cases), *keys, certificate.public_bytes(Encoding.DER), files)
     problems = [str(problem) for problem in fuzz.problems]
-    slow = [str(case) for case in fuzz.slow]
+    slowest = {"slowest": str(fuzz.slowest), "seconds": int(fuzz.slowestNanos) / 1e9}
     left = {} if problems else count_leaks(sessions_before)
-    finish({"cases": int(fuzz.cases), "refused": int(fuzz.refused), "problems": problems, "left": left, "slow": slow})
+    finish({"cases": int(fuzz.cases), "refused": int(fuzz.refused), "problems": problems, "left": left, **slowest})
 
 
 main(*sys.argv[1:])

@@ -14,7 +14,6 @@ import java.util.stream.Stream;
 /** Passes mutations of valid bytes to every parameter of bytes. A case depends on seed, target and number alone. */
 public final class Fuzz {
 
-  private static final long SLOW_NANOS = 1_000_000_000L;
   private static final int MAX_PROBLEMS_PER_TARGET = 3;
   private static final int MAX_BYTES_SHOWN = 4000;
 
@@ -24,8 +23,9 @@ public final class Fuzz {
   /** Each has the target, the case's number and the first bytes. */
   public final List<String> problems = new ArrayList<>();
 
-  /** The cases that take more than a second. Only the benchmark fails for them. */
-  public final List<String> slow = new ArrayList<>();
+  /** The slowest case and its time. Only the benchmark has a limit for it. */
+  public String slowest = "";
+  public long slowestNanos;
 
   private final long seed;
   private final long[] codes;
@@ -81,15 +81,21 @@ public final class Fuzz {
   private void runCase(Targets.Target target, long number) {
     Random random = new Random(seed * 31 + target.name().hashCode() * 1_000_003L + number);
     byte[] input = new Mutator(random).mutant(target.valid());
-    // A slow case is repeated, because the machine may have been busy.
+    long refusedBefore = refused;
+    long best = Long.MAX_VALUE;
+
+    // The slowest case so far is repeated, because the machine may have been busy. It counts once.
     for (int tries = 0; tries < 3; tries++) {
+      refused = refusedBefore;
       long start = System.nanoTime();
       attempt(target, number, input);
-      if (System.nanoTime() - start < SLOW_NANOS || target.kind() == Targets.Kind.SLOW) {
+      best = Math.min(best, System.nanoTime() - start);
+      if (best <= slowestNanos || target.kind() == Targets.Kind.SLOW) {
         return;
       }
     }
-    slow.add(target.name() + ", case " + number);
+    slowest = target.name() + ", case " + number;
+    slowestNanos = best;
   }
 
   private void attempt(Targets.Target target, long number, byte[] input) {

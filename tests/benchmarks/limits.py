@@ -1,0 +1,95 @@
+"""All benchmarks, with their limits. Those of ``provider`` are in bridge/speed/speed_limits.py.
+
+Set a bound about a quarter worse than the ratio on a quiet machine. Then a few rounds show that it is met, and work
+that takes half as long again misses it.
+"""
+
+from benchmarks import (
+    client_tree,
+    container,
+    engine,
+    first_test,
+    growth,
+    heavy_work,
+    kms,
+    pkcs11,
+    slow_inputs,
+    twin,
+    xks,
+)
+from benchmarks.further_tests import SIGNATURE, further_test, junit_with_twin, with_twin
+from bridge.speed import speed_limits
+from bridge.speed.verdicts import Limit, rate_at_least, time_at_most
+
+BY_DEFAULT = {
+    "engine": [
+        time_at_most(1.4, engine.P256, engine.PLAIN_P256),
+        time_at_most(1.25, engine.RSA, engine.PLAIN_RSA),
+    ],
+    "provider": speed_limits.LIMITS,
+    "pkcs11": [
+        rate_at_least(0.7, *pkcs11.signing("p256-sign")),
+        rate_at_least(0.5, *pkcs11.signing("p256-sign", threads=8)),
+        rate_at_least(1.25, *pkcs11.signing("rsa2048-sign")),
+        rate_at_least(1.25, *pkcs11.signing("rsa2048-sign", threads=8)),
+    ],
+    "client_tree": [
+        rate_at_least(0.27, *client_tree.signing("p256-sign")),
+        rate_at_least(1.0, *client_tree.signing("rsa2048-sign")),
+        time_at_most(1.3, client_tree.CLOUDHSM_CLI, client_tree.HSMBRIDGE),
+    ],
+    "kms": [rate_at_least(1.4, kms.ENCRYPT, kms.MOTO)],
+    "xks": [time_at_most(200, xks.SLOWEST, engine.PLAIN_RSA)],
+    "counters": [time_at_most(0.1, engine.COUNTING, engine.PLAIN_P256)],
+    "slow_inputs": [time_at_most(1000, slow_inputs.SLOWEST, engine.PLAIN_RSA)],
+    "growth": [
+        *(time_at_most(2.0, *growth.command(name, 16_000, "keys")) for name in growth.COMMANDS),
+        *(time_at_most(1.5, *growth.command(name, 1000, "users")) for name in ("key list", "key set-attribute")),
+        *(time_at_most(1.6, *growth.command(name, 10, "HSMs")) for name in ("key list", "cluster hsm-info")),
+        *(time_at_most(1.5, *growth.call(name, 2000)) for name in growth.CALLS),
+    ],
+    "twin": [time_at_most(6.5, twin.init(3000), twin.SMALL)],
+    "first_test": [time_at_most(1.25, first_test.UNPACKED, first_test.INSTALLED)],
+    "declared_keys": [
+        time_at_most(1.3, first_test.declaring("ec secp256r1"), first_test.NO_KEYS),
+        time_at_most(1.3, first_test.declaring("aes 256"), first_test.NO_KEYS),
+    ],
+    "further_tests": [
+        time_at_most(1.8, *with_twin("TemporaryHsm", 300)),
+        time_at_most(2.1, *with_twin("TemporaryHsm", 300, strict=True)),
+        time_at_most(1.8, *with_twin("pytest", 300)),
+        time_at_most(2.4, *with_twin("pytest", 300, strict=True)),
+    ],
+}
+
+BENCHMARKS = {
+    **BY_DEFAULT,
+    "container": [time_at_most(2.5, container.CONTAINER, container.SERVER)],
+    "further_junit_tests": [Limit(*junit_with_twin(keys)) for keys in (300, 3000)],
+    "heavy_work": [Limit(*heavy_work.slowest_signature(kind)) for kind in heavy_work.KINDS],
+    "large_twins": [
+        *(Limit(twin.init(keys, "a tenth RSA-2048"), twin.SMALL) for keys in (300, 3000)),
+        *(Limit(*with_twin(way, 3000)) for way in ("TemporaryHsm", "pytest")),
+    ],
+    "unpacking": [Limit(first_test.UNPACKING, first_test.INSTALLED)],
+}
+
+ONLY_THIS_CHECKOUT = ("engine", "counters", "slow_inputs", "container")
+"""These cannot run another commit's code."""
+
+BOUND_BESIDE_A_COMMIT = 1.05
+
+EARLIER_COMMIT = {
+    **{
+        name: [limit.ours for limit in BENCHMARKS[name]] for name in ("provider", "pkcs11", "client_tree", "kms", "xks")
+    },
+    "growth": [growth.command("key list", *size)[0] for size in ((16_000, "keys"), (1000, "users"), (10, "HSMs"))],
+    "twin": [twin.init(300)],
+    "first_test": [first_test.UNPACKED, first_test.INSTALLED._replace(name="first test, with the command")],
+    "further_tests": [
+        SIGNATURE,
+        *(further_test(way) for way in ("TemporaryHsm", "pytest")),
+        *(further_test(way, 300, strict=True) for way in ("TemporaryHsm", "pytest")),
+    ],
+}
+"""What ``earlier_commit`` compares. Of slow work that is much alike, it takes a sample."""

@@ -1,0 +1,112 @@
+"""``make bench`` with made-up times: its summary, exit code and chart."""
+
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from click.testing import CliRunner, Result
+
+from benchmarks import earlier_commit, kms, limits
+from benchmarks.command import bench
+from bridge.speed.installation import THIS, Installation
+from bridge.speed.tasks import Task
+from bridge.speed.verdicts import time_at_most
+
+
+def taking(seconds: float, name: str) -> Task:
+    return Task(name, lambda _: lambda: seconds)
+
+
+PEER = taking(1.0, "softhsm2")
+
+
+@pytest.fixture(autouse=True)
+def made_up_benchmarks(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setitem(limits.BENCHMARKS, "engine", [time_at_most(1, taking(0.5, "quick & easy"), PEER)])
+    monkeypatch.setitem(limits.BENCHMARKS, "twin", [time_at_most(1, taking(4.0, "slow"), PEER)])
+
+
+def run(names: str, *arguments: str) -> Result:
+    options = [f"--benchmark={name}" for name in names.split()]
+    return CliRunner().invoke(bench, [*options, *arguments], catch_exceptions=False)
+
+
+def summary(result: Result) -> list[str]:
+    return result.stdout.partition("== Summary")[2].splitlines()[1:]
+
+
+def test_a_miss_is_named_and_fails_the_run():
+    result = run("twin engine")
+
+    assert summary(result) == ["1 met", "1 missed", "  slow: 4.00 (softhsm2, time, at most 1.00)"]
+    assert result.exit_code == 1
+
+
+def test_only_chooses_work_by_its_name():
+    result = run("twin engine", "--only", "quick")
+
+    assert summary(result) == ["1 met"]
+    assert result.exit_code == 0
+
+
+def test_missing_peers_are_named_with_their_commands_and_the_rest_is_measured(monkeypatch, tmp_path):
+    monkeypatch.setenv("PATH", "")
+    monkeypatch.setattr(kms, "ROOT", tmp_path)
+    (tmp_path / "pyproject.toml").write_text("dependency-groups.moto = ['moto>=5']")
+
+    result = run("pkcs11 kms engine")
+
+    assert summary(result)[:2] == ["1 met", "5 not measured"]
+    assert summary(result)[-3:] == [
+        "  KMS Encrypt, 1,024 bytes, 8 threads",
+        "SoftHSM2 is missing: install it with `sudo apt-get install softhsm2` or `brew install softhsm`.",
+        "moto is missing: install it with `python3 -m venv build/moto && build/moto/bin/pip install 'moto>=5'`.",
+    ]
+    assert result.exit_code == 0
+
+
+def test_a_broken_benchmark_fails_the_run_after_the_others(monkeypatch):
+    broken = Task("broken", lambda _: Path("no-such-file").read_text())
+    monkeypatch.setitem(limits.BENCHMARKS, "twin", [time_at_most(1, broken, PEER)])
+
+    result = run("twin engine")
+
+    assert "no-such-file" in result.stderr
+    assert summary(result) == ["1 met", "These benchmarks failed: twin"]
+    assert result.exit_code == 1
+
+
+def test_a_commit_does_the_same_work_with_its_own_installation(monkeypatch, tmp_path):
+    earlier = Installation(tmp_path, tmp_path)
+    seconds = {THIS: 1.1, earlier: 1.0}
+    work = Task("work", lambda setup: lambda: seconds[setup.installation])
+    monkeypatch.setattr(earlier_commit, "install", {"v1": earlier}.get)
+    monkeypatch.setitem(limits.BENCHMARKS, "twin", [time_at_most(9, work, PEER)])
+
+    assert summary(run("twin", "v1")) == ["1 missed", "  work: 1.10 (v1, time, at most 1.05)"]
+
+
+def test_the_chart_shows_how_many_times_as_fast_the_work_is():
+    run("twin engine")
+
+    picture = ElementTree.parse("build/bench/speed.svg")  # noqa: S314 - our own file
+    texts = [each.text for each in picture.findall("{*}text")]
+    assert texts[-5:] == ["Beside SoftHSM2", "quick & easy", "2.00", "slow", "0.25"]
+
+
+@pytest.mark.parametrize(
+    ("name", "arguments", "message"),
+    [
+        ("luna", [], "'luna' is not one of"),
+        ("earlier_commit", [], "needs BENCH_ARGS=COMMIT"),
+        ("earlier_commit", ["no-such-commit"], "The commit no-such-commit cannot be built"),
+        ("engine", ["HEAD"], "engine cannot be compared with a commit"),
+        ("engine", ["--only", "luna"], "No work has 'luna' in its name"),
+    ],
+)
+def test_a_wrong_choice_is_refused(name, arguments, message):
+    result = run(name, *arguments)
+
+    assert message in result.stderr
+    assert result.exit_code != 0

@@ -1,0 +1,166 @@
+"""The rule for a miss, and ``hsmbridge speed --limits``, with made-up times."""
+
+import json
+import math
+import random
+from collections import Counter
+from collections.abc import Iterable
+from itertools import chain, count, cycle, islice, repeat
+
+import pytest
+from click.testing import CliRunner, Result
+
+from bridge.cli.commands.speed import speed
+from bridge.speed import speed_limits
+from bridge.speed.checking import EFFORT, check
+from bridge.speed.measured_hsm import find_softhsm2
+from bridge.speed.tasks import Setup, Task
+from bridge.speed.turns import Turn, take_turns
+from bridge.speed.verdicts import Limit, Row, Verdict, median_interval, rate_at_least, time_at_most
+
+
+def taking(seconds: Iterable[float], name: str = "ours") -> Task:
+    return Task(name, lambda _: iter(seconds).__next__)
+
+
+PEER = taking(repeat(1.0), "peer")
+
+
+def result_of(limit: Limit, seconds_per_round: float = 0.25) -> Row:
+    (row,) = check([limit], EFFORT, clock=count(step=seconds_per_round).__next__)
+    return row
+
+
+def noisy_verdicts(ratio: float, bound: float) -> Counter[Verdict]:
+    """Check 120 limits on a machine whose speed drifts by half, varies by 5 %, and stalls in one turn of twenty."""
+    chance = random.Random(1)
+    moments = count()
+
+    def noise() -> float:
+        drift = 1.25 + 0.25 * math.sin(next(moments) / 10)
+        stall = 3 if chance.random() < 0.05 else 1
+        return drift * stall * chance.lognormvariate(0, 0.05)
+
+    limit = time_at_most(bound, taking(ratio * noise() for _ in count()), taking(noise() for _ in count()))
+    return Counter(result_of(limit).verdict for _ in range(120))
+
+
+def test_each_round_begins_with_the_next_contender():
+    assert list(islice(take_turns([count().__next__] * 3), 3)) == [[0, 1, 2], [5, 3, 4], [7, 8, 6]]
+
+
+@pytest.mark.parametrize(
+    ("size", "risk", "ranks"),
+    [(4, 1 / 32, (0, math.inf)), (5, 1 / 32, (1, 5)), (20, 0.025, (6, 15)), (100, 0.025, (40, 61))],
+)
+def test_the_interval_has_the_ranks_of_the_sign_test(size, risk, ranks):
+    assert median_interval(range(size, 0, -1), risk) == ranks
+
+
+def test_noise_does_not_hide_that_a_limit_is_met():
+    assert noisy_verdicts(1.0, 1.25) == {Verdict.MET: 120}
+
+
+def test_noise_does_not_hide_work_that_takes_half_as_long_again():
+    assert noisy_verdicts(1.5, 1.25) == {Verdict.MISSED: 120}
+
+
+def test_noise_alone_is_no_miss_even_at_the_bound():
+    assert Verdict.MISSED not in noisy_verdicts(1.25, 1.25)
+
+
+@pytest.mark.parametrize(
+    ("limit", "verdict", "rounds"),
+    [
+        (time_at_most(2, taking(repeat(2.0)), PEER), Verdict.MET, 5),
+        (time_at_most(2, taking(repeat(2.1)), PEER), Verdict.MISSED, 10),
+        (rate_at_least(2, taking(repeat(0.5)), PEER), Verdict.MET, 5),
+        (rate_at_least(2, taking(repeat(0.6)), PEER), Verdict.MISSED, 10),
+        (time_at_most(2, taking(chain([9.0], repeat(1.0))), PEER), Verdict.MET, 9),
+        (Limit(taking(repeat(9.0)), PEER), Verdict.NO_LIMIT, 5),
+    ],
+)
+def test_the_rounds_end_as_soon_as_a_limit_is_decided(limit, verdict, rounds):
+    row = result_of(limit)
+
+    assert row.verdict is verdict
+    assert len(row.rounds) == rounds
+
+
+@pytest.mark.parametrize(
+    ("seconds", "seconds_per_round", "rounds"), [([1.0, 2.5], 10, 12), ([1.0, 2.5], 0.25, 36), ([3.5, 1.0], 10, 36)]
+)
+def test_too_noisy_comes_later_for_quick_work_and_for_a_likely_miss(seconds, seconds_per_round, rounds):
+    row = result_of(time_at_most(2, taking(cycle(seconds)), PEER), seconds_per_round)
+
+    assert row.verdict is Verdict.TOO_NOISY
+    assert len(row.rounds) == rounds
+
+
+def test_one_slow_start_of_a_program_is_no_miss():
+    starts = iter([3.0, 1.0])
+    ours = Task("ours", lambda _: repeat(next(starts)).__next__)
+
+    assert result_of(time_at_most(2, ours, PEER)).verdict is Verdict.MET
+
+
+def run(monkeypatch: pytest.MonkeyPatch, options: str, *limits: Limit) -> Result:
+    monkeypatch.setattr(speed_limits, "LIMITS", limits)
+    return CliRunner().invoke(speed, f"--limits {options}")
+
+
+def test_limits_share_what_they_start_with_the_options_until_the_end(monkeypatch):
+    events = []
+
+    def prepare(setup: Setup) -> Turn:
+        events.append((setup.seconds, setup.workers))
+        setup.callback(events.append, "stopped")
+        return lambda: 1.0
+
+    limit = time_at_most(2, Task("ours", prepare), PEER)
+    run(monkeypatch, "--seconds 2 --workers 3", limit, limit)
+
+    assert events == [(2, 3), "stopped"]
+
+
+def test_json_has_the_result(monkeypatch):
+    ours = taking([1.0, 2.0, 2.0, 2.0, 2.0, 3.0])._replace(note=lambda _: "9 MiB")
+
+    (found,) = json.loads(run(monkeypatch, "--json --rounds 6", time_at_most(4, ours, PEER)).stdout)
+
+    assert found == {
+        "what": "ours",
+        "against": "peer, time",
+        "value": 2.0,
+        "spread": 1.0,
+        "limit": 4,
+        "at_most": True,
+        "note": "9 MiB",
+        "met": True,
+        "verdict": "met",
+        "interval": [1.0, 3.0],
+        "rounds": 6,
+        "seconds": 2.0,
+    }
+
+
+@pytest.mark.parametrize(
+    ("bound", "options", "verdict", "exit_code"),
+    [(2, "--check", "met", 0), (3, "", "missed", 0), (3, "--check", "missed", 1)],
+)
+def test_a_missed_limit_fails_only_with_check(bound, options, verdict, exit_code, monkeypatch):
+    result = run(monkeypatch, options, rate_at_least(bound, taking(repeat(0.5)), PEER))
+
+    line = " ".join(result.stdout.splitlines()[1].split())
+    assert line == f"ours 500.0 ms peer, rate 2.00 2.00 to 2.00 at least {bound}.00 {verdict}"
+    assert result.exit_code == exit_code
+
+
+def test_without_softhsm2_the_command_measures_the_rest_and_fails(monkeypatch):
+    monkeypatch.setenv("PATH", "")
+    softhsm2 = Task("softhsm2", lambda _: find_softhsm2())
+
+    result = run(monkeypatch, "--json", time_at_most(1, PEER, softhsm2), time_at_most(1, PEER, PEER))
+
+    assert [row["against"] for row in json.loads(result.stdout)] == ["peer, time"]
+    assert "SoftHSM2 is missing" in str(result.exception)
