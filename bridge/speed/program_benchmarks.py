@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 import zipfile
 from collections.abc import Mapping
 from functools import partial
@@ -10,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.jvm import find_jdk
+from bridge.jvm.class_archive import LISTED_RUNS, awaits_archive
 from bridge.speed.measured_hsm import MeasuredHsm, run_program
 from bridge.speed.tasks import Setup, Task, new_hsm, time_program, warmed_up
 from bridge.speed.turns import Turn
@@ -18,7 +20,7 @@ _ENTRY = b"An entry of a jar, as long as a small class file is.\n" * 20
 _VARIABLE = "STOREPASS"  # holds the password of the keystore files
 _OURS = "CloudHSM"
 _STOCK = "PKCS12"
-_UNMEASURED_RUNS = 2  # A tool's first runs fill the user's cache.
+_ARCHIVE_SECONDS = 60
 
 
 class Opening(NamedTuple):
@@ -88,7 +90,13 @@ def _write_jar(path: Path, entries: int) -> Path:
 def _prepare_tool(setup: Setup, store_type: str, tool: str, *arguments: str) -> Turn:
     options, environment = setup.once(_create_keystore, store_type)
     command = [*_tool(setup, store_type, tool), *options, *arguments]
-    return warmed_up(partial(time_program, command, environment), _UNMEASURED_RUNS)
+    turn = warmed_up(partial(time_program, command, environment), LISTED_RUNS)
+
+    # A tool's first runs have its class archive made in the background.
+    end = time.monotonic() + _ARCHIVE_SECONDS
+    while awaits_archive(Path(environment["HSMBRIDGE_CACHE"])) and time.monotonic() < end:
+        time.sleep(0.1)
+    return turn
 
 
 def _tool(setup: Setup, store_type: str, name: str) -> list[str]:
@@ -101,6 +109,7 @@ def _create_keystore(setup: Setup, store_type: str) -> tuple[list[str], Mapping[
     """Create a keystore with one key. Return the options and the variables that select it."""
     hsm = new_hsm(setup)
     environment = {**hsm.environment, _VARIABLE: hsm.environment["HSM_PASSWORD"]}
+    environment["HSMBRIDGE_CACHE"] = str(setup.new_folder())
     options = ["-keystore", str(hsm.home.with_name("keys.p12")), "-storetype", store_type, "-storepass:env", _VARIABLE]
 
     key = ["-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=signer"]
