@@ -41,7 +41,11 @@ _log = logging.getLogger(__name__)
 _READ_BYTES = 64 * 1024  # a longer request always counts as slow
 # Headers of short frames, by frame size. Most reads return exactly one such frame, which needs no buffer.
 _SHORT_HEADERS = {LENGTH_BYTES + length: length.to_bytes(LENGTH_BYTES) for length in range(1, 2048)}
-_SLOW_NANOSECONDS = 300_000  # processor time: an RSA signature takes longer, a P-256 signature does not
+_SLOW_NANOSECONDS = 300_000  # an RSA signature takes longer, a P-256 signature does not
+# A slow request adds to its method's score, and a quick one takes 1 off. Slow ones count more, because a C program
+# asks for the size of each RSA signature with the same method.
+_SLOW_POINTS = 2
+_WORKER_SCORE = 5  # the highest score, at which a quick method gets a worker
 _LINGER_SECONDS = 1.0
 _WAIT_SECONDS = 0.1  # a thread that waits for the peer looks this often whether the connection was dropped
 _LOGINS = {"login", "loginAs"}
@@ -94,7 +98,7 @@ class Connection(Peer):
         self._may_be_shut_out = False  # by the enforcement of mutual TLS
         self._received = bytearray()
         self._has_deferred_request = False  # the reader has left a complete request for a worker
-        self._slow_methods: dict[str, bool] = {}  # quick methods that were slow last time; True if that is certain
+        self._slow_scores: dict[str, int] = {}  # by method
 
     @override
     def serve(self, quick_only: bool) -> bool:
@@ -237,7 +241,8 @@ class Connection(Peer):
         number, name, arguments = decode_request(frame)
 
         method = served.methods.get(name) if served else None
-        is_slow = method is None or len(arguments) > method.quick or name in self._slow_methods
+        score = self._slow_scores.get(name, 0)
+        is_slow = method is None or len(arguments) > method.quick or score == _WORKER_SCORE
         if quick_only and is_slow:
             return True
 
@@ -257,8 +262,10 @@ class Connection(Peer):
             answer, failed = execute(number, name, served, arguments)
 
         took = time.perf_counter_ns() - began
-        if took > _SLOW_NANOSECONDS and not is_slow:
-            self._slow_methods[name] = took > BLOCKED_SECONDS * 1e9
+        if took > _SLOW_NANOSECONDS:
+            self._note_slow_request(name, took)
+        elif score:
+            self._slow_scores[name] = score - 1
         self._counters.count(name, failed, took, LENGTH_BYTES + len(frame), len(answer))
 
         try:
@@ -268,6 +275,17 @@ class Connection(Peer):
         if sent < len(answer):
             self._send(memoryview(answer)[sent:])
         return is_slow
+
+    def _note_slow_request(self, name: str, nanoseconds: int) -> None:
+        """Raise a method's score, to the highest one if the request was long enough to block the reader.
+
+        On a busy machine, any request may be slow once or twice. A worker would make the next ones slower still,
+        because it competes with the reader for the GIL.
+        """
+        if nanoseconds > BLOCKED_SECONDS * 1e9:
+            self._slow_scores[name] = _WORKER_SCORE
+        else:
+            self._slow_scores[name] = min(self._slow_scores.get(name, 0) + _SLOW_POINTS, _WORKER_SCORE)
 
     def _refusal_if_shut_out(self, number: int, name: str, is_slow: bool) -> bytes | None:
         """Return the refusal of a request if the HSMs no longer let this client connect; it may still leave."""
@@ -285,18 +303,8 @@ class Connection(Peer):
     def _execute_slow(
         self, number: int, name: str, served: RequestContext, arguments: tuple[object, ...]
     ) -> tuple[bytes, bool]:
-        """Execute a slow request, record whether it was slow again, and handle login and close."""
-        # A request may only seem slow if its thread was not scheduled. The thread's clock shows that, but reading it
-        # is a system call made with the GIL held: doing so every time would cost RSA a tenth of its rate.
-        is_certain = self._slow_methods.get(name, True)
-        clock = time.perf_counter_ns if is_certain else time.thread_time_ns
-        began = clock()
+        """Execute a slow request, and handle login and close."""
         answer, failed = execute(number, name, served, arguments)
-
-        if clock() - began < _SLOW_NANOSECONDS:
-            self._slow_methods.pop(name, None)
-        elif name in self._slow_methods:
-            self._slow_methods[name] = True
 
         if self._entry is not None and name in _LOGINS:
             self._log_login(self._entry, failed=failed)
