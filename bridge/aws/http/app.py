@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Callable
+from functools import partial
 from urllib.parse import urlsplit
 
 from starlette.applications import Starlette
-from starlette.concurrency import run_in_threadpool
 from starlette.datastructures import Headers
 from starlette.requests import ClientDisconnect, Request
 from starlette.responses import PlainTextResponse, Response
@@ -17,6 +17,7 @@ from starlette.types import Scope
 
 from bridge.aws.core.errors import AwsError
 from bridge.aws.core.service import Client
+from bridge.aws.http.batches import Batches
 from bridge.aws.http.signatures import HttpRequest
 from bridge.aws.http.wire_formats import Response as ApiResponse
 from bridge.typing_override import override
@@ -24,9 +25,6 @@ from bridge.upgrades import explain_failure
 
 MAX_BODY_BYTES = 1024 * 1024  # the limit of CloudWatch and CloudWatch Logs
 _BODY_TIMEOUT_SECONDS = 30.0
-
-_HEAD_START_SECONDS = 0.025
-"""The longest time that a request delays the next one. Short ones run 10 % faster in sequence than in parallel."""
 
 
 class _QueryRoute(Route):
@@ -49,21 +47,7 @@ def application(
 
     ``handle`` runs in a worker thread. ``refuse`` responds to a request whose body cannot be read.
     """
-    last = asyncio.Event()
-    last.set()
-
-    async def handle_in_turn(received: HttpRequest, client: Client) -> ApiResponse:
-        """Handle a request when the previous one is done, or has had its head start."""
-        nonlocal last
-        previous = last
-        done = asyncio.Event()
-        last = done
-        asyncio.get_running_loop().call_later(_HEAD_START_SECONDS, done.set)
-
-        await previous.wait()
-        response = await run_in_threadpool(handle, received, client)
-        done.set()
-        return response
+    batches = Batches()
 
     async def endpoint(request: Request) -> Response:
         received = _without_body(request)
@@ -74,7 +58,7 @@ def application(
         except ClientDisconnect:
             return Response()
         else:
-            response = await handle_in_turn(received._replace(body=body), client_of(request))
+            response = await batches.run(partial(handle, received._replace(body=body), client_of(request)))
         return Response(response.body, response.status, response.headers)
 
     routes = [_QueryRoute("/", endpoint), *others, Route("/{path:path}", endpoint, methods=["POST"])]
