@@ -101,6 +101,8 @@ ONLY_IN_JAVA = [
     ("!agree a 255, agree a 256", "handled refused-attribute"),
     ("!agree a 255, agree b 256", "refused refused-attribute"),
     ("!search one 255, search one 256", "handled refused-attribute"),
+    ("!search-id one 255, search-id one 256", "handled refused-attribute"),
+    ("!search-id one 255, search-id two 256", "refused refused-attribute"),
     ("!search one 255, search two 256", "refused refused-attribute"),
     ("!entry-of-bytes a, entry a", "handled unsupported-algorithm"),
     ("!entry-of-bytes b, entry c", "refused unsupported-algorithm"),

@@ -219,8 +219,8 @@ public final class Stories {
         agreement.doPhase(PEERS.computeIfAbsent(step[1], name -> generator.generateKeyPair().getPublic()), true);
         agreement.generateSecret("AES");
       }
-      case "search" -> {
-        attributes.put(KeyAttribute.LABEL, step[1]);
+      case "search", "search-id" -> {
+        attributes.put(step[0].equals("search") ? KeyAttribute.LABEL : KeyAttribute.ID, step[1]);
         attributes.put(KeyAttribute.SIZE, Integer.parseInt(step[2]));
         var store = KeyStoreWithAttributes.getInstance("CloudHSM", hsm);
         store.load(null, null);

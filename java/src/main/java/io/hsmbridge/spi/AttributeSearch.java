@@ -16,6 +16,7 @@ import java.security.UnrecoverableKeyException;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.KeySpec;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -65,11 +66,19 @@ public final class AttributeSearch {
     return found.isEmpty() ? null : found.get(0);
   }
 
+  /** Returns the label that a search asks for, or else the identifier; null if it has neither. */
+  private static Object nameIn(KeyAttributesMap attributes) {
+    if (attributes == null) {
+      return null;
+    }
+    Object label = attributes.get(KeyAttribute.LABEL);
+    Object name = label == null ? attributes.get(KeyAttribute.ID) : label;
+    return name instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : name;
+  }
+
   /** Finds keys, in the order of their handles; all if the attributes are null or empty. */
   public List<Key> getKeys(KeyAttributesMap attributes) throws InvalidKeySpecException {
-    Object label = attributes == null ? null : attributes.get(KeyAttribute.LABEL);
-    Work work = Work.request("getKeys", label);
-
+    Work work = Work.request("getKeys", nameIn(attributes));
     try {
       List<Key> found = keysOf(attributes, find(AttributeTemplates.forSearch(attributes)));
       connection.observer().succeeded(work);
