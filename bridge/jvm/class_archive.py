@@ -24,7 +24,6 @@ from bridge.jvm.jdk import library, native_encoding, program, readable_locale, r
 from bridge.locate.cache import private_cache
 from bridge.runtime import own_command
 from bridge.system.files import make_private_folder, replace, sync_path
-from bridge.system.process_privacy import variables_without_secrets
 from bridge.system.processes import start_detached
 
 ARCHIVE = "classes.jsa"
@@ -33,6 +32,8 @@ LISTED_RUNS = 2
 _HARMLESS_OPTIONS = ("-D", "-Xms", "-Xmx", "-Xss")
 """Others may choose their own archive, modules or collector."""
 _OPTION_VARIABLES = ("JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS")
+_DUMP_VARIABLES = ("HOME", "LANG", "LC_", "LD_", "DYLD_", "PATH", "PYTHON", "SYSTEMROOT", "APPDATA", "TEMP", "TMP")
+"""What Python and the JVM need. Any other variable may hold the password of ``-storepass:env``, or JVM options."""
 _SPECIAL_TO_JVM = frozenset(f"{os.pathsep}%".encode())  # between two archives, and for a process's number
 _KEEP_SECONDS = 7 * 24 * 3600
 _DUMP_SECONDS = 600
@@ -75,9 +76,7 @@ class ClassArchive:
         # Only one of several runs creates this file. If its dump fails or is killed, the next day has another.
         (self._folder / f"{date.today()}.tried").touch(exist_ok=False)
 
-        variables = variables_without_secrets()
-        for name in _OPTION_VARIABLES:
-            variables.pop(name, None)
+        variables = {name: value for name, value in os.environ.items() if name.startswith(_DUMP_VARIABLES)}
         start_detached([*own_command(__name__), str(self._jdk), str(self._folder)], variables, b"").close()
 
 
