@@ -69,7 +69,7 @@ def as_json(rows: Sequence[Row]) -> list[dict[str, object]]:
             "limit": row.limit.bound,
             "at_most": row.limit.of_time,
             "note": row.note,
-            "met": row.verdict is Verdict.MET,
+            "met": row.limit.allows(row.value),
             "verdict": row.verdict,
             "interval": row.interval,
             "rounds": len(row.rounds),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 import time
 import zipfile
 from collections.abc import Mapping
@@ -92,11 +93,18 @@ def _prepare_tool(setup: Setup, store_type: str, tool: str, *arguments: str) -> 
     command = [*_tool(setup, store_type, tool), *options, *arguments]
     turn = warmed_up(partial(time_program, command, environment), LISTED_RUNS)
 
-    # A tool's first runs have its class archive made in the background.
-    end = time.monotonic() + _ARCHIVE_SECONDS
-    while awaits_archive(Path(environment["HSMBRIDGE_CACHE"])) and time.monotonic() < end:
-        time.sleep(0.1)
+    _wait_for_archive(Path(environment["HSMBRIDGE_CACHE"]))
     return turn
+
+
+def _wait_for_archive(cache: Path) -> None:
+    """Wait for the class archive that a tool's first runs have begun in the background."""
+    end = time.monotonic() + _ARCHIVE_SECONDS
+    while awaits_archive(cache):
+        if time.monotonic() > end:
+            print(f"hsmbridge: No class archive after {_ARCHIVE_SECONDS} s; measuring without it.", file=sys.stderr)
+            return
+        time.sleep(0.1)
 
 
 def _tool(setup: Setup, store_type: str, name: str) -> list[str]:

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from benchmarks.kms import Kms, start_kms
 from benchmarks.processes import hsmbridge
+from bridge.aws.request_filter import RATE
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.speed.measured_hsm import MeasuredHsm
@@ -91,6 +92,7 @@ def _with_kms_keys(setup: Setup, number: int) -> _Server:
         keys = [kms.create_key(connection) for _ in range(number)]
         for each, key in enumerate(keys):
             kms.signed("CreateAlias", {"AliasName": f"alias/a{each}", "TargetKeyId": key})(connection)
+            time.sleep(1 / RATE)  # On a fast machine, the server would throttle.
     return _Server(kms, int((home / "aws/serve.lock").read_text()), keys[0])
 
 

@@ -27,6 +27,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
 from benchmarks.processes import start_server
+from bridge.aws.request_filter import RATE
 from bridge.speed.measured_hsm import NotInstalled
 from bridge.speed.tasks import Setup, Task, warmed_up
 from bridge.speed.turns import Turn
@@ -113,7 +114,7 @@ def _encrypting(setup: Setup, kms: Kms) -> Turn:
         encrypt = kms.signed("Encrypt", given)
         answered = 0
         with kms.connect() as connection:
-            while not answered or time.perf_counter() < end:
+            while not answered or (time.perf_counter() < end and answered < RATE // _THREADS):
                 encrypt(connection)
                 answered += 1
         return answered
@@ -122,7 +123,10 @@ def _encrypting(setup: Setup, kms: Kms) -> Turn:
         began = time.perf_counter()
         with ThreadPoolExecutor(_THREADS) as pool:
             answered = sum(pool.map(repeat, [began + _TURN_FACTOR * setup.seconds] * _THREADS))
-        return (time.perf_counter() - began) / answered
+        seconds = time.perf_counter() - began
+
+        time.sleep(max(0, answered / RATE - seconds))  # On a fast machine, hsmbridge would throttle the next turn.
+        return seconds / answered
 
     return warmed_up(turn)
 
