@@ -208,7 +208,8 @@ def _used_slots(content: bytes | mmap.mmap) -> list[int]:
     end = len(content) - len(content) % _COUNT
     words = memoryview(content)[:end].cast("Q")
     counts = words[:: _SLOT // _COUNT].tolist()  # the first word of each slot
-    return [number * _SLOT for number, count in enumerate(counts) if 0 < count < _MAX_COUNT]
+    counted = itertools.compress(itertools.count(), counts)  # most are empty, and each test looks several times
+    return [number * _SLOT for number in counted if counts[number] < _MAX_COUNT]
 
 
 @lru_cache(maxsize=_SIZE // _SLOT)
