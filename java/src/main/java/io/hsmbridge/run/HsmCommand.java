@@ -43,7 +43,7 @@ public final class HsmCommand {
 
   /** One for each process; all but the last have died. */
   private static final List<CommandPipe> OWN_PIPES =
-      new CopyOnWriteArrayList<>(List.of(new CommandPipe(Preloading::run)));
+      new CopyOnWriteArrayList<>(List.of(new CommandPipe()));
 
   private static final BiFunction<Integer, String, String> OWN_EXCHANGE = HsmCommand::exchange;
   private static final IntSupplier OWN_LIVING = HsmCommand::livingProcess;

@@ -1,6 +1,7 @@
 package io.hsmbridge.junit;
 
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import io.hsmbridge.fixture.Preloading;
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.testing.TestHsm;
@@ -39,6 +40,7 @@ final class CloudHsmExtension extends JudgingExtension
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
     if (context.getTestMethod().isEmpty() && Settings.of(mode, context).isPresent()) {
       ProviderJar.requireOurs();
+      Preloading.schedule();
       Scope.enterOnDemand(mode, context);
     }
     return ConditionEvaluationResult.enabled(null);

@@ -1,5 +1,6 @@
 package io.hsmbridge.junit.platform;
 
+import io.hsmbridge.fixture.Preloading;
 import io.hsmbridge.fixture.ProviderJar;
 import io.hsmbridge.run.LoginMode;
 import io.hsmbridge.run.MachineFiles;
@@ -57,6 +58,7 @@ public final class RunSession implements LauncherSessionListener {
   private void setUp(Launcher launcher) {
     try {
       ProviderJar.requireOurs();
+      Preloading.schedule();
       if (isInMaven()) {
         launcher.registerTestExecutionListeners(new FilesAtFirstTest());
       } else {
