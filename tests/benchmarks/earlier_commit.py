@@ -5,10 +5,12 @@ checkout, so the commit must be able to open them.
 """
 
 import os
+import shutil
 import subprocess
 import sys
 from functools import partial
 
+from bridge.engine import HsmError, ReturnCode
 from bridge.speed.installation import Installation
 from bridge.speed.measured_hsm import run_program
 from bridge.speed.tasks import Setup, Task
@@ -18,6 +20,9 @@ from support.paths import ROOT
 
 def install(commit: str) -> Installation:
     """Check a commit out and build it, unless that is done."""
+    if not shutil.which("git"):
+        raise HsmError(ReturnCode.FUNCTION_FAILED, "git is missing: install it with `sudo apt-get install git`.")
+
     name = run_program(["git", "-C", ROOT, "rev-parse", "--verify", "--short=12", f"{commit}^{{commit}}"], os.environ)
     folder = ROOT / "build/earlier" / name.strip()
     python = folder / ".venv/bin/python"

@@ -87,6 +87,15 @@ def test_a_commit_does_the_same_work_with_its_own_installation(monkeypatch, tmp_
     assert summary(run("twin", "v1")) == ["1 missed", "  work: 1.10 (v1, time, at most 1.05)"]
 
 
+def test_a_commit_needs_git(monkeypatch):
+    monkeypatch.setenv("PATH", "")
+
+    result = run("earlier_commit", "HEAD")
+
+    assert "git is missing: install it" in result.stderr
+    assert result.exit_code == 1
+
+
 def test_the_chart_shows_how_many_times_as_fast_the_work_is():
     run("twin engine")
 
