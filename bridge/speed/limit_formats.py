@@ -60,21 +60,28 @@ def table(rows: Sequence[Row]) -> str:
 
 def as_json(rows: Sequence[Row]) -> list[dict[str, object]]:
     """Return the results that were measured."""
-    return [
-        {
-            "what": row.limit.ours.name,
-            "against": _against(row),
-            "value": row.value,
-            "spread": spread(row.ratios),
-            "limit": row.limit.bound,
-            "at_most": row.limit.of_time,
-            "note": row.note,
-            "met": row.limit.allows(row.value),
-            "verdict": row.verdict,
-            "interval": row.interval,
-            "rounds": len(row.rounds),
-            "seconds": row.seconds,
-        }
-        for row in rows
-        if row.rounds
-    ]
+    return [_json_of(row) for row in rows if row.rounds]
+
+
+def _json_of(row: Row) -> dict[str, object]:
+    fields: dict[str, object] = {
+        "what": row.limit.ours.name,
+        "against": _against(row),
+        "value": row.value,
+        "spread": spread(row.ratios),
+        "limit": row.limit.bound,
+        "at_most": row.limit.of_time,
+        "note": row.note,
+        "met": row.limit.allows(row.value),
+        "verdict": row.verdict,
+        "ratio": row.value,
+        "interval": row.interval,
+        "rounds": len(row.rounds),
+        "seconds": row.seconds,
+    }
+    if row.limit.in_seconds and row.limit.bound is not None:
+        fields["against"] = ""
+        fields["value"] = row.seconds
+        fields["spread"] = spread([ours for ours, _ in row.rounds])
+        fields["limit"] = row.seconds * row.limit.bound / row.value  # the time that the bound allows in this run
+    return fields

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bridge.speed.operation_benchmarks import lookup, operation
 from bridge.speed.operations import MIB, Case
 from bridge.speed.program_benchmarks import jarsigner, keytool_list, larger_jar, opening
-from bridge.speed.verdicts import rate_at_least, time_at_most
+from bridge.speed.verdicts import Limit, rate_at_least, time_at_most
 
 LIMITS = (
     time_at_most(0.75, *operation(Case("p256-sign", 32), "in-process", "softhsm2")),
@@ -24,7 +24,7 @@ LIMITS = (
     rate_at_least(0.6, *operation(Case("p256-sign", 32, threads=8), "socket", "softhsm2")),
     rate_at_least(0.6, *operation(Case("rsa2048-sign", 32, threads=8), "socket", "openssl")),
     time_at_most(1.65, *lookup(16_000, 100)),
-    time_at_most(5.0, *opening(16_000, 100)),
+    Limit(*opening(16_000, 100), bound=5.0, in_seconds=True),
     time_at_most(1.45, *jarsigner(1000)),
     time_at_most(2.1, *larger_jar(5000, 1000)),
     time_at_most(1.65, *jarsigner(10)),

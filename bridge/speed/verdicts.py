@@ -22,13 +22,14 @@ _RISK_OF_WRONG_MET = 1 / 32  # needs five
 class Limit(NamedTuple):
     """A bound for the ratio of two tasks: a maximum for times if ``of_time``, otherwise a minimum for rates.
 
-    Without a bound, the ratio is only shown.
+    Without a bound, the ratio is only shown. With ``in_seconds``, JSON has our time as the value, not the ratio.
     """
 
     ours: Task
     theirs: Task
     bound: float | None = None
     of_time: bool = True
+    in_seconds: bool = False
 
     def allows(self, ratio: float) -> bool:
         """Return whether a ratio is within the bound."""

@@ -138,10 +138,22 @@ def test_json_has_the_result(monkeypatch):
         "note": "9 MiB",
         "met": True,
         "verdict": "met",
+        "ratio": 2.0,
         "interval": [1.0, 3.0],
         "rounds": 6,
         "seconds": 2.0,
     }
+
+
+@pytest.mark.parametrize(("seconds", "met"), [(0.5, True), (2.0, False)])
+def test_json_has_seconds_for_opening_a_home(monkeypatch, seconds, met):
+    (opening,) = [limit for limit in speed_limits.LIMITS if limit.ours.name.startswith("opening a home")]
+    limit = opening._replace(ours=taking(repeat(seconds)), theirs=taking(repeat(0.25)), bound=5)
+
+    (found,) = json.loads(run(monkeypatch, "--json", limit).stdout)
+
+    expected = {"against": "", "value": seconds, "limit": 1.25, "at_most": True, "met": met, "ratio": 4 * seconds}
+    assert {key: found[key] for key in expected} == expected
 
 
 @pytest.mark.parametrize(
