@@ -25,7 +25,7 @@ def private_cache(name: str) -> Path:
     Raises:
         OSError: if there can be no such folder.
     """
-    folder = Path(os.path.realpath(_cache() / name))
+    folder = Path(os.path.realpath(user_cache() / name))
     # From the top, so that root creates nothing in another user's folder.
     for parent in reversed(folder.parents):
         make_private_folder(parent, exist_ok=True)
@@ -38,7 +38,12 @@ def private_cache(name: str) -> Path:
     return folder
 
 
-def _cache() -> Path:
+def user_cache() -> Path:
+    """Return the cache, which may not exist yet.
+
+    Raises:
+        OSError: if no variable names it, and the user has no home directory.
+    """
     if chosen := path_setting("HSMBRIDGE_CACHE"):
         return chosen
 

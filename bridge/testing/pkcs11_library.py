@@ -13,6 +13,7 @@ from bridge.client.installation import Installation
 from bridge.client.machine_files import read_options
 from bridge.client.tree import COMPONENTS, Component, Tree
 from bridge.engine import HsmError, ReturnCode
+from bridge.locate.cache import user_cache
 from bridge.pkcs11.build import TREE_MODULE
 from bridge.runtime import runtime_folder
 from bridge.store.disk.private_files import make_folder
@@ -33,13 +34,13 @@ def folder_for_programs(home: Path) -> Iterator[Path]:
         yield home
         return
 
-    cache = _cache()
     refusal = HsmError(
         ReturnCode.FUNCTION_FAILED,
-        f"The PKCS#11 library can run neither in {home.parents[1]}, which is mounted noexec, nor in {cache}. "
+        f"The PKCS#11 library can run neither in {home.parents[1]}, which is mounted noexec, nor in the cache. "
         "Name a writable folder that lets programs run in -Djava.io.tmpdir or TMPDIR.",
     )
     try:
+        cache = _cache()
         make_folder(cache)
         folder = TemporaryFolder(cache)
     except OSError:
@@ -65,10 +66,7 @@ def _cache() -> Path:
     runtime = runtime_folder()
     if runtime and os.access(runtime.parent, os.W_OK):
         return runtime.parent
-
-    from platformdirs import user_cache_path
-
-    return user_cache_path("hsmbridge")
+    return user_cache()
 
 
 def install_library(folder: Path, home: Path, open_endpoint: Callable[[], Endpoint]) -> Path:
