@@ -10,6 +10,7 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+import secrets
 import shutil
 import subprocess
 import sys
@@ -46,7 +47,7 @@ class ClassArchive:
     def __init__(self, jdk: Path, folder: Path) -> None:
         self._jdk = jdk
         self._folder = folder
-        self.listing = folder / f"{os.getpid()}.listing"
+        self.listing = folder / f"{secrets.token_hex(8)}.listing"  # in containers, every run may have the same PID
 
     def jvm_options(self) -> list[str]:
         """Return the options that use the archive, or write ``listing`` if it still needs one."""
@@ -145,7 +146,10 @@ def _dump(jdk: Path, folder: Path) -> None:
     merged = folder / "merged"
     merged.write_bytes(_merged([_default_list(jdk), *_lists_in(folder)]))
 
-    draft = folder / f"{os.getpid()}.draft"
+    for unfinished in folder.glob("*.draft"):  # of a dump that was killed
+        unfinished.unlink(missing_ok=True)
+
+    draft = folder / f"{secrets.token_hex(8)}.draft"
     command = [str(program(jdk, "java")), *release_options(jdk), "-cp", f"{jar_path()}{os.pathsep}{jpype_jar()}"]
     command += ["-Xshare:dump", f"-XX:SharedClassListFile={merged}", f"-XX:SharedArchiveFile={draft}"]
     variables = {**os.environ, **readable_locale()}

@@ -4,6 +4,8 @@ import os
 import shutil
 import subprocess
 import sys
+import zipfile
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -73,6 +75,27 @@ def test_the_life_of_an_archive(any_tools, cache):
     for damaged in (b"", content[:half], content[:half].ljust(len(content), b"\xff")):
         archive.write_bytes(damaged)
         assert keytool(tools, "-list") == without_archive
+
+
+def test_jarsigner_gets_an_archive_and_removes_an_unfinished_one(tools, cache):
+    keytool(tools, *EC_PAIR)
+    with zipfile.ZipFile(tools.folder / "small.jar", "w") as jar:
+        jar.writestr("entry", "text")
+    sign = partial(with_cache(tools, cache).hosted, "jarsigner", *STORE, "small.jar", "new", quick=False)
+    sign()
+    (folder,) = cache.glob("classes/jarsigner-*")
+    (folder / "killed.draft").touch()
+
+    sign()
+
+    until((folder / ARCHIVE).exists, "the archive is made")
+    assert list(folder.glob("*.draft")) == []
+
+
+def test_runs_with_the_same_process_number_have_lists_of_their_own(cache):
+    first = archive_for("keytool", find_jdk(), [])
+    second = archive_for("keytool", find_jdk(), [])
+    assert first.listing != second.listing
 
 
 def test_a_tool_works_if_the_cache_cannot_be_made(tools, cache):
