@@ -40,7 +40,7 @@ def time_opening(hsm: MeasuredHsm) -> Opening:
 
 def opening(many: int, few: int) -> tuple[Task, Task]:
     """Return the opening of a home with many keys, and with few."""
-    name = f"opening a home of {many:,} keys, to the first signature"
+    name = f"opening a home of {many + 2:,} keys, to the first signature"  # with the pair that signs
     return Task(name, _prepare_opening, (many,), _memory), Task(f"{few:,} keys", _prepare_opening, (few,))
 
 

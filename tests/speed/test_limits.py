@@ -147,7 +147,8 @@ def test_json_has_the_result(monkeypatch):
 
 @pytest.mark.parametrize(("seconds", "met"), [(0.5, True), (2.0, False)])
 def test_json_has_seconds_for_opening_a_home(monkeypatch, seconds, met):
-    (opening,) = [limit for limit in speed_limits.LIMITS if limit.ours.name.startswith("opening a home")]
+    name = "opening a home of 16,002 keys, to the first signature"
+    (opening,) = [limit for limit in speed_limits.LIMITS if limit.ours.name == name]
     limit = opening._replace(ours=taking(repeat(seconds)), theirs=taking(repeat(0.25)), bound=5)
 
     (found,) = json.loads(run(monkeypatch, "--json", limit).stdout)
