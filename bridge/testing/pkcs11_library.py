@@ -37,7 +37,7 @@ def folder_for_programs(home: Path) -> Iterator[Path]:
     refusal = HsmError(
         ReturnCode.FUNCTION_FAILED,
         f"The PKCS#11 library can run neither in {home.parents[1]}, which is mounted noexec, nor in the cache. "
-        "Name a writable folder that lets programs run in -Djava.io.tmpdir or TMPDIR.",
+        "Name a writable folder that lets programs run in -Djava.io.tmpdir, TMPDIR or HSMBRIDGE_CACHE.",
     )
     try:
         cache = _cache()
